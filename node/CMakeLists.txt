@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The daemon. A folder may only link folders that are listed above it.
 
-# sf_compile_schema(FOLDER FILE...): makes FOLDER/node/store/schema_files.h of these versions, in order.
+# sf_compile_schema(FOLDER FILE...): makes FOLDER/node/store/schema_files.h of these steps, in order.
 function(sf_compile_schema folder)
   set(SF_SCHEMA_FILES "")
   set(number 0)
@@ -47,7 +47,8 @@ add_executable(sf-node-next EXCLUDE_FROM_ALL
   main.cc options/command_line.cc options/config_options.cc daemon.cc daemon_settings.cc store/schema.cc
   ../gossip/advert_codec.cc)
 set_target_properties(sf-node-next PROPERTIES SF_NEXT_RELEASE ON)
-sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/next ${SF_SCHEMA_SQL} ${PROJECT_SOURCE_DIR}/tests/functional/next_release.sql)
+file(GLOB next_steps ${PROJECT_SOURCE_DIR}/tests/functional/next_release/*.sql)
+sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/next ${SF_SCHEMA_SQL} ${next_steps})
 target_include_directories(sf-node-next PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/next)
 target_compile_definitions(sf-node-next PRIVATE SF_NEXT_RELEASE)
 target_link_libraries(sf-node-next PRIVATE sf_commands CLI11::CLI11 PkgConfig::SYSTEMD)

@@ -133,11 +133,11 @@ Result<BackupDone> TakeBackup(const Config& config, const std::string& target) {
 Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace) {
   const Stream file = TRY(OpenBackup(source));
   BackupHead head = TRY(CheckBackup(file.get()));
-  if (head.schema > store::SchemaVersion()) {
+  if (head.schema > store::NewestStep()) {
     return Fail(Code::kConflict,
                 "the backup has schema version {}, but this sf-node knows {}: restore it with "
-                "release {}, which made it, or a later one",
-                head.schema, store::SchemaVersion(), head.release);
+                "the newest release that the cluster had (release {} made the backup)",
+                head.schema, store::NewestStep(), head.release);
   }
   store::Database database(ToPatientOptions(config));
   const auto own_rows = database.Query(fmt::format("SELECT name, value {}", kOwnRows));

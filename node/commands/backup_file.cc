@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "node/base/json_text.h"
+#include "node/base/number.h"
 #include "node/base/text.h"
 
 namespace sf {
@@ -158,7 +159,15 @@ Result<void> BackupReader::CheckEnd(const json& end) {
 Result<BackupHead> CheckBackup(std::FILE* file) {
   BackupReader reader(file);
   BackupHead head = TRY(reader.Begin());
-  while (TRY(reader.Next())) {
+  // Release 0.1.0 writes all tables, but its head counts only the steps in schema_version.
+  bool in_steps = false;
+  for (auto part = TRY(reader.Next()); part; part = TRY(reader.Next())) {
+    if (part->is_object()) {
+      in_steps = TextAt(*part, "table") == "schema_steps";
+    } else if (in_steps && !part->empty() && part->front().is_string()) {
+      const auto step = ToNumber<int>(part->front().get_ref<const std::string&>());
+      head.schema = std::max(head.schema, step.value_or(0));
+    }
   }
   if (std::fseek(file, 0, SEEK_SET) != 0) {
     return Fail(Code::kInternal, "cannot read the backup again: {}", std::strerror(errno));

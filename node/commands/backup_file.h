@@ -15,7 +15,7 @@ namespace sf {
 
 /// The first line of a backup.
 struct BackupHead {
-  int schema = 0;  ///< the version that its tables have
+  int schema = 0;  ///< the last step that its tables have
   std::string cluster_id;
   std::string release;
   std::string taken_at;
@@ -61,7 +61,8 @@ class BackupReader {
   std::optional<std::size_t> columns_;  ///< of the present table
 };
 
-/// Checks a whole backup, and returns its head. `file` is at its beginning again.
+/// Checks a whole backup, and returns its head with the last step that its rows record. `file` is
+/// at its beginning again.
 Result<BackupHead> CheckBackup(std::FILE* file);
 
 }  // namespace sf

@@ -87,11 +87,12 @@ Result<DumpHead> ReadHead(Session& session, const std::vector<std::string>& tabl
     const std::string version = fmt::format("{}schema_version", before);
     const std::string cluster = fmt::format("{}cluster", before);
     if (!there(version) || !there(cluster)) continue;
-    const auto rows = TRY(
-        session.Query(fmt::format("SELECT MAX(version), (SELECT value FROM {} WHERE name = 'id'),"
-                                  " DATE_FORMAT(UTC_TIMESTAMP(), '%Y-%m-%dT%H:%i:%sZ') FROM {}",
-                                  cluster, version)));
-    head = {static_cast<int>(rows.at(0).Integer(0)), rows[0].Text(1), rows[0].Text(2)};
+    const int step = TRY(StoredStep(session, before));
+    const auto rows =
+        TRY(session.Query(fmt::format("SELECT (SELECT value FROM {} WHERE name = 'id'),"
+                                      " DATE_FORMAT(UTC_TIMESTAMP(), '%Y-%m-%dT%H:%i:%sZ')",
+                                      cluster)));
+    head = {step, rows.at(0).Text(0), rows[0].Text(1)};
     break;
   }
   if (head.cluster_id.empty()) return Fail(Code::kNotFound, "the database has no cluster");

@@ -13,7 +13,7 @@ namespace sf::store {
 
 /// The origin of a dump.
 struct DumpHead {
-  int schema = 0;  ///< its version
+  int schema = 0;  ///< its last step
   std::string cluster_id;
   std::string taken_at;  ///< by the database's clock, in UTC
 };
@@ -36,7 +36,7 @@ Result<void> Dump(Database& database, const std::function<Result<void>(const Dum
 /// Returns the next part, or nothing at the end. The names in the parts must have been checked.
 using DumpSource = std::function<Result<std::optional<DumpPart>>()>;
 
-/// Creates the tables of version `schema`, and fills them in one transaction. No daemon can use the
+/// Creates the tables up to step `schema`, and fills them in one transaction. No daemon can use the
 /// database before that is committed. If it fails, no table is left. kConflict, without any change,
 /// if the database is in use, or if it has tables and `drop_tables` is false.
 Result<void> Load(Database& database, int schema, bool drop_tables, const DumpSource& next);

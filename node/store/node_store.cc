@@ -87,7 +87,7 @@ Result<void> NodeStore::Register(const NodeRecord& node) {
         " knew_at = heartbeat",
         node.name, node.ip, node.fqdn, node.zone, node.release, node.limit.cpus,
         node.limit.memory_mb, node.limit.disk_gb, node.gossip_port, node.key_ring, ::getpid(),
-        SchemaVersion()));
+        NewestStep()));
     return AddEvent(session, events_, node.name, "node started",
                     {{"release", node.release}, {"ip", node.ip}});
   });
@@ -99,7 +99,7 @@ Result<void> NodeStore::Heartbeat(const NodeId& node, const Capacity& limit,
       "UPDATE nodes SET heartbeat = UNIX_TIMESTAMP(NOW(6)), cpu_limit = ?, memory_limit_mb = ?,"
       " disk_limit_gb = ?, key_ring = ?, knows_schema = ?, knew_at = heartbeat"
       " WHERE name = ? AND state <> 'deleted'",
-      limit.cpus, limit.memory_mb, limit.disk_gb, key_ring, SchemaVersion(), node));
+      limit.cpus, limit.memory_mb, limit.disk_gb, key_ring, NewestStep(), node));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node);
   return {};
 }
@@ -112,12 +112,12 @@ Result<void> NodeStore::Beat(const NodeId& node) {
   return {};
 }
 
-Result<void> NodeStore::CheckAllKnow(int schema) const {
+Result<void> NodeStore::CheckAllKnow(int step) const {
   const auto rows =
       TRY(database_.Query("SELECT name FROM nodes WHERE state <> 'deleted' AND (knows_schema < ? "
                           "OR knew_at < heartbeat)"
                           " ORDER BY name",
-                          schema));
+                          step));
   if (rows.empty()) return {};
   std::string names;
   for (const Row& row : rows) names += (names.empty() ? "" : ", ") + row.Text(0);

@@ -35,9 +35,9 @@ class NodeStore {
   Result<void> Heartbeat(const NodeId& node, const Capacity& limit, std::string_view key_ring);
   /// Writes only the time, which is cheap enough for every second.
   Result<void> Beat(const NodeId& node);
-  /// kConflict, with their names, if there are nodes whose release does not know this schema. They
-  /// would ignore what is stored in its new tables and columns.
-  Result<void> CheckAllKnow(int schema) const;
+  /// kConflict, with their names, if there are nodes whose release does not know this step of the
+  /// schema. They would ignore what is stored in its new tables and columns.
+  Result<void> CheckAllKnow(int step) const;
   Result<void> SetState(const NodeId& node, std::string_view state);
   /// A drained node takes no new instances. kNotFound.
   Result<void> SetDrained(const NodeId& node, bool drained);

@@ -38,26 +38,31 @@ Result<std::string> LockNameOf(Session& session) {
   return SchemaLockName(TRY(session.Query("SELECT DATABASE()")).at(0).Text(0));
 }
 
-Result<int> StoredVersion(Session& session) {
-  TRY(CheckNotAside(session));
-  TRY(session.ExecuteScript(kVersionTable));
-  const auto rows = TRY(session.Query("SELECT COALESCE(MAX(version), 0) FROM schema_version"));
+Result<int> Highest(Session& session, std::string_view column, const std::string& table) {
+  const auto rows =
+      TRY(session.Query(fmt::format("SELECT COALESCE(MAX({}), 0) FROM {}", column, table)));
   return static_cast<int>(rows.at(0).Integer(0));
 }
 
-/// From the stored version to that of this program, unless the stored one is newer.
+/// From the stored step to that of this program, unless the stored one is newer.
 Result<Migration> Plan(Session& session) {
-  Migration migration;
-  migration.from = TRY(StoredVersion(session));
-  migration.to = std::max(migration.from, SchemaVersion());
-  if (migration.from > SchemaVersion() + 1) {
+  const int version = TRY(Highest(session, "version", "schema_version"));
+  if (version > kSchemaVersion + 1) {
     return Fail(
         Code::kConflict,
         "the database's schema is version {}, and this sf-node knows version {}: at most one"
         " version newer can be used; upgrade this sf-node",
-        migration.from, SchemaVersion());
+        version, kSchemaVersion);
   }
-  return migration;
+  const int stored = TRY(StoredStep(session));
+  return Migration{stored, std::max(stored, NewestStep())};
+}
+
+/// Also for a new database.
+Result<Migration> PlanLocked(Session& session) {
+  TRY(CheckNotAside(session));
+  TRY(session.ExecuteScript(kVersionTable));
+  return Plan(session);
 }
 
 Result<void> RefuseHalfARestore(Session& session) {
@@ -130,7 +135,7 @@ Result<void> ExecuteWhenFree(Session& session, const std::string& statement) {
   }
 }
 
-/// In MySQL, a statement that changes the schema commits, so a version is not a transaction. It is
+/// In MySQL, a statement that changes the schema commits, so a step is not a transaction. It is
 /// recorded at the end. After an interruption, only the missing changes are made.
 Result<void> Apply(Session& session, const SchemaFile& file) {
   for (const std::string& statement : SplitStatements(file.text)) {
@@ -139,47 +144,49 @@ Result<void> Apply(Session& session, const SchemaFile& file) {
         table.empty() ? statement : LeftToDo(statement, TRY(ReadShape(session, table)));
     if (left.empty()) continue;
     const auto done = ExecuteWhenFree(session, left);
-    // The row exists already: the version was interrupted after it.
+    // The row exists already: the step was interrupted after it.
     if (done || (table.empty() && done.error().code == Code::kConflict)) continue;
-    return Fail(done.error().code, "schema version {}: {} (in: {:.80})", file.version,
+    return Fail(done.error().code, "schema version {}: {} (in: {:.80})", file.step,
                 done.error().message, left);
   }
   return {};
 }
 
 Result<Migration> MigrateLocked(Session& session) {
-  const Migration migration = TRY(Plan(session));
+  const Migration migration = TRY(PlanLocked(session));
   if (migration.from == 0) TRY(RefuseHalfARestore(session));
   for (const SchemaFile& file : kSchemaFiles) {
-    if (file.version <= migration.from) continue;
-    if (migration.from > 0) log::Info("migrating the schema version={}", file.version);
+    if (file.step <= migration.from) continue;
+    if (migration.from > 0) log::Info("migrating the schema version={}", file.step);
     TRY(Apply(session, file));
-    TRY(session.Execute("INSERT INTO schema_version VALUES (?, UNIX_TIMESTAMP(NOW(6)))",
-                        file.version));
+    const char* const table = file.step <= kSchemaVersion ? "schema_version" : "schema_steps";
+    TRY(session.Execute(fmt::format("INSERT INTO {} VALUES (?, UNIX_TIMESTAMP(NOW(6)))", table),
+                        file.step));
   }
   return migration;
 }
 
 }  // namespace
 
-int SchemaVersion() {
-  int newest = 0;
-  for (const SchemaFile& file : kSchemaFiles) newest = std::max(newest, file.version);
-  return newest;
+int NewestStep() { return std::rbegin(kSchemaFiles)->step; }
+
+Result<int> StoredStep(Session& session, std::string_view prefix) {
+  const int version = TRY(Highest(session, "version", fmt::format("{}schema_version", prefix)));
+  if (version < kSchemaVersion) return version;
+  const int step = TRY(Highest(session, "step", fmt::format("{}schema_steps", prefix)));
+  return std::max(version, step);
 }
 
 Result<Migration> Migrate(Database& database) {
   // Nodes that start together would wait for each other's lock, each with a connection.
-  const int stored = TRY(database.OnOneConnection<int>([](Session& session) -> Result<int> {
-    const auto rows = session.Query("SELECT COALESCE(MAX(version), 0) FROM schema_version");
-    if (rows) return static_cast<int>(rows->at(0).Integer(0));
-    if (Session::Connection::Of(session).last_failure == Failure::kNoTable) return 0;
-    return tl::unexpected(rows.error());
-  }));
-  if (stored == SchemaVersion()) {
-    return Migration{SchemaVersion(), SchemaVersion()};
-  }
-  const Migration planned = TRY(WithSchemaLocked<Migration>(database, Plan));
+  const Migration seen =
+      TRY(database.OnOneConnection<Migration>([](Session& session) -> Result<Migration> {
+        auto plan = Plan(session);
+        if (plan || Session::Connection::Of(session).last_failure != Failure::kNoTable) return plan;
+        return Migration{0, NewestStep()};
+      }));
+  if (seen.from == seen.to) return seen;
+  const Migration planned = TRY(WithSchemaLocked<Migration>(database, PlanLocked));
   if (planned.from == planned.to) return planned;
   return database.OnOneConnection<Migration>([](Session& session) -> Result<Migration> {
     Session::Connection own(Session::Connection::Of(session));
@@ -214,10 +221,10 @@ void UnlockSchema(Session& session) {
   if (const auto name = LockNameOf(session)) (void)session.Query("SELECT RELEASE_LOCK(?)", *name);
 }
 
-Result<void> MakeTables(Session& session, int version) {
+Result<void> MakeTables(Session& session, int step) {
   TRY(session.ExecuteScript(fmt::format("{} COMMENT '{}'", kVersionTable, kRestoring)));
   for (const SchemaFile& file : kSchemaFiles) {
-    if (file.version <= version) TRY(Apply(session, file));
+    if (file.step <= step) TRY(Apply(session, file));
   }
   return {};
 }

@@ -10,18 +10,28 @@
 
 namespace sf::store {
 
-/// The schema version of this program: the highest number in node/store/schema.
-int SchemaVersion();
+/// The schema is made in steps, the numbered files of node/store/schema. Steps up to this one are
+/// recorded in the table schema_version. A daemon refuses a database whose number there is more
+/// than one above its own, and that of release 0.1.0 is 23. So later steps are recorded in
+/// schema_steps, where they stop no daemon. They must only add what older daemons can ignore.
+inline constexpr int kSchemaVersion = 24;
 
+/// The last step that this program knows.
+int NewestStep();
+
+/// The last step that a database has completed; 0 if there is none. `prefix` begins the names of
+/// its tables.
+Result<int> StoredStep(Session& session, std::string_view prefix = {});
+
+/// The last step before and after a migration.
 struct Migration {
   int from = 0;
   int to = 0;
 };
 
-/// Migrates the schema to this program's version, under a database lock, because several daemons
-/// may start at once. Refuses a schema that is more than one version newer: a column is added in
-/// one version, and an unused one is dropped a version later, so only daemons that are at most one
-/// version apart can run together.
+/// Takes the missing steps, under a database lock, because several daemons may start at once.
+/// Accepts any number of steps that it does not know. Refuses a schema_version above
+/// kSchemaVersion + 1: an unused column is dropped one version after its last use.
 Result<Migration> Migrate(Database& database);
 
 /// Takes the database lock for the schema. It belongs to the connection.
@@ -39,9 +49,9 @@ Result<T> WithSchemaLocked(Database& database, const std::function<Result<T>(Ses
   });
 }
 
-/// Creates the tables of schema `version` in an empty database. The caller has to record the
-/// version. Until then, daemons take the database for an interrupted restore, and refuse it.
-Result<void> MakeTables(Session& session, int version);
+/// Creates the tables up to `step` in an empty database. The caller has to record the
+/// steps. Until then, daemons take the database for an interrupted restore, and refuse it.
+Result<void> MakeTables(Session& session, int step);
 
 /// Splits `script` into statements, at each `;` that ends a line, and removes comments.
 std::vector<std::string> SplitStatements(std::string_view script);

@@ -208,9 +208,7 @@ class Subcommands(NodeTest):
         database = "sf_future"
         node = Node(self.bed, "h1", name="dinosaur", database=database)
         node.tool("migrate")
-        tables = self.bed.sql(database, "SHOW TABLES")
-        table = next(row[0] for row in tables if "schema" in row[0])
-        self.bed.sql(database, f"INSERT INTO {table} VALUES (999, 0)")
+        self.bed.sql(database, "INSERT INTO schema_version VALUES (999, 0)")
         done = node.tool("run", options=self.ELSEWHERE)
         self.assertNotEqual(0, done.returncode)
         self.assertIn("999", done.stderr)

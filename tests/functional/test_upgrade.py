@@ -1,20 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster is upgraded node by node while clients use it. Daemons of two successive
 releases work on the same schema, and no read fails. The next release is built from the
-same sources with additions: a migration (next_release.sql), a version, and one more value
-that each node announces."""
+same sources with additions: two steps of the schema (next_release/), a version, and one more
+value that each node announces."""
 
 import fnmatch
 import http.client
 import itertools
 import json
 import os
+import pathlib
 import subprocess
 import time
 import unittest
 
 from background import Background
-from cluster import BUILD, HOSTS, LONG, wait_for
+from cluster import BUILD, HOSTS, LONG, ROOT, wait_for
 from manual import commands
 from three_nodes import ThreeNodes
 
@@ -97,9 +98,9 @@ class Usage(Background):
             other.close()
 
 
-class Upgrade(ThreeNodes):
-    # Each run has a new database: an older one may already have the schema of the next release.
-    prefix, port = f"upgr{os.getpid()}", 15500
+class TwoReleases(ThreeNodes):
+    """A cluster with a network and an instance, whose nodes change their programs."""
+
     backup = f"/srv/upgrade-{os.getpid()}.backup"
 
     @classmethod
@@ -118,6 +119,9 @@ class Upgrade(ThreeNodes):
 
     def version(self):
         return int(self.bed.sql(self.database, "SELECT MAX(version) FROM schema_version")[0][0])
+
+    def steps(self):
+        return len(self.bed.sql(self.database, "SELECT step FROM schema_steps"))
 
     def restart(self, node, program):
         node.stop()
@@ -163,8 +167,14 @@ class Upgrade(ThreeNodes):
             other.client().wait(made, "created", 60)
             other.client().delete(made)
 
+
+class Upgrade(TwoReleases):
+    # Each run has a new database: an older one may already have the schema of the next release.
+    prefix, port = f"upgr{os.getpid()}", 15500
+
     def test_node_by_node_to_the_next_release_under_load_without_a_failed_read(self):
         before, qemu = self.version(), self.nodes[1].qemu(self.instance)
+        steps = self.steps()
         self.wait_well()
         paths = ("/instances", "/networks", "/nodes", f"/instances/{self.instance}",
                  f"/networks/{self.network}", f"/networks/{self.network}/interfaces",
@@ -173,7 +183,7 @@ class Upgrade(ThreeNodes):
             self.follow(ONCE, self.nodes[0])
             for words in EACH:
                 self.follow(words, self.nodes[0])
-            self.assertEqual(before + 1, self.version())
+            self.assertEqual((24, steps + 2), (self.version(), self.steps()))
             self.assert_served()
             self.restart(self.nodes[1], NOW)  # the old release also starts on the new schema
             self.wait_well()
@@ -223,13 +233,64 @@ class Upgrade(ThreeNodes):
         first.program = NOW
         done = first.tool("restore", "--replace", self.backup)
         self.assertEqual(0, done.returncode, done)
-        self.assertEqual(before, self.version())
+        self.assertEqual((before, steps), (self.version(), self.steps()))
         for node in self.nodes:
             node.program = NOW
             node.start()
         self.wait_well()
         self.assertEqual("created", first.client().show(self.instance)["state"])
         self.assertEqual(qemu, self.nodes[1].qemu(self.instance))
+
+
+@unittest.skipUnless(LONG, "builds another release: SF_LONG=1")
+class FromRelease010(TwoReleases):
+    """The real daemon of commit ebc1711 runs beside this release and the next one."""
+
+    prefix, port = f"old{os.getpid()}", 15550
+
+    @classmethod
+    def setUpClass(cls):
+        package = subprocess.check_output([ROOT / "tests/package/of", "ebc1711"], text=True)
+        cls.old = pathlib.Path(package.strip()).parent / NOW
+        super().setUpClass()
+
+    @classmethod
+    def make(cls, host, name):
+        node = super().make(host, name)
+        node.program = cls.old
+        return node
+
+    def test_it_restarts_on_the_newest_schema_writes_and_makes_a_backup_that_can_be_restored(self):
+        newest, present, old = self.nodes
+        qemu = present.qemu(self.instance)
+        self.assertEqual(23, self.version())
+        self.restart(present, NOW)
+        steps = self.steps()
+        self.restart(newest, NEXT)
+        self.assertEqual((24, steps + 2), (self.version(), self.steps()))
+        self.restart(old, self.old)
+        self.wait_well()
+        self.assert_all_work()
+        self.assert_served()
+        old.client().call("PUT", f"/instances/{self.instance}/metadata/by", {"value": "0.1.0"})
+        known = self.bed.sql(self.database, "SELECT knows_schema FROM nodes ORDER BY name")
+        self.assertEqual([24 + steps + 2, 24 + steps, 23], [int(step) for step, in known])
+
+        self.assertEqual(0, old.tool("backup", self.backup).returncode)
+        for node in self.nodes:
+            node.stop()
+        for old.program in (self.old, NOW):
+            self.assertIn("the backup has schema version", old.tool("restore", "--replace", self.backup).stderr)
+        old.program = NEXT
+        done = old.tool("restore", "--replace", self.backup)
+        self.assertEqual(0, done.returncode, done)
+        self.assertEqual([["kept"]], self.bed.sql(self.database, "SELECT name FROM next_release"))
+        old.program = self.old
+        for node in self.nodes:
+            node.start()
+        self.wait_well()
+        self.assertEqual({"by": "0.1.0"}, newest.client().show(self.instance)["metadata"])
+        self.assertEqual(qemu, present.qemu(self.instance))
 
 
 @unittest.skipUnless(LONG, "takes minutes: SF_LONG=1")

@@ -89,7 +89,7 @@ TEST_CASE("Dump: every value is restored exactly", "[host]") {
   sf::test::TestStore store;
   FillOddly(store);
   const Dumped before = DumpOf(store.database);
-  CHECK(before.head.schema == SchemaVersion());
+  CHECK(before.head.schema == NewestStep());
   CHECK(before.head.cluster_id == "c1");
   CHECK(before.head.taken_at.size() == std::string("2026-03-01T03:12:44Z").size());
   CHECK(before.parts.size() > 500);
@@ -100,7 +100,7 @@ TEST_CASE("Dump: every value is restored exactly", "[host]") {
   REQUIRE(loaded);
   const Dumped after = DumpOf(target.database);
   CHECK(after.parts == before.parts);
-  CHECK(Migrate(target.database)->from == SchemaVersion());
+  CHECK(Migrate(target.database)->from == NewestStep());
   // New rows come after the old ones.
   REQUIRE(target.database.Execute(
       "INSERT INTO events (object_type, object, timestamp, type, node, message, extra)"
@@ -125,7 +125,8 @@ TEST_CASE("Dump: a daemon that starts during a dump waits with its migration", "
   Target source;
   source.Begin();
   // There must be something to migrate.
-  REQUIRE(source.database.Execute("DELETE FROM schema_version WHERE version = ?", SchemaVersion()));
+  REQUIRE(source.database.Execute("DELETE FROM schema_version WHERE version = ?", kSchemaVersion));
+  REQUIRE(source.database.Execute("DELETE FROM schema_steps"));
   std::atomic<bool> migrated = false;
   std::jthread daemon;
   DumpOf(source.database, [&] {
@@ -184,7 +185,7 @@ TEST_CASE("Load: no daemon takes an unfinished load for an empty database", "[ho
 
   // The state after the machine has lost its power during a load.
   REQUIRE(target.database.OnOneConnection<void>(
-      [&](Session& session) { return MakeTables(session, SchemaVersion()); }));
+      [&](Session& session) { return MakeTables(session, NewestStep()); }));
   const auto refused = Migrate(target.database);
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.error().message, Contains("schema version 1") && Contains("incomplete"));
@@ -225,8 +226,15 @@ TEST_CASE("Load: a database that is in use, has live nodes or has tables is not 
   CHECK(DumpOf(target.database).parts == dumped.parts);
 }
 
+TEST_CASE("Dump: the head counts the steps of a newer release", "[host]") {
+  Target source;
+  source.Begin();
+  REQUIRE(source.database.Execute("INSERT INTO schema_steps VALUES (?, 0)", NewestStep() + 3));
+  CHECK(DumpOf(source.database).head.schema == NewestStep() + 3);
+}
+
 TEST_CASE("Load: an older schema is restored as it was, and can be migrated", "[host]") {
-  const int older = SchemaVersion() - 1;
+  const int older = kSchemaVersion - 1;
   Target source;
   REQUIRE(source.database.OnOneConnection<void>(
       [&](Session& session) { return MakeTables(session, older); }));
@@ -240,7 +248,7 @@ TEST_CASE("Load: an older schema is restored as it was, and can be migrated", "[
   const auto migrated = Migrate(target.database);
   REQUIRE(migrated);
   CHECK(migrated->from == older);
-  CHECK(migrated->to == SchemaVersion());
+  CHECK(migrated->to == NewestStep());
 }
 
 // The next statement was once sent through a connection that no longer existed.

@@ -27,11 +27,11 @@ TEST_CASE("Migrate: an empty database gets this program's version, and a second 
   INFO((first ? "" : first.error().message));
   REQUIRE(first);
   CHECK(first->from == 0);
-  CHECK(first->to == SchemaVersion());
+  CHECK(first->to == NewestStep());
   const auto second = Migrate(database);
   REQUIRE(second);
-  CHECK(second->from == SchemaVersion());
-  CHECK(second->to == SchemaVersion());
+  CHECK(second->from == NewestStep());
+  CHECK(second->to == NewestStep());
 }
 
 TEST_CASE("Migrate: only one of four daemons that start together changes the schema", "[host]") {
@@ -78,13 +78,24 @@ TEST_CASE("Migrate: a schema one version newer is used, two newer is refused", "
     REQUIRE(database.Execute("INSERT INTO schema_version VALUES (?, 0)", version));
     return Migrate(database);
   };
-  const auto newer = pretend(SchemaVersion() + 1);
+  const auto newer = pretend(kSchemaVersion + 1);
   REQUIRE(newer);
-  CHECK(newer->to == SchemaVersion() + 1);
-  const auto too_new = pretend(SchemaVersion() + 2);
+  CHECK(newer->to == std::max(kSchemaVersion + 1, NewestStep()));
+  const auto too_new = pretend(kSchemaVersion + 2);
   REQUIRE_FALSE(too_new);
   CHECK(too_new.error().code == Code::kConflict);
   CHECK_THAT(too_new.error().message, Contains("upgrade this sf-node"));
+}
+
+TEST_CASE("Migrate: schema_version stays at 24, and any number of later steps is used", "[host]") {
+  Database database(SharedMariaDb().FreshDatabase());
+  REQUIRE(Migrate(database));
+  CHECK(database.Query("SELECT MAX(version) FROM schema_version")->at(0).Integer(0) == 24);
+  REQUIRE(database.Execute("INSERT INTO schema_steps VALUES (?, 0)", NewestStep() + 5));
+  const auto newer = Migrate(database);
+  REQUIRE(newer);
+  CHECK(newer->from == NewestStep() + 5);
+  CHECK(newer->to == newer->from);
 }
 
 TEST_CASE("Migrate: a statement that fails is named with its version", "[host]") {
@@ -132,7 +143,7 @@ TEST_CASE("Migrate: a migration that was interrupted between any two statements 
   REQUIRE(Migrate(whole));
   const auto expected = SchemaOf(whole);
   std::vector<Break> breaks;
-  for (int version = 1; version <= SchemaVersion(); ++version) {
+  for (int version = 1; version <= NewestStep(); ++version) {
     for (std::size_t done = 1; done <= StatementsOf(version).size(); ++done) {
       breaks.push_back({version - 1, done});
     }
@@ -150,7 +161,8 @@ TEST_CASE("Migrate: a migration that was interrupted between any two statements 
         if (version > versions) todo.resize(statements);
         for (const std::string& statement : todo) TRY(session.ExecuteScript(statement));
         if (version > versions) break;
-        TRY(session.Execute("INSERT INTO schema_version VALUES (?, 0)", version));
+        const char* const table = version <= kSchemaVersion ? "schema_version" : "schema_steps";
+        TRY(session.Execute(fmt::format("INSERT INTO {} VALUES (?, 0)", table), version));
       }
       return {};
     }));
@@ -190,7 +202,7 @@ TEST_CASE("Migrate: waits for a table that somebody reads, and lets others read 
   INFO((done ? "" : done.error().message));
   REQUIRE(done);
   CHECK(done->from == older);
-  CHECK(done->to == SchemaVersion());
+  CHECK(done->to == NewestStep());
 }
 
 TEST_CASE("Migrate: text is Unicode compared byte by byte, whatever the server's default",

@@ -124,6 +124,9 @@ DANGLES = re.compile(r"\bfor \(.* : .*\)(->\w+|\.value\(\))\)")
 # Paths that only exist on one developer's machine.
 PRIVATE_PATH = re.compile(r"(?<![\w.$}])/(home|Users|wor[k]|root)/[\w.]")
 
+# Daemons of release 0.1.0 must work after these steps of the schema: see node/store/schema.h.
+FIRST_ADDING_STEP = 24
+
 FOLDERS = ("node", "gossip", "compute", "net", "images", "templates", "tests", "vagrant")
 
 
@@ -217,10 +220,30 @@ def check_file(path, text):
         yield 1, "Manager, Helper and Util name nothing: say what it is"
     if path.endswith((".h", ".cc")):
         yield from check_cpp(path, text)
+    if (step := re.fullmatch(r"node/store/schema/(\d+)\.sql", path)) and int(step[1]) >= FIRST_ADDING_STEP:
+        yield from check_step(text)
     if path.endswith(".json"):
         yield from check_json(text)
     if path.endswith((".js", ".html")):
         yield from check_page(lines)
+
+
+def check_step(text):
+    """Checks that a step of the schema only adds what an older daemon can ignore."""
+    text = re.sub(r"--.*|'[^'\n]*'", "", text)
+    for statement in re.finditer(r"\S[^;]*;?", text):
+        number = text[:statement.start()].count("\n") + 1
+        words = " ".join(statement[0].upper().split())
+        if altered := re.match(r"ALTER TABLE \S+ (.*)", words):
+            for change in re.split(", ?", re.sub(r"\([^()]*\)", "", altered[1])):
+                if not change.startswith(("ADD COLUMN ", "ADD KEY ")) or " UNIQUE" in change:
+                    yield number, "older daemons use this table: only ADD COLUMN and ADD KEY are allowed"
+                elif "NOT NULL" in change and "DEFAULT" not in change:
+                    yield number, "older daemons do not fill this column: give it a default"
+        elif not words.startswith(("CREATE TABLE ", "INSERT INTO ")):
+            yield number, "a step must only add: use CREATE TABLE, ALTER TABLE or INSERT INTO"
+        if words.count("REFERENCES") > len(re.findall("ON DELETE (CASCADE|SET NULL)", words)):
+            yield number, "older daemons could not delete the row that this refers to: add ON DELETE CASCADE"
 
 
 def check_page(lines):

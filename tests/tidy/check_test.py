@@ -29,6 +29,16 @@ class Rules(unittest.TestCase):
         self.catches("SPDX", "tests/run", "#!/bin/bash\necho\n")
         self.passes("node/x.sql", "-- SPDX-License-Identifier: Apache-2.0\n")
 
+    def test_a_step_of_the_schema_that_older_daemons_cannot_ignore(self):
+        path, head = "node/store/schema/025.sql", "-- SPDX-License-Identifier: Apache-2.0\n"
+        self.catches("only add", path, head + "DROP TABLE ports;\n")
+        self.catches("only ADD", path, head + "ALTER TABLE t ADD COLUMN a INT, DROP COLUMN b;\n")
+        self.catches("only ADD", path, head + "ALTER TABLE t ADD UNIQUE KEY k (a);\n")
+        self.catches("default", path, head + "ALTER TABLE t ADD COLUMN a INT NOT NULL;\n")
+        self.catches("CASCADE", path, head + "CREATE TABLE u (a INT, FOREIGN KEY (a) REFERENCES t (a));\n")
+        adding = "ALTER TABLE t ADD COLUMN a CHAR(4) NOT NULL DEFAULT ';,',\n  ADD KEY k (a, b);\n"
+        self.passes(path, head + adding)
+
     def test_a_header_needs_pragma_once(self):
         self.catches("#pragma once", "node/x.h", HEAD)
         self.passes("node/x.h", HEAD + "#pragma once\n")

@@ -67,6 +67,16 @@ TEST_CASE("Backup: a backup can be checked, and then read part by part") {
   CHECK_FALSE(reader.Next().value());
 }
 
+TEST_CASE("Backup: steps that the head does not count are found in the rows") {
+  const std::vector<json> parts = {
+      {{"table", "schema_steps"}, {"columns", json::array({"step", "applied_at"})}},
+      json::array({"25", "1.5"}),
+      json::array({"26", "2.5"}),
+      {{"table", "uploads"}, {"columns", json::array({"size"})}},
+      json::array({"99"})};
+  CHECK(CheckBackup(FileOf(Written(parts)).get()).value().schema == 26);
+}
+
 TEST_CASE("Backup: a truncated backup is refused") {
   const std::string text = Written();
   for (std::size_t size = 0; size < text.size(); ++size) {
