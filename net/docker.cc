@@ -56,6 +56,12 @@ T Member(const json& body, const char* pointer, T otherwise) {
   return fits ? value.get<T>() : otherwise;
 }
 
+/// The filter of a list, for its URL.
+std::string OfCluster(const std::string& cluster_id) {
+  const json filter = {{"label", {fmt::format("{}={}", kClusterLabel, cluster_id)}}};
+  return PercentEncoded(filter.dump());
+}
+
 std::string Label(const json& body, const char* label) {
   const json labels =
       body.is_object() ? body.value(json::json_pointer("/Config/Labels"), json()) : json();
@@ -183,14 +189,17 @@ Result<bool> Docker::EnsureImage(const std::string& name, const std::string& tar
   return true;
 }
 
-Result<bool> Docker::RemoveImage(const std::string& name) {
-  const std::string what = fmt::format("image {}", name);
-  const auto is = Call(what, {.url = fmt::format("/images/{}/json", name)});
-  if (!is && is.error().code == Code::kNotFound) return false;
-  if (!is) return tl::unexpected(is.error());
-  if (Label(json::parse(is->body, nullptr, false), kClusterLabel) != cluster_id_) return false;
-  TRY(Call(what, {.method = "DELETE", .url = fmt::format("/images/{}", name)}));
-  return true;
+Result<std::vector<std::string>> Docker::RemoveImages() {
+  const auto listed =
+      TRY(Call("list of images", {.url = "/images/json?filters=" + OfCluster(cluster_id_)}));
+  std::vector<std::string> names;
+  for (const json& image : json::parse(listed.body, nullptr, false)) {
+    auto name = Member<std::string>(image, "/RepoTags/0", "<none>");
+    if (name.starts_with("<none>")) name = Member<std::string>(image, "/Id", "");
+    TRY(Call("image " + name, {.method = "DELETE", .url = "/images/" + name}));
+    names.push_back(std::move(name));
+  }
+  return names;
 }
 
 Result<Docker::Found> Docker::Find(const std::string& name) {
@@ -245,10 +254,9 @@ Result<Container> Docker::Create(const ContainerSpec& spec, const std::string& b
 }
 
 Result<std::vector<std::string>> Docker::List() {
-  const json filter = {{"label", {fmt::format("{}={}", kClusterLabel, cluster_id_)}}};
-  const auto response = TRY(Call(
-      "list of containers",
-      {.url = fmt::format("/containers/json?all=true&filters={}", PercentEncoded(filter.dump()))}));
+  const auto response =
+      TRY(Call("list of containers",
+               {.url = "/containers/json?all=true&filters=" + OfCluster(cluster_id_)}));
   const json body = json::parse(response.body, nullptr, false);
   std::vector<std::string> names;
   for (const json& each : body) {

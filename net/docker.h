@@ -47,8 +47,9 @@ class Docker {
   Result<bool> EnsureImage(const std::string& name, const std::string& tar,
                            const std::vector<std::string>& entrypoint);
 
-  /// Returns whether it existed and was made by this cluster. kConflict if a container uses it.
-  Result<bool> RemoveImage(const std::string& name);
+  /// Removes the images that this cluster made, with any release, and returns their names.
+  /// kConflict if a container uses one.
+  Result<std::vector<std::string>> RemoveImages();
 
   /// Runs the container. It is left alone if it runs as specified, and created again otherwise.
   Result<Container> Ensure(const ContainerSpec& spec);

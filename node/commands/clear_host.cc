@@ -27,13 +27,12 @@ Result<void> CheckEmpty(const Config& config, const std::string& cluster_id) {
 }
 
 /// Stopped first, because sf-services would restore its links.
-Result<void> StopServices(const reconcile::ServicesSettings& settings, net::Docker& docker,
-                          std::vector<std::string>& done) {
+Result<void> StopServices(net::Docker& docker, std::vector<std::string>& done) {
   for (const std::string& name : TRY(docker.List())) {
     TRY(docker.Remove(name));
     done.push_back("container " + name);
   }
-  if (TRY(docker.RemoveImage(settings.image))) done.push_back("image " + settings.image);
+  for (const std::string& name : TRY(docker.RemoveImages())) done.push_back("image " + name);
   return {};
 }
 
@@ -80,7 +79,7 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
   // Without Docker, there are no containers to stop.
   if (std::filesystem::exists(settings.docker_socket)) {
     net::Docker docker(settings.docker_socket, secrets->cluster_id);
-    TRY(StopServices(settings, docker, done));
+    TRY(StopServices(docker, done));
   }
   TRY(reconcile::ClearEgress(settings));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));

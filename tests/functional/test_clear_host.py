@@ -49,7 +49,8 @@ class ClearHost(unittest.TestCase):
         self.assertIn(made["uuid"], kept.stderr)
         self.assertIn(made["uuid"], "".join(self.node.domains()))
 
-        self.node.start()
+        self.node.start({"SERVICES_IMAGE": "parting:2"})  # as after an upgrade
+        wait_for(lambda: "parting:2" in self.bed.run("h3", "docker", "ps"), 60, "the new image runs", self.node.tail)
         client.call("DELETE", f"/instances/{made['uuid']}")
         client.wait(made["uuid"], "deleted")
         self.node.stop()
