@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_CXX_FLAGS_RELEASE -O2 CACHE STRING "At -O3 g++ 12 takes parts of strings for uninitialised.")
-project(shakenfist VERSION 0.1.0 LANGUAGES CXX
+project(shakenfist VERSION 0.2.0 LANGUAGES CXX
         DESCRIPTION "A deliberately minimal cloud: one daemon, libvirt, VXLAN and MySQL")
+include(templates/package/version.cmake)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -20,6 +21,14 @@ if(SF_SANITIZE)
   add_link_options(-fsanitize=${SF_SANITIZE})
 endif()
 
+# The flags of Debian 13's dpkg-buildflags with hardening=+all. Debian's compiler makes PIE by default.
+if(CMAKE_BUILD_TYPE MATCHES "Rel")
+  add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection
+                      -Wformat -Werror=format-security
+                      $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-fcf-protection>)
+  add_link_options(LINKER:-z,relro,-z,now)
+endif()
+
 find_program(SF_CCACHE ccache)
 if(SF_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${SF_CCACHE})
@@ -29,21 +38,24 @@ find_package(CLI11 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL REQUIRED)
-find_package(prometheus-cpp REQUIRED COMPONENTS core)
 find_package(wslay REQUIRED)
-pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
-pkg_check_modules(LIBVIRT REQUIRED IMPORTED_TARGET libvirt)
-pkg_check_modules(NETLINK REQUIRED IMPORTED_TARGET libnl-3.0 libnl-nf-3.0)
-pkg_check_modules(NFTABLES REQUIRED IMPORTED_TARGET libnftables)
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
-pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
-pkg_check_modules(CATCH2 REQUIRED IMPORTED_TARGET catch2)
+option(SF_CLIENT_ONLY "Build only sf, which needs none of the libraries of a node")
+if(NOT SF_CLIENT_ONLY)
+  find_package(spdlog REQUIRED)
+  find_package(prometheus-cpp REQUIRED COMPONENTS core)
+  pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
+  pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
+  pkg_check_modules(LIBVIRT REQUIRED IMPORTED_TARGET libvirt)
+  pkg_check_modules(NETLINK REQUIRED IMPORTED_TARGET libnl-3.0 libnl-nf-3.0)
+  pkg_check_modules(NFTABLES REQUIRED IMPORTED_TARGET libnftables)
+  pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
+  pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
+  pkg_check_modules(CATCH2 REQUIRED IMPORTED_TARGET catch2)
+endif()
 
 # Options of all our targets. Paths of includes begin at the top of the source tree.
 add_library(sf_options INTERFACE)
@@ -56,9 +68,8 @@ target_compile_options(sf_options INTERFACE
 # paths, so a compiler cache would find nothing in another checkout. A file is compiled alone if some program replaces
 # it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 1 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
-set(SF_STANDS_ALONE gossip/advert_codec.cc net/ping.cc node/api/openapi.cc node/daemon.cc
-  node/daemon_settings.cc node/options/command_line.cc node/options/config_options.cc node/base/test_point.cc
-  node/store/schema.cc)
+set(SF_STANDS_ALONE gossip/advert_codec.cc net/ping.cc node/api/openapi.cc node/base/release.cc
+  node/base/test_point.cc node/options/command_line.cc node/store/schema.cc)
 function(sf_library name)
   set(alone "")
   set(batch "")
@@ -87,12 +98,14 @@ endfunction()
 
 # In the order of dependencies: a target may only link targets that are listed above it.
 add_subdirectory(node/base)
-add_subdirectory(templates)
-add_subdirectory(gossip)
-add_subdirectory(compute)
-add_subdirectory(images)
-add_subdirectory(net)
-add_subdirectory(node)
 add_subdirectory(node/cli)
-add_subdirectory(tests)
+if(NOT SF_CLIENT_ONLY)
+  add_subdirectory(templates)
+  add_subdirectory(gossip)
+  add_subdirectory(compute)
+  add_subdirectory(images)
+  add_subdirectory(net)
+  add_subdirectory(node)
+  add_subdirectory(tests)
+endif()
 add_subdirectory(templates/package)

@@ -31,25 +31,24 @@ target_link_libraries(sf_daemon
 
 add_subdirectory(commands)
 
-add_executable(sf-node main.cc)
-target_link_libraries(sf-node PRIVATE sf_commands)
+add_library(sf_main OBJECT main.cc)
+target_link_libraries(sf_main PUBLIC sf_commands)
+add_executable(sf-node)
+target_link_libraries(sf-node PRIVATE sf_main)
 # Runs beside the daemon, in a container.
 add_dependencies(sf-node sf-services)
 
 # The same daemon for tests that kill it between two steps of its work.
-add_executable(sf-node-crashable EXCLUDE_FROM_ALL main.cc base/armed_test_point.cc)
-target_link_libraries(sf-node-crashable PRIVATE sf_commands)
+add_executable(sf-node-crashable EXCLUDE_FROM_ALL base/armed_test_point.cc)
+target_link_libraries(sf-node-crashable PRIVATE sf_main)
 add_dependencies(sf-node-crashable sf-services)
 
 # For the tests of upgrades: a daemon that looks like the next release to the nodes beside it. The files that differ
 # are compiled again, and the linker finds them before those in the libraries.
-add_executable(sf-node-next EXCLUDE_FROM_ALL
-  main.cc options/command_line.cc options/config_options.cc daemon.cc daemon_settings.cc store/schema.cc
-  ../gossip/advert_codec.cc)
-set_target_properties(sf-node-next PROPERTIES SF_NEXT_RELEASE ON)
+add_executable(sf-node-next EXCLUDE_FROM_ALL base/release.cc store/schema.cc ../gossip/advert_codec.cc)
 file(GLOB next_steps ${PROJECT_SOURCE_DIR}/tests/functional/next_release/*.sql)
 sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/next ${SF_SCHEMA_SQL} ${next_steps})
 target_include_directories(sf-node-next PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/next)
-target_compile_definitions(sf-node-next PRIVATE SF_NEXT_RELEASE)
-target_link_libraries(sf-node-next PRIVATE sf_commands CLI11::CLI11 PkgConfig::SYSTEMD)
+target_compile_definitions(sf-node-next PRIVATE SF_NEXT_RELEASE SF_RELEASE="${PROJECT_VERSION}-next")
+target_link_libraries(sf-node-next PRIVATE sf_main)
 add_dependencies(sf-node-next sf-services)

@@ -18,6 +18,7 @@
 #include "net/services_spec.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
+#include "node/base/release.h"
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_metrics.h"
 #include "node/daemon_settings.h"
@@ -242,7 +243,7 @@ Result<void> Daemon::JoinCluster() {
   settings.address = address(config_.node_ip, config_.gossip_port);
   settings.keys = *keys_.Read();
   settings.memory = config_.storage_path;
-  settings.identity = {.version = SF_VERSION,
+  settings.identity = {.version = ThisRelease(),
                        .api_port = static_cast<std::uint16_t>(config_.api_port),
                        .mesh_ip = settings.address.ip,
                        .zone = config_.zone,

@@ -11,6 +11,7 @@
 #include "compute/kvm_probe.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
+#include "node/base/release.h"
 #include "node/cluster/database_hosts.h"
 
 namespace sf {
@@ -183,7 +184,7 @@ NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t
   node.ip = config.node_ip;
   node.fqdn = config.node_name;
   node.zone = config.zone;
-  node.release = SF_VERSION;
+  node.release = ThisRelease();
   node.gossip_port = config.gossip_port;
   node.key_ring = Fingerprint(keys);
   node.limit = OfferedRoom(config, reclaimable);

@@ -16,6 +16,7 @@
 #include <system_error>
 
 #include "compute/capacity.h"
+#include "node/base/release.h"
 
 namespace sf {
 namespace {
@@ -84,7 +85,7 @@ void AddProcess(Metrics& metrics) {
 
 void AddHostMetrics(Metrics& metrics, const Config& config) {
   metrics.Gauge("shakenfist_build_info", "1; its labels say which release the daemon is of.",
-                [] { return 1; }, {{"version", SF_VERSION}});
+                [] { return 1; }, {{"version", ThisRelease()}});
   AddProcess(metrics);
   metrics.AddSteps();
   const auto disk = [&](const char* name, const char* help, auto figure) {

@@ -43,13 +43,18 @@ packages() {
   [ $# -gt 0 ] || set -- build run page package quickstart test
   for group; do
     case $group in
-      build) tr -s ' \n' '\n' <<'LIST'
-        g++ cmake ninja-build ccache pkg-config git
-        catch2 libarchive-dev libbrotli-dev libcli11-dev libcpp-httplib-dev libcpp-jwt-dev
-        libcurl4-openssl-dev libexpected-dev libfmt-dev libkainjow-mustache-dev libmsgpack-cxx-dev
-        libmysqlcppconn-dev libnftables-dev libnl-3-dev libnl-nf-3-dev libsodium-dev
-        libspdlog-dev libssl-dev libsystemd-dev libuv1-dev libvirt-dev nlohmann-json3-dev
-        libwslay-dev prometheus-cpp-dev zlib1g-dev
+      # To build only sf.
+      client) tr -s ' \n' '\n' <<'LIST'
+        g++ cmake ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
+        libsodium-dev libssl-dev libwslay-dev nlohmann-json3-dev
+LIST
+      ;;
+      build)
+        packages client
+        tr -s ' \n' '\n' <<'LIST'
+        ccache git catch2 libarchive-dev libbrotli-dev libcpp-httplib-dev libcpp-jwt-dev
+        libkainjow-mustache-dev libmsgpack-cxx-dev libmysqlcppconn-dev libnftables-dev libnl-3-dev
+        libnl-nf-3-dev libspdlog-dev libsystemd-dev libuv1-dev libvirt-dev prometheus-cpp-dev zlib1g-dev
 LIST
       ;;
       run)
@@ -70,7 +75,7 @@ LIST
 LIST
       ;;
       package) tr -s ' \n' '\n' <<'LIST'
-        dpkg-dev help2man
+        dpkg-dev file help2man
 LIST
       ;;
       # For several hosts on one machine, and the small guest.

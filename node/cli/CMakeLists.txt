@@ -30,8 +30,7 @@ sf_library(sf_cli
   upload.cc
   verb.cc
   viewer.cc)
-target_link_libraries(sf_cli PUBLIC sf_base PRIVATE PkgConfig::SODIUM)
+target_link_libraries(sf_cli PUBLIC sf_common PRIVATE PkgConfig::SODIUM)
 
 add_executable(sf main.cc)
-target_compile_definitions(sf PRIVATE SF_VERSION="${PROJECT_VERSION}")
 target_link_libraries(sf PRIVATE sf_cli CLI11::CLI11)

@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "node/base/line_end.h"
+#include "node/base/release.h"
 #include "node/cli/api_client.h"
 #include "node/cli/completion.h"
 #include "node/cli/login.h"
@@ -129,7 +130,7 @@ void AddAll(CLI::App& app, CommandLine& line) {
   app.fallthrough();
   app.require_subcommand(1);
   app.footer(kFooter);
-  app.set_version_flag("--version", "sf " SF_VERSION);
+  app.set_version_flag("--version", "sf " + ThisRelease());
   app.add_option("--apiurl", line.flags.url,
                  "URL of any node's API, like https://192.0.2.11:13000");
   app.add_option("--namespace", line.flags.name_space, "Namespace to log in to");
@@ -249,7 +250,7 @@ int PrintCandidates(const std::vector<std::string>& words) {
 int Dispatch(const CLI::App& app, const CommandLine& line) {
   const std::string noun = app.get_subcommands().front()->get_name();
   if (noun == "version") {
-    fmt::print("sf {}\n", SF_VERSION);
+    fmt::print("sf {}\n", ThisRelease());
     return 0;
   }
   if (noun == "completion") {

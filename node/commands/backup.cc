@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/base/file.h"
+#include "node/base/release.h"
 #include "node/daemon_settings.h"
 #include "node/store/dump.h"
 #include "node/store/schema.h"
@@ -44,7 +45,7 @@ Result<BackupDone> WriteTo(std::FILE* file, const Config& config) {
   TRY(store::Dump(
       database,
       [&](const store::DumpHead& head) {
-        done.head = {head.schema, head.cluster_id, SF_VERSION, head.taken_at};
+        done.head = {head.schema, head.cluster_id, ThisRelease(), head.taken_at};
         return writer.Begin(done.head);
       },
       [&](const store::DumpPart& part) { return writer.Add(part); }));

@@ -40,7 +40,7 @@ std::string ToRow(const json& member, double now) {
   const std::string name = member.at("name").get<std::string>() + (member.at("self") ? " *" : "");
   const json& round_trip = member.at("round_trip_ms");
   return fmt::format(
-      "{:<20} {:<21} {:<12} {:>5} {:>4} {:<16} {:<10} {:>8} {:>9} {:>14} {:>11}\n", name,
+      "{:<20} {:<21} {:<12} {:>5} {:>4} {:<16} {:<14} {:>8} {:>9} {:>14} {:>11}\n", name,
       fmt::format("{}:{}", member.at("address").get<std::string>(), member.at("port").get<int>()),
       member.at("state").get<std::string>(), ToAge(now - member.at("since").get<double>()),
       member.at("incarnation").get<std::uint64_t>(),
@@ -88,7 +88,7 @@ Result<json> FetchMembers(const std::filesystem::path& storage) {
 
 std::string ToMembersTable(const json& members, double now) {
   std::string table = fmt::format(
-      "{:<20} {:<21} {:<12} {:>5} {:>4} {:<16} {:<10} {:>8} {:>9} {:>14} {:>11}\n", "NAME",
+      "{:<20} {:<21} {:<12} {:>5} {:>4} {:<16} {:<14} {:>8} {:>9} {:>14} {:>11}\n", "NAME",
       "ADDRESS", "STATE", "FOR", "INC", "ROLE", "RELEASE", "RTT", "CPUS", "MEMORY MB", "DISK GB");
   for (const json& member : members) table += ToRow(member, now) + ToEvidence(member);
   return table;

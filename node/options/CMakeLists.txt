@@ -10,6 +10,4 @@ sf_library(sf_config
   option_names.cc
   shared_options.cc
   sql_url.cc)
-target_compile_definitions(sf_config PUBLIC
-  SF_VERSION="$<IF:$<BOOL:$<TARGET_PROPERTY:SF_NEXT_RELEASE>>,${PROJECT_VERSION}-next,${PROJECT_VERSION}>")
 target_link_libraries(sf_config PUBLIC sf_base sf_images PRIVATE sf_net CLI11::CLI11)

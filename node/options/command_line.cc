@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "node/base/release.h"
 #include "node/options/config_options.h"
 #include "node/options/default_file.h"
 #include "node/options/option_names.h"
@@ -178,7 +179,7 @@ Result<void> CheckSecrets(const Settings& settings) {
 Result<CommandLine> ReadCommandLine(const std::vector<std::string>& arguments) {
   CommandLine line;
   CLI::App app("The daemon of Shaken Fist, a deliberately minimal cloud.", "sf-node");
-  app.set_version_flag("--version", "sf-node " SF_VERSION);
+  app.set_version_flag("--version", "sf-node " + ThisRelease());
   app.get_formatter()->column_width(34);
   app.allow_extras();
   app.require_subcommand(0, 1);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "node/base/number.h"
+#include "node/base/release.h"
 #include "node/base/reserved_netblocks.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
@@ -383,7 +384,7 @@ std::vector<ConfigOption> NetworkOptions() {
        "gateway of their network.",
        "", SetPublishAddress},
       {"SERVICES_IMAGE", "NAME", "The Docker image of the network services. The node builds it.",
-       "shakenfist-services:" SF_VERSION, Text(&Config::services_image, IsNotEmpty)},
+       "shakenfist-services:" + ThisVersion(), Text(&Config::services_image, IsNotEmpty)},
       {"DNS_SERVER", "ADDRESS", "The DNS server that instances in networks with NAT get by DHCP.",
        "the host's own; behind a local stub, the one that the stub asks",
        Text(&Config::dns_server, IsIpv4OrEmpty), HostDnsServer},

@@ -15,7 +15,7 @@ struct ConfigOption {
   std::string_view name;   ///< NODE_IP: --node-ip, SHAKENFIST_NODE_IP, NODE_IP=
   std::string_view value;  ///< The placeholder for the value in the help.
   std::string_view help;
-  std::string_view default_text;  ///< The value itself, or with `find` what the help says of it.
+  std::string default_text;  ///< The value itself, or with `find` what the help says of it.
   std::function<Result<void>(Config&, const std::string&)> set;
   /// Finds the default if it depends on the host or on previous options.
   Result<std::string> (*find)(const HostFacts&, const Config&) = nullptr;

@@ -1,42 +1,61 @@
 # SPDX-License-Identifier: Apache-2.0
-# The files that `cmake --install` installs, and the Debian package:
+# The files that `cmake --install` installs, and the Debian packages shakenfist and shakenfist-client:
 #   cmake --preset release && cmake --build --preset release --target deb
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+  return()
+endif()
 include(GNUInstallDirs)
+find_program(HELP2MAN help2man REQUIRED)
 set(SF_MADE ${CMAKE_CURRENT_BINARY_DIR}/made)
-file(MAKE_DIRECTORY ${SF_MADE})
+set(CPACK_PACKAGE_CONTACT "Shaken Fist maintainers <shakenfist@localhost>")
 
-# made(FILE COMMAND...): writes the output of COMMAND to FILE, again when the program has changed.
-function(made file)
-  add_custom_command(OUTPUT ${SF_MADE}/${file} COMMAND ${ARGN} > ${SF_MADE}/${file}
-                     DEPENDS sf-node sf VERBATIM)
-  set_property(GLOBAL APPEND PROPERTY SF_MADE_FILES ${SF_MADE}/${file})
+add_custom_target(package_files ALL)
+# Unlike CPack's own target, package, this one does not build the tests. It leaves no packages of other commits.
+add_custom_target(deb COMMAND find . -maxdepth 1 -name "shakenfist*.deb" -delete
+                  COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${CMAKE_BINARY_DIR}
+                  DEPENDS package_files VERBATIM)
+
+# made(FILE SOURCE COMMAND...): writes the output of COMMAND to FILE, again when SOURCE has changed.
+function(made file source)
+  add_custom_command(OUTPUT ${SF_MADE}/${file} COMMAND ${ARGN} > ${SF_MADE}/${file} DEPENDS ${source} VERBATIM)
+  target_sources(package_files PRIVATE ${SF_MADE}/${file})
 endfunction()
 
-# Programs print their own descriptions. Only programs that are installed are built for this, no tests.
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  find_program(HELP2MAN help2man REQUIRED)
-  made(sf $<TARGET_FILE:sf> completion bash)
-  made(_sf $<TARGET_FILE:sf> completion zsh)
-  made(sf-node.8 ${HELP2MAN} --no-info --no-discard-stderr --section 8
-       --name "daemon of the Shaken Fist cloud" $<TARGET_FILE:sf-node>)
-  made(sf.1 ${HELP2MAN} --no-info --no-discard-stderr
-       --name "command line of the Shaken Fist cloud" $<TARGET_FILE:sf>)
-  foreach(text sf-node.8 sf.1 changelog)
-    set(from ${SF_MADE}/${text})
-    if(text STREQUAL "changelog")
-      set(from ${CMAKE_CURRENT_SOURCE_DIR}/changelog)
-    endif()
-    add_custom_command(OUTPUT ${SF_MADE}/${text}.gz COMMAND gzip -9nc ${from} > ${SF_MADE}/${text}.gz
-                       DEPENDS ${from} VERBATIM)
-    set_property(GLOBAL APPEND PROPERTY SF_MADE_FILES ${SF_MADE}/${text}.gz)
-  endforeach()
-  get_property(made_files GLOBAL PROPERTY SF_MADE_FILES)
-  add_custom_target(package_files ALL DEPENDS ${made_files})
-  # Unlike CPack's own target, package, this one does not build the tests.
-  add_custom_target(deb COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${CMAKE_BINARY_DIR}
-                    DEPENDS sf-node sf sf-services package_files VERBATIM)
+function(compressed file)
+  made(${file}.gz ${SF_MADE}/${file} gzip -9nc ${SF_MADE}/${file})
+endfunction()
 
-  install(TARGETS sf-node sf RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+# Programs print their own descriptions.
+function(manual_page program section what)
+  made(${program}.${section} ${program} ${HELP2MAN} --no-info --no-discard-stderr --section ${section}
+       --name "${what} of the Shaken Fist cloud" $<TARGET_FILE:${program}>)
+  compressed(${program}.${section})
+endfunction()
+
+# Both packages have sf, so that one file installs or upgrades a node.
+function(install_sf package overrides)
+  install(TARGETS sf RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+  install(FILES ${SF_MADE}/sf.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+  install(FILES ${SF_MADE}/sf DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
+  install(FILES ${SF_MADE}/_sf DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
+  install(FILES copyright ${SF_MADE}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package})
+  install(FILES ${overrides} DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME ${package})
+endfunction()
+
+configure_file(changelog.in ${SF_MADE}/changelog @ONLY)
+compressed(changelog)
+made(sf sf $<TARGET_FILE:sf> completion bash)
+made(_sf sf $<TARGET_FILE:sf> completion zsh)
+manual_page(sf 1 "command line")
+
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME client)
+install_sf(shakenfist-client lintian-overrides-client)
+
+if(NOT SF_CLIENT_ONLY)
+  set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME node)
+  install_sf(shakenfist lintian-overrides)
+  manual_page(sf-node 8 daemon)
+  install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(TARGETS sf-services RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
   install(PROGRAMS ${CMAKE_SOURCE_DIR}/templates/wsrep_sst_shakenfist DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
   install(FILES ${CMAKE_SOURCE_DIR}/templates/sf-node.service ${CMAKE_SOURCE_DIR}/templates/sf-database.service
@@ -44,18 +63,13 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   install(FILES sysctl.conf DESTINATION lib/sysctl.d RENAME 60-shakenfist.conf)
   install(FILES modules-load.conf DESTINATION lib/modules-load.d RENAME shakenfist.conf)
   install(FILES ${SF_MADE}/sf-node.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
-  install(FILES ${SF_MADE}/sf.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
-  install(FILES ${SF_MADE}/sf DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
-  install(FILES ${SF_MADE}/_sf DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
-  install(FILES copyright ${SF_MADE}/changelog.gz ${CMAKE_SOURCE_DIR}/README.md
-          DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
+  install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(FILES ${CMAKE_SOURCE_DIR}/templates/monitoring/alerts.yml ${CMAKE_SOURCE_DIR}/templates/monitoring/grafana.json
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist/examples)
-  install(FILES lintian-overrides DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME shakenfist)
 endif()
 
-# Its dependencies are in the one list of packages. The first three machines carry the database, which
+# A node's dependencies are in the one list of packages. The first three machines carry the database, which
 # needs only the core of MariaDB, and Galera for the copies.
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/vagrant/provision.sh packages run
                 OUTPUT_VARIABLE packages COMMAND_ERROR_IS_FATAL ANY)
@@ -76,27 +90,38 @@ list(FILTER suggested INCLUDE REGEX "^mariadb-(server|client)$")
 list(APPEND suggested novnc)
 list(FILTER packages EXCLUDE REGEX "^(mariadb-.*|galera-4|socat)$")
 list(TRANSFORM packages REPLACE "^docker.io$" "docker.io | docker-ce")
-list(JOIN packages ", " CPACK_DEBIAN_PACKAGE_DEPENDS)
-list(JOIN recommended ", " CPACK_DEBIAN_PACKAGE_RECOMMENDS)
-list(JOIN suggested ", " CPACK_DEBIAN_PACKAGE_SUGGESTS)
+list(JOIN packages ", " CPACK_DEBIAN_NODE_PACKAGE_DEPENDS)
+list(JOIN recommended ", " CPACK_DEBIAN_NODE_PACKAGE_RECOMMENDS)
+list(JOIN suggested ", " CPACK_DEBIAN_NODE_PACKAGE_SUGGESTS)
 
-set(CPACK_GENERATOR DEB)
-set(CPACK_PACKAGE_NAME shakenfist)
-set(CPACK_PACKAGE_CONTACT "Shaken Fist maintainers <shakenfist@localhost>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "minimal cloud of virtual machines")
-set(CPACK_PACKAGE_DESCRIPTION
+set(CPACK_DEBIAN_NODE_PACKAGE_NAME shakenfist)
+# Without Conflicts, for which apt would remove a node when somebody installs the client there.
+set(CPACK_DEBIAN_NODE_PACKAGE_REPLACES shakenfist-client)
+set(CPACK_DEBIAN_NODE_PACKAGE_CONTROL_EXTRA
+    ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
+    ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
+set(CPACK_DEBIAN_NODE_DESCRIPTION
 "One daemon, sf-node, turns Linux machines into a place to run virtual
 machines, through a small HTTP API: libvirt for the machines, VXLAN for their
 networks, MySQL for what lasts. All nodes are alike, and find each other. The
 package also has sf, the command line.")
+
+set(CPACK_DEBIAN_CLIENT_PACKAGE_RECOMMENDS "ca-certificates, openssh-client")
+set(CPACK_DEBIAN_CLIENT_DESCRIPTION
+"This package has only sf, the command line, for machines that use a cluster
+and are no nodes of it. The package shakenfist makes a machine a node.")
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_DEB_COMPONENT_INSTALL ON)
+set(CPACK_PACKAGE_NAME shakenfist)
+set(CPACK_PACKAGE_VERSION ${SF_PACKAGE_VERSION})
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "minimal cloud of virtual machines")
+set(CPACK_DEBIAN_CLIENT_PACKAGE_SOURCE shakenfist)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
-    ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
-    ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 include(CPack)
