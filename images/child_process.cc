@@ -18,6 +18,7 @@ extern "C" {  // missing in glibc 2.36
 #include <system_error>
 
 #include "node/base/check.h"
+#include "node/base/file_descriptor.h"
 
 namespace sf::images {
 namespace {
@@ -93,11 +94,21 @@ bool Drain(int descriptor, std::string& text) {
   return got > 0 || (got < 0 && (errno == EINTR || errno == EAGAIN));
 }
 
-/// Collects the child's output until it has closed both streams. Exceeding a limit is an error.
-Result<void> Collect(Pipe& output, Pipe& errors, const ChildLimits& limits,
+/// Does not reap the child, so its process group stays reserved.
+bool HasEnded(pid_t child) {
+  siginfo_t info{};
+  return ::waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+         info.si_pid != 0;
+}
+
+/// Collects the child's output until it has closed both streams and has ended. A program that logs
+/// to a file closes them long before its end. Exceeding a limit is an error.
+Result<void> Collect(pid_t child, Pipe& output, Pipe& errors, const ChildLimits& limits,
                      const std::stop_token& stop, std::string& out, std::string& err) {
   const auto deadline = Clock::now() + limits.deadline;
-  while (output.read_end >= 0 || errors.read_end >= 0) {
+  const FileDescriptor end(::pidfd_open(child, 0));
+  const auto may_write = [&] { return output.read_end >= 0 || errors.read_end >= 0; };
+  while (may_write() || !HasEnded(child)) {
     if (stop.stop_requested()) return Fail(Code::kUnavailable, "it was cancelled");
     if (Clock::now() >= deadline) {
       return Fail(Code::kTimeout, "it took longer than {} s", limits.deadline.count());
@@ -106,8 +117,9 @@ Result<void> Collect(Pipe& output, Pipe& errors, const ChildLimits& limits,
       return Fail(Code::kTooLarge, "it wrote more than {} bytes", limits.output);
     }
     // poll() skips negative descriptors, which are those of streams that have ended.
-    std::array<pollfd, 2> streams = {pollfd{output.read_end, POLLIN, 0},
-                                     pollfd{errors.read_end, POLLIN, 0}};
+    std::array<pollfd, 3> streams = {pollfd{output.read_end, POLLIN, 0},
+                                     pollfd{errors.read_end, POLLIN, 0},
+                                     pollfd{may_write() ? -1 : end.get(), POLLIN, 0}};
     ::poll(streams.data(), streams.size(), static_cast<int>(kStopCheck.count()));
     if (streams[0].revents != 0 && !Drain(output.read_end, out)) output.CloseRead();
     if (streams[1].revents != 0 && !Drain(errors.read_end, err)) errors.CloseRead();
@@ -116,12 +128,8 @@ Result<void> Collect(Pipe& output, Pipe& errors, const ChildLimits& limits,
   return {};
 }
 
-/// The exit status of `child`. It has closed its streams, so it is about to end, or is killed.
+/// Kills all that is left of `child` and its process group, and returns its exit status.
 int Reap(pid_t child) {
-  const int handle = ::pidfd_open(child, 0);
-  pollfd end = {handle, POLLIN, 0};
-  ::poll(&end, 1, 1000);
-  if (handle >= 0) ::close(handle);
   ::kill(-child, SIGKILL);  // Until waitpid(), the group id stays reserved.
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
@@ -172,8 +180,7 @@ Result<std::string> RunChild(const std::vector<std::string>& command, const Chil
 
   std::string out;
   std::string err;
-  Result<void> collected = Collect(output, errors, limits, stop, out, err);
-  if (!collected) ::kill(-child, SIGKILL);
+  Result<void> collected = Collect(child, output, errors, limits, stop, out, err);
   const int status = Reap(child);
   if (!collected) {
     return Fail(collected.error().code, "{}: {}", command[0], collected.error().message);

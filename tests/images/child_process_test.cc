@@ -41,6 +41,15 @@ TEST_CASE("ChildProcess: after a timeout or cancellation, the child has ended") 
   CHECK(std::chrono::steady_clock::now() - began < 20s);
 }
 
+// As MariaDB does, while it recovers from a power cut.
+TEST_CASE("ChildProcess: a child that closes its output has until its deadline") {
+  CHECK(RunChild({"sh", "-c", "echo early; exec >&- 2>&-; sleep 1.5"}, {}).value_or("killed") ==
+        "early\n");
+  const auto late = RunChild({"sh", "-c", "exec >&- 2>&-; sleep 60"}, {.deadline = 1s});
+  REQUIRE(!late);
+  CHECK(late.error().code == Code::kTimeout);
+}
+
 TEST_CASE("ChildProcess: a child that exceeds its output or memory limit is killed") {
   const auto loud = RunChild({"yes"}, {.output = 1000});
   REQUIRE(!loud);
