@@ -49,6 +49,7 @@ constexpr auto kCompletionTimeout = std::chrono::seconds(2);
 
 /// Filled in by CLI11 while it parses.
 struct CommandLine {
+  std::vector<std::string> words;
   Flags flags;
   bool json = false;
   bool simple = false;
@@ -96,7 +97,8 @@ int Report(const Error& error) {
 
 CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
   const std::string help(parameter.help);
-  if (parameter.type == Type::kSwitch) return app.add_flag(std::string(parameter.name), help);
+  if (parameter.type == Type::kSwitch)
+    return app.add_flag(std::string(parameter.name), help)->take_last();
   const bool flag = parameter.IsFlag();
   CLI::Option* const option = app.add_option(flag ? std::string(parameter.name) : parameter.Key());
   option->description(help)->type_name(parameter.type == Type::kNumber      ? "NUMBER"
@@ -167,12 +169,28 @@ Result<std::string> ReadKey() {
   return key;
 }
 
-Result<Arguments> Collect(const CommandLine::Typed& typed) {
+/// The value of a switch that was given, as in --confirm or --confirm=false.
+Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& words) {
+  // CLI11 takes an empty value, as of an unset variable, for true.
+  const bool empty = std::ranges::count(words, option.get_name() + "=") > 0;
+  try {
+    if (!empty) return option.as<bool>();
+  } catch (const CLI::ConversionError&) {  // reported below
+  }
+  return Fail(Code::kInvalid, "{} is true or false, and not '{}'", option.get_name(),
+              empty ? "" : option.results().back());
+}
+
+Result<Arguments> Collect(const CommandLine::Typed& typed, const std::vector<std::string>& words) {
   Arguments arguments;
   for (const auto& [parameter, option] : typed.options) {
     if (option->count() == 0) continue;
+    if (parameter->type == Type::kSwitch) {
+      const bool on = TRY(IsOn(*option, words));
+      arguments[on ? parameter->Key() : Negated(parameter->Key())];
+      continue;
+    }
     auto& values = arguments[parameter->Key()];
-    if (parameter->type == Type::kSwitch) continue;
     values = option->results();
     if (parameter->type == Type::kSecret && values.back() == "-") values.back() = TRY(ReadKey());
   }
@@ -207,7 +225,7 @@ int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nloh
 
 Result<int> Run(const CommandLine& line, const CommandLine::Typed& typed) {
   const Verb& verb = *typed.verb;
-  const Arguments arguments = TRY(Collect(typed));
+  const Arguments arguments = TRY(Collect(typed, line.words));
   const nlohmann::json body = TRY(BodyOf(verb, arguments));
   ApiClient client(TRY(ReadSettings(line.flags)));
   if (verb.TakesSeveral() && All(arguments, verb.parameters.front().Key()).size() > 1) {
@@ -302,13 +320,14 @@ int Main(int argc, char** argv) {
   CLI::App app("The command line of Shaken Fist.", "sf");
   CommandLine line;
   AddAll(app, line);
-  const std::vector<std::string> words = ToTableWords({argv + std::min(argc, 1), argv + argc});
+  line.words = ToTableWords({argv + std::min(argc, 1), argv + argc});
   try {
-    app.parse(std::vector(words.rbegin(), words.rend()));  // CLI11 expects the reverse order
-  } catch (const CLI::Success& wish) {                     // --help, --version
+    app.parse(
+        std::vector(line.words.rbegin(), line.words.rend()));  // CLI11 expects the reverse order
+  } catch (const CLI::Success& wish) {                         // --help, --version
     return app.exit(wish);
   } catch (const CLI::ParseError& error) {
-    return ReportUsage(app, words, error);
+    return ReportUsage(app, line.words, error);
   }
   return Dispatch(app, line);
 }

@@ -167,7 +167,8 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   json body;
   for (const Parameter& parameter : verb.parameters) {
     const std::string key = parameter.Key();
-    if (parameter.field.empty() || !Has(arguments, key)) continue;
+    const bool off = Has(arguments, Negated(key));
+    if (parameter.field.empty() || !(off || Has(arguments, key))) continue;
     json& field = body[std::string(parameter.field)];
     switch (parameter.type) {
       case Type::kText:
@@ -175,7 +176,7 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
       case Type::kNumber: field = TRY(WholeNumber(key, Text(arguments, key))); break;
       case Type::kSeconds: field = TRY(Seconds(key, Text(arguments, key))); break;
       case Type::kMegabytes: field = TRY(Size(key, Text(arguments, key), kMegabyte)); break;
-      case Type::kSwitch: field = true; break;
+      case Type::kSwitch: field = !off; break;
       case Type::kMany: field = All(arguments, key); break;
     }
   }

@@ -45,6 +45,8 @@ struct Parameter {
 using Arguments = std::map<std::string, std::vector<std::string>, std::less<>>;
 
 bool Has(const Arguments& arguments, std::string_view key);
+/// The key of a switch that was given as false: --nat=false is --no-nat.
+inline std::string Negated(const std::string& key) { return "no-" + key; }
 /// The last value; empty if there is none.
 const std::string& Text(const Arguments& arguments, std::string_view key);
 const std::vector<std::string>& All(const Arguments& arguments, std::string_view key);

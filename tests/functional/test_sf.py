@@ -116,6 +116,19 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.sf("namespace", "clean", "--confirm")
         self.assertEqual([], self.client.call("GET", "/networks"))
 
+    def test_the_value_of_a_switch_is_obeyed(self):
+        client = self.new_namespace()
+        self.sf("network", "create", "kept", "10.6.0.0/24", "--nat=false", "--no-dhcp=No", client=client)
+        for value in ("false", "False", "no", "0"):
+            self.assertIn("confirm", self.fails(REFUSED, "namespace", "clean", f"--confirm={value}", client=client))
+        for value in ("maybe", ""):
+            self.assertIn(f"--confirm is true or false, and not '{value}'",
+                          self.fails(USAGE, "namespace", "clean", f"--confirm={value}", client=client))
+        self.assertEqual([(False, True)],
+                         [(one["provide_nat"], one["provide_dhcp"]) for one in client.call("GET", "/networks")])
+        self.sf("namespace", "clean", "--confirm=true", client=client)
+        self.assertEqual([], client.call("GET", "/networks"))
+
     def test_an_instance_is_as_the_flags_say(self):
         self.sf("network", "create", "deck", "10.6.0.0/24", "--dhcp", "--nat")
         script = base64.b64encode(b"#!/bin/sh\n").decode()
