@@ -31,7 +31,8 @@ endif()
 
 find_program(SF_CCACHE ccache)
 if(SF_CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${SF_CCACHE})
+  # Without the sloppiness, ccache ignores files with a precompiled header. The depend mode saves preprocessing.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${SF_CCACHE})
 endif()
 
 find_package(CLI11 REQUIRED)
@@ -61,12 +62,37 @@ endif()
 add_library(sf_options INTERFACE)
 target_include_directories(sf_options INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(sf_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+  -pthread -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+
+# Precompiled headers pay only with clang: g++ needs a second to load them. CMake's own have paths of the checkout in
+# them, so a compiler cache would find nothing in another one. These consist of system headers only.
+option(SF_PRECOMPILE "Precompile the headers of libraries; needs clang and -O0")
+
+# sf_precompile(NAME HEADER...): precompiles the common headers and these.
+function(sf_precompile name)
+  find_file(path features.h NO_CACHE REQUIRED) # The source may be any header of the system.
+  set_source_files_properties(${path} PROPERTIES LANGUAGE CXX COMPILE_OPTIONS -xc++-header)
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${path})
+  target_link_libraries(${name} PRIVATE sf_options fmt::fmt)
+  target_compile_options(${name} PRIVATE -w -fpch-instantiate-templates "SHELL:-Xclang -fno-pch-timestamp")
+  foreach(common algorithm chrono condition_variable deque filesystem fstream future set sstream thread variant
+                 fmt/format.h nlohmann/json.hpp tl/expected.hpp ${ARGN})
+    target_compile_options(${name} PRIVATE "SHELL:-include ${common}")
+  endforeach()
+  add_custom_target(${name}_ready DEPENDS ${name}) # Ninja would not wait for the library itself.
+endfunction()
+
+function(sf_use_precompiled target name)
+  if(SF_PRECOMPILE AND NOT target MATCHES "gossip|sim") # These always have the optimiser.
+    target_compile_options(${target} PRIVATE "SHELL:-include-pch $<TARGET_OBJECTS:${name}>")
+    add_dependencies(${target} ${name}_ready)
+  endif()
+endfunction()
+sf_precompile(sf_headers)
 
 # sf_library(NAME SOURCE...): a static library. SF_BATCH files are compiled as one, so that common headers are read
-# only once. A precompiled header does not help: g++ needs a second to load it. CMake's own unity build uses absolute
-# paths, so a compiler cache would find nothing in another checkout. A file is compiled alone if some program replaces
-# it, or if its headers or short names conflict with those of others.
+# only once. CMake's own unity build uses absolute paths, so a compiler cache would find nothing in another checkout.
+# A file is compiled alone if some program replaces it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 1 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
 set(SF_STANDS_ALONE gossip/advert_codec.cc net/ping.cc node/api/openapi.cc node/base/release.cc
   node/base/test_point.cc node/options/command_line.cc node/store/schema.cc)
@@ -94,6 +120,7 @@ function(sf_library name)
     endif()
   endwhile()
   add_library(${name} STATIC ${alone})
+  sf_use_precompiled(${name} sf_headers)
 endfunction()
 
 # In the order of dependencies: a target may only link targets that are listed above it.

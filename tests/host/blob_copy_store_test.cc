@@ -70,7 +70,7 @@ TEST_CASE("BlobCopyStore: a copy in progress is listed as work", "[host]") {
 TEST_CASE("BlobCopyStore: enough copies stay if many nodes want to delete theirs at once",
           "[host]") {
   CopyTest store;
-  const std::size_t copies = GENERATE(1, 2);
+  const std::size_t copies = GENERATE(1U, 2U);
   store.CopyTo(n2);
   store.CopyTo(n3);
   const NodeId nodes[] = {store.n1, n2, n3};

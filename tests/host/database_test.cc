@@ -307,7 +307,7 @@ TEST_CASE("Database: the number of connections is limited", "[host]") {
 TEST_CASE("Database: connections that nobody uses are closed, and opened again", "[host]") {
   const DatabaseOptions options = Fresh();
   Database database(options), other(options);
-  database.ShareWith(GENERATE(1, 1000));
+  database.ShareWith(GENERATE(1U, 1000U));
   for (int round = 0; round < 2; ++round) {
     const auto ids = Race(4, [&](int) { return database.OnOneConnection<std::int64_t>(OwnId); });
     const auto count = [&] {

@@ -341,12 +341,14 @@ TEST_CASE("GuestNics: foreign links and the table of another cluster are not cha
   });
 }
 
-TEST_CASE("GuestNics: two hundred NICs are created at once and compared quickly", "[host]") {
+TEST_CASE("GuestNics: two hundred NICs are created at once and compared quickly", "[host][slow]") {
   InNewMesh([] {
     const sf::Templates templates = sf::Templates::Load({}).value();
     GuestNics nics(kCluster, templates);
     std::vector<GuestNic> all;
-    for (int i = 0; i < 200; ++i) all.push_back(Nic(i, {Network(kVni, 0).netblock.At(i + 20)}));
+    for (int i = 0; i < 200; ++i) {
+      all.push_back(Nic(i, {Network(kVni, 0).netblock.At(static_cast<std::uint64_t>(i) + 20)}));
+    }
     const auto time = [](const std::function<sf::Result<void>()>& work) {
       const auto begun = std::chrono::steady_clock::now();
       REQUIRE(work());

@@ -366,7 +366,7 @@ TEST_CASE("InstanceStore: old deleted instances are removed", "[host]") {
   CHECK(store.Count("SELECT COUNT(*) FROM instance_disks WHERE instance_uuid = ?", old) == 0);
 }
 
-TEST_CASE("InstanceStore: a thousand instances are listed quickly", "[host]") {
+TEST_CASE("InstanceStore: a thousand instances are listed quickly", "[host][slow]") {
   TestStore store;
   REQUIRE(store.database.Transaction<void>([&](store::Session& session) -> Result<void> {
     const Instance sample = store.Wanted();

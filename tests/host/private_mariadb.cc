@@ -96,7 +96,8 @@ bool Answers(int port) {
 }  // namespace
 
 PrivateMariaDb::PrivateMariaDb() : port_(FreePort()) {
-  std::string name = (fs::temp_directory_path() / "sf-mariadb-XXXXXX").string();
+  // In memory: each test makes all tables anew, and on a disk that takes longer than the test.
+  std::string name = "/dev/shm/sf-mariadb-XXXXXX";
   if (mkdtemp(name.data()) == nullptr) FAIL("MariaDB: no temporary directory");
   folder_ = name;
   if (chown(folder_.c_str(), Mysql().pw_uid, Mysql().pw_gid) != 0) FAIL("MariaDB: needs root");

@@ -138,7 +138,7 @@ std::vector<std::string> SchemaOf(Database& database) {
 // A daemon that was stopped during a migration once left a schema that no later one could use:
 // error 1061.
 TEST_CASE("Migrate: a migration that was interrupted between any two statements is completed",
-          "[host]") {
+          "[host][slow]") {
   Database whole(SharedMariaDb().FreshDatabase());
   REQUIRE(Migrate(whole));
   const auto expected = SchemaOf(whole);
@@ -149,7 +149,9 @@ TEST_CASE("Migrate: a migration that was interrupted between any two statements 
     }
   }
   CHECK(breaks.size() > 40);
-  for (const auto& [versions, statements] : breaks) {
+  for (const Break& at : breaks) {
+    const int versions = at.versions;
+    const std::size_t statements = at.statements;
     INFO(versions << " versions and " << statements << " statements");
     Database database(SharedMariaDb().FreshDatabase());
     REQUIRE(database.OnOneConnection<void>([&](Session& session) -> Result<void> {

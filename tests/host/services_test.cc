@@ -103,7 +103,7 @@ TEST_CASE("Services: a dnsmasq that is started anew on purpose is back at once, 
     served.Want({network});
     REQUIRE(served.IsRenewed(network, dnsmasq));
     CHECK(served.Lease(network, next.mac) == "10.1.0.10");
-    for (const std::uint64_t server : {2, 3, 4}) {
+    for (const std::uint64_t server : {2U, 3U, 4U}) {
       network.dns_servers = {network.netblock.At(server)};
       dnsmasq = served.Dnsmasq(network);
       served.Want({network});

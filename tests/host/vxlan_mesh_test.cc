@@ -23,7 +23,6 @@ using sf::IpAddress;
 using sf::NetworkId;
 
 constexpr char kCluster[] = "7e57c0de-0000-4000-8000-000000000001";
-constexpr int kNic = 100;
 
 IpAddress Ip(const char* text) { return IpAddress::Parse(text).value(); }
 IpAddress Peer(std::uint32_t number) { return {Ip("10.99.0.1").value + number}; }

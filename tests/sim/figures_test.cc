@@ -264,7 +264,7 @@ TEST_CASE("Gossip: at 5 % loss none of 1000 members is declared dead within 24 h
 TEST_CASE("Figures in virtual time", "[.][figures]") {
   const auto count = static_cast<int>(FromEnvironment("SF_SIM_TIMES", 100));
   if (const std::uint64_t n = FromEnvironment("SF_SIM_MEMBERS", 0)) return Measure(n, count);
-  for (const std::size_t n : {10, 50, 100, 200}) Measure(n, count);
+  for (const std::size_t n : {10U, 50U, 100U, 200U}) Measure(n, count);
   Measure(1000, count / 5);
 }
 

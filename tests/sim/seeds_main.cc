@@ -2,6 +2,7 @@
 // Runs mixed faults on many seeds, on all processors:
 //
 //   sim_seeds                     10000 seeds with 3 to 50 members, then 20 with 1000
+//   sim_seeds --short             the first twentieth of both
 //   sim_seeds --for SECONDS       for that time; the first seed is the current time
 //   sim_seeds --seed N [MEMBERS]  only that one; prints violations and the hash of the transcript
 //
@@ -116,14 +117,16 @@ int Main(int argc, char** argv) {
     const auto end = began + std::chrono::seconds(number(2));
     return Report("3 to 50 members", RunAll(first, ~0ull, 0, end), began) ? 0 : 1;
   }
-  if (argc > 1) {
-    std::printf("usage: sim_seeds [--for SECONDS | --seed N [MEMBERS]]\n");
+  const bool is_short = argc > 1 && std::strcmp(argv[1], "--short") == 0;
+  if (argc > 1 && !is_short) {
+    std::printf("usage: sim_seeds [--short | --for SECONDS | --seed N [MEMBERS]]\n");
     return std::strcmp(argv[1], "--help") == 0 ? 0 : 2;
   }
+  const std::uint64_t part = is_short ? 20 : 1;
   const auto never = Clock::time_point::max();
-  const bool small = Report("3 to 50 members", RunAll(1, kSeeds, 0, never), began);
+  const bool small = Report("3 to 50 members", RunAll(1, kSeeds / part, 0, never), began);
   const auto half = Clock::now();
-  const bool large = Report("1000 members", RunAll(1, kLargeSeeds, kLarge, never), half);
+  const bool large = Report("1000 members", RunAll(1, kLargeSeeds / part, kLarge, never), half);
   return small && large ? 0 : 1;
 }
 

@@ -222,7 +222,7 @@ TEST_CASE("Gossip: false reports about two nodes do not start an endless exchang
   Simulator sim(1);
   sim.Start(3);
   sim.RunFor(2s);
-  for (const std::size_t subject : {0, 1}) {
+  for (const std::size_t subject : {0U, 1U}) {
     gossip::Statement life = sim.View(subject).self().said;
     life.address.ip += 100;
     life.boot += 1;

@@ -77,7 +77,7 @@ TEST_CASE("Users: an announcement does not wait for news about members", "[sim]"
 
 // memberlist, issue 243: an idle cluster uses whole cores and megabits per second.
 TEST_CASE("Users: an idle member sends 2 packets and 200 B per second", "[sim]") {
-  for (const std::size_t n : {3, 30, 100}) {
+  for (const std::size_t n : {3U, 30U, 100U}) {
     Simulator sim(n);
     sim.Start(n);
     sim.RunFor(10s);
