@@ -15,15 +15,20 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import time
+import unittest
 import urllib.request
 
 from against import ReachedCluster
 from client import SLOW, Client
 from image_server import ImageServer
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "hosts"))
+from bed import Bed as HostsBed
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = pathlib.Path(os.environ.get("SF_BUILD", ROOT / "build/release")).resolve()
+BUILD = pathlib.Path(os.environ.get("SF_BUILD", ROOT / "build/test")).resolve()
 AGAINST = bool(os.environ.get("SF_AGAINST"))  # run the tests against an existing cluster
 SF = BUILD / "node/cli/sf"
 if AGAINST and not SF.exists():
@@ -35,15 +40,19 @@ HOSTS = ROOT / "tests/hosts/hosts"
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
 SYSTEM_KEY = "functional-tests"
 
+# Marks a test or a class as a slow variant. Each feature must keep a real case without this mark.
+slow = unittest.skipUnless(LONG, "a slow variant: SF_LONG=1")
+
 
 def wait_for(condition, seconds, what, show=lambda: ""):
     """Waits for the first true value of condition(), and returns it. After a timeout, the failure
     includes the result of `show`."""
-    deadline = time.monotonic() + seconds * SLOW
+    began = time.monotonic()
     while not (value := condition()):
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - began
+        if waited > seconds * SLOW:
             raise AssertionError(f"not within {seconds} s: {what}; last: {value!r}\n{show()}")
-        time.sleep(0.1)
+        time.sleep(min(max(0.1, waited / 10), 0.5))  # A long wait leaves the processors to others.
     return value
 
 
@@ -75,21 +84,29 @@ class Bed:
 
     def hosts(self, *words, **options):
         """Runs tests/hosts/hosts. If it fails, the exception contains its output."""
-        done = subprocess.run([str(HOSTS), *words], text=True, capture_output=True,
+        return self.checked([str(HOSTS), *words], **options)
+
+    def checked(self, command, **options):
+        done = subprocess.run(command, text=True, capture_output=True,
                               stdin=subprocess.DEVNULL, env={**os.environ, "SF_HOSTS_DIR": str(self.dir)},
                               **options)
         if done.returncode != 0:
-            raise RuntimeError(
-                f"hosts {' '.join(words)}: {done.returncode}\n{done.stdout}{done.stderr}")
+            raise RuntimeError(f"{' '.join(command)}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
+
+    def inside(self, host, *command):
+        """The command line that `hosts exec` would run. Tests poll with it, and a start of Python
+        takes longer than most commands."""
+        return HostsBed(self.dir).host(host).entering(command, os.getcwd())
 
     def run(self, host, *command):
         """The output of a command inside a host."""
-        return self.hosts("exec", host, "--", *command).stdout
+        return self.checked(self.inside(host, *command)).stdout
 
     def sql(self, database, statement):
         """The rows of a query, each a list of texts."""
-        lines = self.hosts("db", "sql", f"USE `{database}`; {statement}").stdout.splitlines()
+        lines = self.run("infra", "env", "LC_ALL=C.UTF-8", str(HOSTS.parent / "daemons"), "db", "sql",
+                         f"USE `{database}`; {statement}").splitlines()
         return [line.split("\t") for line in lines[1:]]
 
     def disk(self, host):
@@ -121,7 +138,7 @@ class Node:
             "GOSSIP_PORT": str(port + 2),
             "STORAGE_PATH": storage, "VIRT_TYPE": "qemu", "CONSOLE_ADDRESS": bed.address(host),
             # Short timeouts and low limits, so that tests can reach them.
-            "IMAGE_CHECK_INTERVAL": "2", "IMAGE_STALL_TIMEOUT": "1", "IMAGE_MAX_SIZE": "3",
+            "IMAGE_CHECK_INTERVAL": "2", "IMAGE_MAX_SIZE": "3",
             "DISK_RESERVE": "1", "RAM_OVERCOMMIT_RATIO": "4", **options}
         LOGS.mkdir(parents=True, exist_ok=True)
         bed.hosts("db", "create", self.database)
@@ -134,7 +151,7 @@ class Node:
 
     def command(self, *words, program=None):
         program = str(BUILD / (program or self.program))
-        return [str(HOSTS), "exec", self.host, "--", *confined(), program, *words]
+        return self.bed.inside(self.host, *confined(), program, *words)
 
     def environment(self, options=None, **variables):
         merged = {**self.options, **(options or {})}

@@ -32,6 +32,7 @@ def qcow2(size="1M", *options):
 def raw(mark=b"", size=1 << 20):
     """A raw disk with the signature of a partition table. `mark` makes its content unique."""
     disk = bytearray(size)
+    disk[:len(HALT)] = HALT  # A guest that executes zeros keeps a processor busy.
     disk[510:512] = b"\x55\xaa"
     disk[700:700 + len(mark)] = mark
     return bytes(disk)

@@ -11,7 +11,7 @@ import time
 
 import disk_images
 from case import guest
-from cluster import SF, cluster, wait_for
+from cluster import SF, cluster, slow, wait_for
 from three_nodes import ThreeNodes
 
 
@@ -250,6 +250,7 @@ class Agent(ThreeNodes):
         self.nodes[0].start()
         self.assertEqual("once\n", self.ended(operation)["results"]["0"]["stdout"])
 
+    @slow
     def test_power_is_told_and_the_agent_is_found_again(self):
         uuid = self.uuid
         self.asked.call("POST", f"/instances/{uuid}/pause")

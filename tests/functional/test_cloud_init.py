@@ -13,7 +13,7 @@ import unittest
 from case import NodeTest, guest, user_data
 from cluster import LONG, ROOT, SF, cluster
 
-SECONDS = 400  # 80 on an idle machine without KVM; here it boots while other tests run
+SECONDS = 900  # 80 on an idle machine without KVM; here it boots while other tests run
 CONFIG = """#cloud-config
 write_files:
 - path: /run/from-user-data
@@ -26,21 +26,20 @@ keys = tempfile.TemporaryDirectory()
 
 def begin():
     """Starts the guest, which takes more than a minute to boot."""
-    if not started:
-        key = pathlib.Path(keys.name) / "key"
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "me@functional", "-f", key],
-                       check=True)
-        # Not in a namespace whose networks other tests delete.
-        cluster().node.client().call("POST", "/auth/namespaces",
-                                     {"namespace": "debian", "key_name": "k", "key": "secret"})
-        client = cluster().node.client("debian", "secret")
-        url = cluster().images.offer("/debian.qcow2", guest("debian"))
-        client.call("POST", "/networks", {"name": "cloud-init", "netblock": "10.3.0.0/24",
-                                          "provide_dhcp": True, "provide_nat": False, "provide_dns": True})
-        client.call("POST", "/networks/cloud-init/dns", {"name": "peer", "value": "10.3.0.77"})
-        started.update(client.create(
-            "debian-12", memory=512, disk=[{"base": url, "size": 4}], network=[{"network_uuid": "cloud-init"}],
-            ssh_key=key.with_suffix(".pub").read_text(), user_data=user_data(CONFIG)))
+    key = pathlib.Path(keys.name) / "key"
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "me@functional", "-f", key],
+                   check=True)
+    # Not in a namespace whose networks other tests delete.
+    cluster().node.client().call("POST", "/auth/namespaces",
+                                 {"namespace": "debian", "key_name": "k", "key": "secret"})
+    client = cluster().node.client("debian", "secret")
+    url = cluster().images.offer("/debian.qcow2", guest("debian"))
+    client.call("POST", "/networks", {"name": "cloud-init", "netblock": "10.3.0.0/24",
+                                      "provide_dhcp": True, "provide_nat": False, "provide_dns": True})
+    client.call("POST", "/networks/cloud-init/dns", {"name": "peer", "value": "10.3.0.77"})
+    started.update(client.create(
+        "debian-12", memory=512, disk=[{"base": url, "size": 4}], network=[{"network_uuid": "cloud-init"}],
+        ssh_key=key.with_suffix(".pub").read_text(), user_data=user_data(CONFIG)))
 
 
 class CloudInit(NodeTest):

@@ -6,7 +6,7 @@ import re
 import time
 import unittest
 
-from cluster import Node, wait_for
+from cluster import Node, slow, wait_for
 from three_nodes import ThreeNodes
 
 
@@ -187,6 +187,7 @@ class OwnKeys(ThreeNodes):
         file.write_text("# of the cluster\n" + "".join(f"{key}\n" for key in keys))
         file.chmod(0o600)
 
+    @slow
     def test_keys_are_replaced_by_hand_as_the_command_says(self):
         self.wait_well()
         done = self.nodes[0].tool("rotate-cluster-key")

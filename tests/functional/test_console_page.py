@@ -6,6 +6,7 @@ import json
 import unittest
 
 from case import NodeTest, guest, user_data
+from cluster import slow
 from in_browser import InBrowser
 
 BOOT = 90
@@ -132,7 +133,7 @@ class Consoles(InBrowser, NodeTest):
 
     # ---- the screen ------------------------------------------------------------------------------
 
-    def test_the_screen_shows_keys_and_gets_pasted_text_and_ctrl_alt_del(self):
+    def test_the_screen_shows_keys_and_gets_pasted_text(self):
         browser = self.browser
         self.view("instances", self.guest)
         browser.click("Screen")
@@ -144,6 +145,13 @@ class Consoles(InBrowser, NodeTest):
         browser.fill("text", 'echo "Typed: $((6 * 7))!" >/dev/console\n')
         browser.click("Paste", "dialog button")
         self.client.wait_console(self.guest, "Typed: 42!", 30)
+
+    @slow
+    def test_the_screen_takes_ctrl_alt_del(self):
+        browser = self.browser
+        self.view("instances", self.guest)
+        browser.click("Screen")
+        browser.wait(CONNECTED)
         booted = len(self.client.console(self.guest))
         browser.click("Ctrl-Alt-Del")
         self.client.wait_console(self.guest, "TINY BOOTED", BOOT, booted)

@@ -8,7 +8,7 @@ import urllib.parse
 
 import contract_rows
 import disk_images
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from image_server import Stall
 from openapi import Description
 from shapes import ERROR, wrong
@@ -31,6 +31,7 @@ class Contract(ThreeNodes):
         cls.never = cluster().images.offer("/contract/never", Stall(b"never"))
         cls.systems = cls.admin.call("POST", "/artifacts", {"url": cls.image})["uuid"]
 
+    @slow
     def test_at_the_node_that_hosts(self):
         self.ask_all(self.nodes[0], "here")
 

@@ -8,7 +8,7 @@ import time
 
 import disk_images
 from case import guest
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from three_nodes import ThreeNodes
 
 BOOT = 150
@@ -133,6 +133,7 @@ class Copies(ThreeNodes):
         wait_for(lambda: self.locations(blob) == {first.name, third.name}, 45, "the third has it",
                  third.tail)
 
+    @slow
     def test_one_that_is_full_is_passed_over(self):
         self.fill(self.nodes[2])
         for i in range(4):
@@ -176,6 +177,7 @@ class Copies(ThreeNodes):
 
     # ---- instances -------------------------------------------------------------------------------
 
+    @slow
     def test_an_instance_boots_on_a_node_that_has_to_fetch_its_blob(self):
         blob = self.upload(guest("tiny"), "tiny")
         third, = set(self.nodes) - self.wait_copies(blob, 2)
@@ -221,6 +223,7 @@ class Copies(ThreeNodes):
 
     # ---- surplus copies --------------------------------------------------------------------------
 
+    @slow
     def test_surplus_copies_go_when_the_disk_runs_low_and_never_the_last_two(self):
         blob = self.upload(random.Random(9).randbytes(1 << 20), "surplus")
         third, = set(self.nodes) - self.wait_copies(blob, 2)

@@ -12,7 +12,7 @@ import unittest
 
 import disk_images
 from case import NodeTest
-from cluster import SF, wait_for
+from cluster import SF, slow, wait_for
 from image_server import Slow
 
 # These are parts of the step `libvirt`. They are in the metrics, but the daemon cannot crash there.
@@ -37,6 +37,7 @@ class Crash(NodeTest):
         self.node.kill()
         self.node.start()
 
+    @slow
     def test_sf_goes_on_with_an_upload_when_the_node_is_back(self):
         environment = {"SHAKENFIST_API_URL": self.node.url, "SHAKENFIST_KEY": self.client.key,
                        "SHAKENFIST_NAMESPACE": self.client.namespace, "HOME": "/nonexistent"}
@@ -93,6 +94,7 @@ class Crash(NodeTest):
         self.assertEqual([], stuck)
         self.assertEqual([], self.node.downloads())
 
+    @slow
     def test_kill_at_each_step_of_building_still_builds_it_once(self):
         for step in self.steps("build"):
             with self.subTest(step):
@@ -110,6 +112,7 @@ class Crash(NodeTest):
                     self.assertEqual([], self.node.leftovers(uuid))
                 self.assert_nothing_stuck()
 
+    @slow
     def test_kill_at_each_step_of_removing_still_removes_it(self):
         for step in self.steps("remove"):
             with self.subTest(step):
@@ -149,6 +152,7 @@ class Crash(NodeTest):
         self.client.delete(uuid)
         self.assertEqual([], self.node.leftovers(uuid))
 
+    @slow
     def test_kill_during_a_deletion_of_what_is_being_built(self):
         for step in ("folder", "libvirt"):
             with self.subTest(step):

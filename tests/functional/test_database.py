@@ -9,7 +9,7 @@ import unittest
 
 import disk_images
 from case import NodeTest
-from cluster import LONG, wait_for
+from cluster import LONG, slow, wait_for
 from image_server import Slow
 
 OUTAGE = 60 if LONG else 20  # seconds
@@ -56,6 +56,7 @@ class Outage(DatabaseTest):
                               for left in self.node.leftovers(uuid)])
         self.client.wait(self.client.create("afterwards", self.empty)["uuid"], "created")
 
+    @slow
     def test_stopped_in_the_middle_writes_are_503_with_a_reason_and_all_goes_on_afterwards(self):
         uuids = self.begin_work()
         qemu, pid = self.node.qemu(uuids["still"]), self.node.pid

@@ -5,8 +5,9 @@ never answer in one mesh for more than 2 s."""
 import time
 import unittest
 
+import disk_images
 from case import guest
-from cluster import LONG, cluster, wait_for
+from cluster import LONG, cluster, slow, wait_for
 from mesh_watch import BOTH, MeshWatch
 from three_nodes import ThreeNodes
 
@@ -24,7 +25,8 @@ class Faults(ThreeNodes):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        image = cluster().images.offer("/faults/tiny.qcow2", guest("tiny"))
+        # Only a slow case looks inside the guest.
+        image = cluster().images.offer("/faults/tiny.qcow2", guest("tiny") if LONG else disk_images.qcow2())
         cls.home = cls.nodes[0]
         client = cls.home.client()
         cls.network = client.call("POST", "/networks", {
@@ -35,7 +37,8 @@ class Faults(ThreeNodes):
             "disk": [{"base": image, "size": 1}],
             "network": [{"network_uuid": cls.network["uuid"], "address": ADDRESS,
                          "macaddress": MAC}]})["uuid"]
-        cls.booted = cls.wait_booted()
+        client.wait(cls.guest, "created", 60)
+        cls.booted = cls.wait_booted() if LONG else 0
         cls.watch = MeshWatch(cls.home, cls.nodes, cls.network, MAC)
         cls.addClassCleanup(cls.watch.close)
 
@@ -89,6 +92,7 @@ class Faults(ThreeNodes):
 
     # ---- it fails --------------------------------------------------------------------------------
 
+    @slow
     def test_its_host_loses_power_and_a_rebooted_guest_has_the_same_address(self):
         def mend():
             self.home.client().call("POST", f"/instances/{self.guest}/reboothard")
@@ -105,6 +109,7 @@ class Faults(ThreeNodes):
         self.addCleanup(self.victim.kill)
         self.assert_replaced(self.victim.freeze, self.victim.thaw, 20)
 
+    @slow
     def test_its_host_is_frozen_and_thawed(self):
         host = self.victim.host
         self.addCleanup(self.bed.hosts, "thaw", host)
@@ -117,22 +122,24 @@ class Faults(ThreeNodes):
         self.assert_replaced(lambda: self.bed.hosts("cut", self.victim.host),
                              lambda: self.bed.hosts("heal"))
 
-    @unittest.skipUnless(LONG, "as above, in each way")
+    @slow
     def test_cut_off_so_that_it_hears_nothing_it_is_replaced_too(self):
         self.assert_replaced(lambda: self.bed.hosts("cut", self.victim.host, "--in"),
                              lambda: self.bed.hosts("heal"))
 
-    @unittest.skipUnless(LONG, "as above, in each way")
+    @slow
     def test_cut_off_so_that_nobody_hears_it_it_is_replaced_too(self):
         self.assert_replaced(lambda: self.bed.hosts("cut", self.victim.host, "--out"),
                              lambda: self.bed.hosts("heal"))
 
+    @slow
     def test_cut_off_from_gossip_alone_it_goes_on(self):
         began = time.monotonic()
         self.cut_gossip()
         self.wait_state("dead", self.victim, self.others, 15)
         self.assert_goes_on(began, time.monotonic() + 5)
 
+    @slow
     def test_cut_off_from_the_database_alone_it_goes_on(self):
         began = time.monotonic()
         self.cut_database()

@@ -12,7 +12,7 @@ import unittest
 import disk_images
 from case import NodeTest, guest, user_data
 from client import SSH_KEY
-from cluster import wait_for
+from cluster import slow, wait_for
 from image_server import Slow
 
 BOOT = 90  # seconds that the tiny guest may take on a busy machine; 8 when it is idle
@@ -146,6 +146,7 @@ class FirstInstance(NodeTest):
         type_at((self.bed.address("h1"), port), "echo after-$((1+1))", r"after-2")
         self.client.wait_console(self.uuid, "after-2", 10)
 
+    @slow
     def test_zz_a_console_that_is_flooded_takes_no_more_of_the_disk_than_it_may(self):
         folder = self.node.storage / "instances" / self.uuid
         logs = lambda: [path.stat().st_size for path in folder.glob("console.log*")]
@@ -202,6 +203,7 @@ class Hardware(NodeTest):
                 self.client.wait(uuid, "created", 90)
 
 
+@slow
 class GuestPower(NodeTest):
     """The guest switches itself off, and notices soft power calls."""
 

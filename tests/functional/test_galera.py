@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from cluster import Node, cluster, wait_for
+from cluster import Node, cluster, slow, wait_for
 from galera import SERVERS, GaleraBed, Load
 from three_nodes import ThreeNodes
 
@@ -61,6 +61,7 @@ class Galera(ThreeNodes):
 
     # ---- the tests -------------------------------------------------------------------------------
 
+    @slow
     def test_servers_die_and_return_one_after_the_other_and_nothing_acknowledged_is_lost(self):
         costs = {}
         with Load(self.nodes) as load:

@@ -4,10 +4,9 @@
 import concurrent.futures
 import json
 import threading
-import unittest
 
 from case import guest
-from cluster import LONG, cluster, wait_for
+from cluster import cluster, slow, wait_for
 from group_nodes import GroupNodes
 from sf_program import SfTest
 
@@ -90,6 +89,7 @@ class Groups(GroupNodes, SfTest):
         wait_for(lambda: self.client.show(lone)["state"] == "created", 15, "the lone one is back", lost.tail)
         wait_for(lambda: len(lost.domains()) == 1, 10, "only the lone instance is left there", lost.tail)
 
+    @slow
     def test_a_member_of_a_frozen_node_is_silent_before_another_one_is_made(self):
         frozen = self.nodes[2]
         self.keep_role_from(frozen)
@@ -146,7 +146,7 @@ class Groups(GroupNodes, SfTest):
         self.assertEqual(self.nics(before), self.nics(again))
         self.assertLessEqual({one["uuid"] for one in left}, {one["uuid"] for one in again.values()})
 
-    @unittest.skipUnless(LONG, "ten guests boot: SF_LONG=1")
+    @slow
     def test_each_request_is_answered_during_a_change(self):
         self.create_servers("www", 5)
         self.client.call("POST", "/groups/www/ports", {"port": 8088, "to": 80})
@@ -208,6 +208,7 @@ class Groups(GroupNodes, SfTest):
         self.assertEqual(len(addresses), len(set(addresses)))
         self.assertNotIn("group_uuid", self.client.show(taken[0]["uuid"]))
 
+    @slow
     def test_the_agent_of_a_taken_instance_adds_a_key(self):
         image = cluster().images.offer("/groups/tiny.qcow2", guest("tiny"))
         self.client.call("POST", "/groups", {"name": "desks", "keep": 1, "ready": "agent", "instance": {

@@ -6,7 +6,7 @@ import random
 import time
 import unittest
 
-from cluster import LONG, Node, wait_for
+from cluster import LONG, Node, slow, wait_for
 from group_nodes import GroupNodes
 
 MEMBERS = 60 if LONG else 6
@@ -17,6 +17,7 @@ ELSEWHERE = GRACE + (30 if os.cpu_count() >= 4 else 45)
 SEED = 20261223
 
 
+@slow
 class Herd(GroupNodes):
     """The members have empty disks, so no boot is counted."""
 

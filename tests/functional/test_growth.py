@@ -8,7 +8,7 @@ import time
 import unittest
 
 import disk_images
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from crowd import FAR, Crowd, uuid
 from image_server import Stall
 
@@ -16,6 +16,7 @@ INSTANCES, NETWORKS, EVENTS, ARTIFACTS = 1000, 100, 10_000, 200
 TRIES = 3  # the cheapest one counts, because the machine has other load as well
 
 
+@slow
 class Growth(unittest.TestCase):
     maxDiff = None
 

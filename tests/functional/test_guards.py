@@ -8,7 +8,7 @@ import re
 import unittest
 
 from case import guest
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from three_nodes import ThreeNodes
 
 BOOT = 240  # seconds that a tiny guest may take on a busy machine
@@ -87,6 +87,7 @@ class Guards(ThreeNodes):
                               f"shakenfist_{self.cluster_id[:8]}")
         return sum(int(count) for count in re.findall(r"counter packets (\d+)", listed))
 
+    @slow
     def test_a_guest_is_heard_as_itself_alone(self):
         network = self.network("front")
         host, other = self.nodes[1], self.nodes[2]
@@ -136,6 +137,7 @@ class Guards(ThreeNodes):
         wait_for(lambda: self.chains(host) == ([], []), 20, "no NIC is left",
                  lambda: f"{self.chains(host)}\n{host.tail()}")
 
+    @slow
     def test_no_node_hears_what_guests_send_to_its_bridges(self):
         network = self.network("front", provide_nat=False)
         inside, bridge = self.nodes[2], f"br-vxlan-{network['vxid']:06x}"

@@ -9,11 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import disk_images
 from case import NodeTest
-from cluster import wait_for
+from cluster import slow, wait_for
 from image_server import Half, Lie, Slow, Stall, Status, Whole
 
 
 class OneFetch(NodeTest):
+    @slow
     def test_twenty_creates_at_once_on_an_uncached_url_fetch_it_once(self):
         # Slow enough that all twenty instances ask for it during the download.
         url = self.offer("image", Slow(disk_images.raw(b"twenty"), 2))
@@ -43,6 +44,17 @@ class Hostile(NodeTest):
     # Files that arrive completely, but cannot be used as disks.
     FILES = {"bomb.gz", "backing", "external", "10T", "cut", "garbage", "empty", "vmdk", "html",
              "twice.gz", "broken.gz"}
+
+    on_victim = True
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # Not for all nodes: on a busy machine, a good source may pause for a second.
+        cls.node.stop()
+        cls.node.start({"IMAGE_STALL_TIMEOUT": "1"})
+        cls.addClassCleanup(cls.node.start)
+        cls.addClassCleanup(cls.node.stop)
 
     def test_a_hostile_source_fails_with_its_cause_and_leaves_nothing(self):
         raw = disk_images.raw(b"hostile")

@@ -14,7 +14,7 @@ import time
 import unittest
 
 from client import SANITIZED
-from cluster import HOSTS, cluster, wait_for
+from cluster import HOSTS, cluster, slow, wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
 MEMORY = (4000 if SANITIZED else 500) << 10  # KiB, for the daemon at any time
@@ -122,12 +122,14 @@ class Limits(unittest.TestCase):
 
     # ---- connections ----------------------------------------------------------------------------------
 
+    @slow
     def test_connections(self):
         turned_out = self.figure("http_connections_turned_out_total")
         figures = self.flood("hold", 10_000)
         self.assertGreater(figures["opened"], 10_000)
         self.assertGreater(self.figure("http_connections_turned_out_total"), turned_out + 5000)
 
+    @slow
     def test_heads_that_drip(self):
         slow = self.figure("http_requests_refused_total")
         self.flood("drip", 500, seconds=12, head=self.head("GET /instances"))
@@ -148,10 +150,12 @@ class Limits(unittest.TestCase):
 
     # ---- requests -------------------------------------------------------------------------------------
 
+    @slow
     def test_lists(self):
         figures = self.flood("ask", 900, seconds=6, part=self.head("GET /instances"), times=112)
         self.assertGreater(figures["statuses"]["200"], 1000)
 
+    @slow
     def test_creates(self):
         # No node has that much memory. The node looks for room each time,
         # and leaves nothing behind.

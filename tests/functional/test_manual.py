@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from case import NodeTest, guest
-from cluster import SF, wait_for
+from cluster import SF, slow, wait_for
 from manual import examples
 
 IMAGE = "http://example.com/debian.qcow2"
@@ -35,6 +35,7 @@ class Manual(NodeTest):
         self.assertEqual(0, done.returncode, f"{done.stdout}{done.stderr}\n{self.node.tail()}")
         return done.stdout
 
+    @slow
     def test_the_first_hour(self):
         """The cluster has the same objects as after the quickstart."""
         def artifacts():

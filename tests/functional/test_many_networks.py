@@ -5,7 +5,7 @@ After they are deleted, nothing of them is left on any host."""
 import time
 import unittest
 
-from cluster import LONG, wait_for
+from cluster import LONG, slow, wait_for
 from oracle import wait_agreed
 from three_nodes import ThreeNodes
 
@@ -13,6 +13,7 @@ NETWORKS, TAKEOVER = (1000, 40) if LONG else (200, 15)
 WITH_NAT = 200  # of the first ones, every other: each needs a floating address
 
 
+@slow
 class ManyNetworks(ThreeNodes):
     prefix, port = "many", 14100
     hosts = ("h2", "h3", "h4")  # not h1: its node is shared, and a host loses its power here

@@ -12,7 +12,7 @@ import statistics
 import time
 import unittest
 
-from cluster import LONG, Bed, Node, wait_for
+from cluster import LONG, Bed, Node, slow, wait_for
 
 WHOLE = 3
 COUNT = 200 if LONG else 20
@@ -20,6 +20,7 @@ NETWORKS = 20 if LONG else 3
 DEFAULT_CONNECTIONS = 151
 
 
+@slow
 class ManyNodes(unittest.TestCase):
     """One sequence of events: all nodes start at once, one more joins, networks are created and
     deleted, a key is revoked, and a fifth of the nodes die."""

@@ -14,7 +14,7 @@ import unittest
 
 import disk_images
 from case import NodeTest
-from cluster import wait_for
+from cluster import slow, wait_for
 from manual import section
 from openapi import Description
 
@@ -250,9 +250,12 @@ class Metrics(NodeTest):
                         self.assertTrue(label == "job" or any(
                             each.get(label) == value for each in series), f"{label}={value}")
 
+    @slow
     def test_the_alerts_fire_when_they_should_and_else_not(self):
-        self.promtool("check", "rules", str(ALERTS))
         self.promtool("test", "rules", str(ALERTS_TEST))
+
+    def test_each_alert_is_valid_and_has_a_test_and_a_row_in_the_manual(self):
+        self.promtool("check", "rules", str(ALERTS))
         tried = ALERTS_TEST.read_text()
         rows = section("Failures")
         for alert in re.findall(r"- alert: (\w+)", ALERTS.read_text()):

@@ -7,7 +7,7 @@ import time
 import unittest
 
 import disk_images
-from cluster import LONG, ROOT, Node, cluster, wait_for
+from cluster import LONG, ROOT, Node, cluster, slow, wait_for
 from galera import Load
 from three_nodes import ThreeNodes
 
@@ -85,7 +85,7 @@ class MySql(ThreeNodes):
         self.assertIn(blobs[blob]["depends_on"], blobs)
         self.delete_all()
 
-    @unittest.skipUnless(LONG, "takes minutes: SF_LONG=1")
+    @slow
     def test_the_network_services_are_taken_over(self):
         name, term = self.holder(self.nodes[0])
         lost = self.node_named(name)
@@ -98,7 +98,7 @@ class MySql(ThreeNodes):
 
     # In an earlier version, the nodes made so many connections during such an outage that the
     # server refused them afterwards, until somebody ran FLUSH HOSTS.
-    @unittest.skipUnless(LONG, "takes minutes: SF_LONG=1")
+    @slow
     def test_frozen_for_45_s_it_is_missed_and_no_node_is_refused_afterwards(self):
         with Load(self.nodes) as load:
             load.wait_acknowledged(time.monotonic(), BACK, self.nodes[0].tail)
@@ -116,7 +116,7 @@ class MySql(ThreeNodes):
                 "provide_nat": False})
         self.delete_all()
 
-    @unittest.skipUnless(LONG, "takes minutes: SF_LONG=1")
+    @slow
     def test_a_backup_of_mariadb_is_restored_on_it(self):
         """MySQL returns the same rows in its own backup."""
         name = f"{self.prefix}-moved"

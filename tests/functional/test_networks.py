@@ -8,7 +8,7 @@ import uuid as uuids
 from concurrent.futures import ThreadPoolExecutor
 
 from case import NodeTest, guest
-from cluster import wait_for
+from cluster import slow, wait_for
 from shapes import INTERFACE, NETWORK
 
 FLOATING = ipaddress.ip_network("192.168.20.0/24")
@@ -225,6 +225,7 @@ class Interfaces(NetworkTest):
         self.client.refused(404, "GET", "/instances/refused")
         self.assertEqual(1, len(self.client.call("GET", "/networks/refuser/interfaces")))
 
+    @slow
     def test_fifty_creates_for_a_small_network_give_as_many_as_it_has_addresses(self):
         self.network("small", "10.0.0.0/29")
         body = {"name": "racer", "cpus": 1, "memory": 64, "disk": [{"size": 1, "base": self.empty}],
@@ -300,6 +301,7 @@ class Interfaces(NetworkTest):
         self.assertEqual(2, len(self.client.call("GET", f"/networks/{network['uuid']}/interfaces")))
 
 
+@slow
 class Guests(NetworkTest):
     """A guest reads its addresses from its config drive. test_services.py tests DHCP."""
 

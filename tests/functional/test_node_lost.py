@@ -6,7 +6,7 @@ import signal
 import unittest
 
 import disk_images
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from three_nodes import ThreeNodes
 
 NETBLOCK, ADDRESS = "10.13.0.0/24", "10.13.0.50"
@@ -106,6 +106,7 @@ class NodeLost(ThreeNodes):
                  self.victim.tail)
         self.assertEqual([], self.victim.leftovers(unwanted))
 
+    @slow
     def test_after_a_crash_of_its_host_what_was_on_is_started_again(self):
         on, off = self.create("on"), self.create("off")
         self.client.call("POST", f"/instances/{off}/poweroff")

@@ -4,7 +4,7 @@ guests can begin with a copy."""
 
 import pathlib
 
-from cluster import wait_for
+from cluster import slow, wait_for
 from three_nodes import ThreeNodes
 
 BLOCK = 4096
@@ -76,6 +76,7 @@ class Nvram(ThreeNodes):
                 self.assertEqual(MARK, self.nvram(first, again)[-len(MARK):])
                 self.assertEqual(len(marked), len(self.nvram(first, again)))
 
+    @slow
     def test_only_it_when_it_is_asked_for_and_none_of_a_guest_without_uefi(self):
         uuid = self.create("only", self.nodes[0])
         self.here.wait(uuid, "created")

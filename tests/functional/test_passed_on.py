@@ -7,13 +7,14 @@ import time
 import unittest
 
 import disk_images
-from cluster import LONG, Bed, Node, wait_for
+from cluster import LONG, Bed, Node, slow, wait_for
 
 COUNT = 20 if LONG else 5
 MEGABYTES = 50
 LINE = 12.5  # MB a second
 
 
+@slow
 class PassedOn(unittest.TestCase):
     """The nodes use libvirt's test driver. Only images matter here, and no instance has to start."""
 

@@ -6,7 +6,7 @@ import concurrent.futures
 import collections
 
 import disk_images
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from image_server import Stall
 from three_nodes import ThreeNodes
 
@@ -63,6 +63,7 @@ class Placement(ThreeNodes):
 
     # ---- the race --------------------------------------------------------------------------------
 
+    @slow
     def test_fifty_creates_race_from_three_nodes_for_room_for_twenty(self):
         network = self.client.call("POST", "/networks", {
             "name": "race", "netblock": "10.9.0.0/24", "provide_dhcp": False, "provide_nat": False})

@@ -6,7 +6,7 @@ import time
 import unittest
 
 import disk_images
-from cluster import LONG, cluster, wait_for
+from cluster import LONG, cluster, slow, wait_for
 from three_nodes import ThreeNodes
 
 STATEMENTS = "database_statement_seconds_count"
@@ -36,6 +36,7 @@ class Quiet(ThreeNodes):
             "disk": [{"base": self.image, "size": 1}],
             "network": [{"network_uuid": self.network}]})["uuid"]
 
+    @slow
     def test_a_node_at_rest_sends_a_heartbeat_and_one_query_a_period(self):
         instance = self.create(self.nodes[0], "at-rest")
         self.client.wait(instance, "created", 60)
@@ -70,9 +71,11 @@ class Quiet(ThreeNodes):
         print(f"after {time.monotonic() - began:.1f} s", end=" ", flush=True)
         self.assertLess(time.monotonic() - began, 2 * PERIOD)
 
+    @slow
     def test_nothing_is_removed_while_rows_come_late(self):
         self.create_slowly("picture:read")
 
+    @slow
     def test_nothing_is_started_twice_while_passes_are_slow(self):
         self.create_slowly("reconcile:look")
 

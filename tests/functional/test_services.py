@@ -8,7 +8,7 @@ import unittest
 
 import disk_images
 from case import guest
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from mesh_watch import MeshWatch
 from three_nodes import ThreeNodes
 
@@ -63,6 +63,7 @@ class Services(ThreeNodes):
             "network": [{"network_uuid": network, "address": address}]})
         return made["uuid"]
 
+    @slow
     def test_guests_get_their_rows_addresses_by_dhcp_and_a_killed_holder_is_replaced(self):
         network = self.nodes[0].client().call("POST", "/networks", {
             "name": "served", "netblock": NETBLOCK, "provide_dhcp": True,

@@ -8,7 +8,7 @@ import unittest
 
 import disk_images
 from case import guest
-from cluster import cluster, wait_for
+from cluster import cluster, slow, wait_for
 from sf_program import SfTest
 from three_nodes import ThreeNodes
 
@@ -47,6 +47,7 @@ class ThinSnapshots(ThreeNodes, SfTest):
         self.assertEqual("created", done[0]["state"], done)
         return {device: self.here.call("GET", f"/blobs/{one['blob_uuid']}") for device, one in asked.items()}
 
+    @slow
     def test_of_a_running_guest_it_is_small_and_a_disk_on_any_node(self):
         image = cluster().images.offer("/thin/tiny.qcow2", guest("tiny"))
         uuid = self.create("first", image, memory=128)

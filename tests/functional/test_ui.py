@@ -8,7 +8,7 @@ import uuid
 
 from case import NodeTest, guest, user_data
 from client import SSH_KEY
-from cluster import GUESTS, LOGS, SYSTEM_KEY, wait_for
+from cluster import GUESTS, LOGS, SYSTEM_KEY, slow, wait_for
 from image_server import Slow
 from in_browser import InBrowser
 from three_nodes import ThreeNodes
@@ -92,6 +92,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("There are none here")
         self.assertEqual([], self.client.call("GET", "/groups"))
 
+    @slow
     def test_an_instance_from_the_form_to_its_end(self):
         browser = self.browser
         self.with_network("front")
@@ -403,6 +404,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.press("Enter")
         browser.wait_text("There are none here.")
 
+    @slow
     def test_every_view_on_any_screen_in_light_and_dark_can_be_read(self):
         browser = self.browser
         network = self.with_network("front")

@@ -15,11 +15,12 @@ import time
 import unittest
 
 from background import Background
-from cluster import BUILD, HOSTS, LONG, ROOT, wait_for
+from cluster import BUILD, HOSTS, LONG, ROOT, slow, wait_for
 from manual import commands
 from three_nodes import ThreeNodes
 
 NOW, NEXT = "node/sf-node", "node/sf-node-next"
+PAUSE = 0.02 if LONG else 0.15  # seconds between two reads of a client
 # Commands of the manual: one to run once, some for each node, and one to return to the old release.
 (ONCE, *EACH, BACK) = commands("Upgrades")
 
@@ -43,7 +44,7 @@ class Usage(Background):
     def read(self, nodes):
         kept = http.client.HTTPConnection(nodes[0].address, timeout=30)
         for path in itertools.cycle(self.paths):
-            if self.over.wait(0.02):
+            if self.over.wait(PAUSE):
                 break
             try:
                 answer = self.ask(kept, nodes[1:], "GET", path)
@@ -57,7 +58,7 @@ class Usage(Background):
 
     def write(self, nodes):
         for number in itertools.count():
-            if self.over.wait(0.2):
+            if self.over.wait(10 * PAUSE):
                 return
             body = {"name": f"{nodes[0].name}-{number}", "netblock": "10.18.0.0/24",
                     "provide_dhcp": False, "provide_nat": False}
@@ -242,7 +243,7 @@ class Upgrade(TwoReleases):
         self.assertEqual(qemu, self.nodes[1].qemu(self.instance))
 
 
-@unittest.skipUnless(LONG, "builds another release: SF_LONG=1")
+@slow
 class FromRelease010(TwoReleases):
     """The real daemon of commit ebc1711 runs beside this release and the next one."""
 
@@ -293,7 +294,7 @@ class FromRelease010(TwoReleases):
         self.assertEqual(qemu, present.qemu(self.instance))
 
 
-@unittest.skipUnless(LONG, "takes minutes: SF_LONG=1")
+@slow
 class LargeTable(ThreeNodes):
     """One of two nodes is upgraded. There are many events, and a client of the
     database reads them for a minute."""

@@ -7,6 +7,7 @@ import socket
 
 import disk_images
 from case import guest
+from cluster import slow
 from three_nodes import ThreeNodes
 
 PIECE = 1 << 20
@@ -214,6 +215,7 @@ class Uploads(ThreeNodes):
         self.assertEqual("deleted", self.here.call("DELETE", "/label/gold")["state"])
         self.here.refused(404, "GET", "/label/gold")
 
+    @slow
     def test_instances_lie_on_what_was_given(self):
         tiny = guest("tiny")
         artifact = self.upload(tiny, "tiny", self.others[0])

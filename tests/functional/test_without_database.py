@@ -7,8 +7,9 @@ import json
 import time
 import unittest
 
+import disk_images
 from case import guest
-from cluster import cluster, wait_for
+from cluster import LONG, cluster, slow, wait_for
 from three_nodes import ThreeNodes
 
 BOOT = 120        # seconds that a tiny guest may take on a busy machine
@@ -87,7 +88,8 @@ class WithoutDatabase(ThreeNodes):
     def setUpClass(cls):
         super().setUpClass()
         client = cls.nodes[0].client()
-        cls.image = cluster().images.offer("/nodb/tiny.qcow2", guest("tiny"))
+        # Only the slow case looks inside the guest.
+        cls.image = cluster().images.offer("/nodb/tiny.qcow2", guest("tiny") if LONG else disk_images.qcow2())
         cls.network = client.call("POST", "/networks", {
             "name": "kept", "netblock": NETBLOCK, "provide_dhcp": True,
             "provide_nat": False})["uuid"]
@@ -96,7 +98,8 @@ class WithoutDatabase(ThreeNodes):
             "name": "kept", "cpus": 1, "memory": 128, "placed_on": cls.host.name,
             "disk": [{"base": cls.image, "size": 1}],
             "network": [{"network_uuid": cls.network, "address": ADDRESS}]})["uuid"]
-        cls.host.client().wait_console(cls.guest, rf"TINY IP={ADDRESS}/24 .*via=dhcp", BOOT)
+        if LONG:
+            cls.host.client().wait_console(cls.guest, rf"TINY IP={ADDRESS}/24 .*via=dhcp", BOOT)
         client.wait(cls.guest, "created", 30)
         cls.host.domain(cls.guest)  # caches the cluster's ID, which is in the database
 
@@ -182,6 +185,7 @@ class WithoutDatabase(ThreeNodes):
         wait_for(lambda: "knows this node again" in restarted.log.read_text()[begun:], 30,
                  "the node is registered", lambda: restarted.tail(20))
 
+    @slow
     def test_a_killed_database_a_daemon_started_meanwhile_and_a_guest_that_reboots(self):
         restarted = self.nodes[1]
         self.keep_role_from(restarted)

@@ -74,10 +74,16 @@ def pass_controllers_on(path):
 
 def enter(group):
     """Moves the calling process into the group."""
+    for path in entrances(group):
+        path.write_text("0")
+
+
+def entrances(group):
+    """The files to which a process writes 0 to enter the group."""
     for hierarchy in hierarchies():
         top = hierarchy.mount / group
         leaf = top / LEAF
-        ((leaf if leaf.exists() else top) / "cgroup.procs").write_text("0")
+        yield (leaf if leaf.exists() else top) / "cgroup.procs"
 
 
 def settle(group):

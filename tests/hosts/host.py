@@ -19,7 +19,7 @@ FREEZE_SECONDS = 20  # Enough on a busy machine.
 NAMESPACES = ("pid", "mount", "uts", "net", "ipc", "cgroup")
 
 
-class HostError(Exception):
+class HostError(RuntimeError):
     """An error message for the user of the command."""
 
 
@@ -190,8 +190,7 @@ class Host:
 
     def daemons(self, *words, script="daemons"):
         """Runs `daemons`, or another script of this folder, inside the host."""
-        self.run(self.entering([str(HERE / script), *words]), env=self.environment(),
-                 preexec_fn=lambda: cgroups.enter(self.cgroup))
+        self.run(self.entering([str(HERE / script), *words]), env=self.environment())
 
     def run(self, command, **options):
         done = subprocess.run(command, **options)
@@ -202,14 +201,16 @@ class Host:
     def exec(self, command):
         """Replaces this process by `command`, inside the host, in the same directory."""
         argv = self.entering(command, os.getcwd())
-        cgroups.enter(self.cgroup)
         os.execvp(argv[0], argv)
 
     def entering(self, command, directory="/"):
+        """The command line that runs `command` inside the host."""
         pid = self.pid()
         if not pid:
             raise HostError(f"{self.name} is not up")
-        return ["nsenter", "--target", str(pid), *(f"--{n}" for n in NAMESPACES),
+        enter = "".join(f"echo 0 >{path}; " for path in cgroups.entrances(self.cgroup))
+        return ["sh", "-ec", enter + 'exec "$@"', "-",
+                "nsenter", "--target", str(pid), *(f"--{n}" for n in NAMESPACES),
                 f"--wdns={directory}", "--", *command]
 
 
