@@ -12,3 +12,15 @@ debian_sources() {
     'Created-By: Packages' 'Origin: Debian' 'Component: main' | sort -u |
     sed -nE "s/ $(host_suite)(-[a-z]+)? main\$/ $1\1 main/p"
 }
+
+# make_debian SUITE FOLDER PACKAGES [OPTION...]: makes a Debian with apt and these packages, separated by commas.
+# The options are mmdebstrap's. Its output is shown only if it fails.
+make_debian() {
+  local said
+  said=$(mmdebstrap --mode=root --variant=apt --include="$3" --dpkgopt=force-unsafe-io \
+    --aptopt='Acquire::Languages "none"' --aptopt='Acquire::Retries "3"' "${@:4}" \
+    "$1" "$2" - <<<"$(debian_sources "$1")" 2>&1) || { tail -n 30 <<<"$said" >&2; return 1; }
+}
+
+# packages_in FILE.deb FIELD: the packages in Depends or Recommends, for make_debian.
+packages_in() { dpkg-deb -f "$1" "$2" | sed 's/ *([^)]*)//g; s/ *|[^,]*//g; s/, */,/g'; }

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat.
 #
-#   provision.sh packages [GROUP...]   print the packages of these groups: build, run, page, package, quickstart,
-#                                      test, bench, unpacked
-#   provision.sh install [GROUP...]    install those that are missing (no group: all but bench,
-#                                      which only tests/run --bench needs)
+#   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
+#                                      quickstart, test, lint, vagrant, bench, unpacked
+#   provision.sh missing [GROUP...]    print those that are not installed
+#   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
 #   provision.sh services stop         stop those that `services start` started
 set -euo pipefail
@@ -13,6 +13,7 @@ set -euo pipefail
 main() {
   case ${1-} in
     packages) shift; packages "$@" ;;
+    missing) shift; missing "$@" ;;
     install) shift; need_root; install_missing "$@" ;;
     services)
       need_root
@@ -90,11 +91,13 @@ LIST
       test)
         packages page
         tr -s ' \n' '\n' <<'LIST'
-        clang clang-format clang-tidy cppcheck libclang-rt-dev llvm openssl wrk chromium libfaketime
+        clang clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
         libxml2-utils iputils-arping openssh-client tcpdump zstd zsh
         mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage lintian gcovr
 LIST
       ;;
+      lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
+      vagrant) printf '%s\n' vagrant vagrant-libvirt rsync ;;
       bench) tr -s ' \n' '\n' <<'LIST'
         golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev
         nghttp2-client iproute2 nftables
@@ -106,16 +109,19 @@ LIST
         # Debian 12 has promtool in prometheus.
         if is_debian_12; then echo prometheus; else echo promtool; fi
       ;;
-      *) die "no such group of packages: $group (there are build, run, page, package, quickstart, test, bench, unpacked)" ;;
+      *) die "no such group of packages: $group (provision.sh --help lists them)" ;;
     esac
   done | sed '/^$/d'
 }
 
 installed() { dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' | sed -n 's/^ii  *//p'; }
 
+missing() { packages "$@" | { grep -vxF -f <(installed) || true; }; }
+
 install_missing() {
   local missing attempt
-  missing=$(packages "$@" | grep -vxF -f <(installed) || true)
+  "$(dirname "${BASH_SOURCE[0]}")/require" apt >&2
+  missing=$(missing "$@")
   [ -n "$missing" ] || { echo "provision: every package is there"; return; }
   echo "provision: installing" "${missing//$'\n'/ }"
   export DEBIAN_FRONTEND=noninteractive

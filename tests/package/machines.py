@@ -22,7 +22,7 @@ import cgroups
 # Empty folders replace these, because their content here has no part in the test and may change.
 FRESH = "srv var/lib/mysql var/lib/docker var/lib/libvirt/qemu"
 BOOT = """
-mount -t overlay overlay -o "lowerdir=/,upperdir=$1/changes,workdir=$1/work" "$1/root"
+mount -t overlay overlay -o "lowerdir=$4,upperdir=$1/changes,workdir=$1/work" "$1/root"
 cd "$1/root"
 for folder in $2; do mkdir -p "$folder" "$1/fresh/$folder"; mount --bind "$1/fresh/$folder" "$folder"; done
 mount -t tmpfs tmpfs run; mount -t tmpfs tmpfs tmp
@@ -55,7 +55,8 @@ def wait_for(condition, seconds, what, told=lambda: ""):
 class Machine:
     """A host `name` at `address`, on the bridge of the network namespace `lan`."""
 
-    def __init__(self, folder, lan, name, number):
+    def __init__(self, folder, lan, name, number, root):
+        self.root = root
         self.folder, self.name, self.address, self.unshare = folder / name, name, f"10.98.0.{number}", None
         self.netns, self.cgroup = f"{lan}-{name}", f"{lan}/{name}"
         for part in ("changes", "work", "root", "fresh"):
@@ -71,7 +72,7 @@ class Machine:
         with open(self.folder / "console", "w", encoding="utf-8") as console:
             self.unshare = subprocess.Popen(
                 ["nsenter", f"--net=/run/netns/{self.netns}", "unshare", "--mount", "--pid", "--fork", "--kill-child",
-                 "--uts", "--ipc", "--cgroup", "bash", "-euc", BOOT, "-", self.folder, FRESH, self.name],
+                 "--uts", "--ipc", "--cgroup", "bash", "-euc", BOOT, "-", self.folder, FRESH, self.name, self.root],
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, preexec_fn=lambda: cgroups.enter(self.cgroup))
         wait_for(lambda: self.run("systemctl is-system-running").stdout.strip() in until, 60,
                  f"{self.name} has booted", (self.folder / "console").read_text)
@@ -93,15 +94,17 @@ class Machine:
             self.unshare.wait()
             cgroups.kill_and_remove(self.cgroup)
 
-    def run(self, command, typed="", user=""):
-        """Runs a command in bash, as root, or as `user` with sudo."""
+    def run(self, command, typed="", user="", online=False):
+        """Runs a command in bash, as root, or as `user` with sudo. `online`: in the network of this
+        machine, where apt reaches its mirror, and with time to compile."""
         first = pathlib.Path(f"/proc/{self.unshare.pid}/task/{self.unshare.pid}/children").read_text().split()
         if not first:
             return subprocess.CompletedProcess(command, 1, "", "")
         sudo = f"SUDO_UID=$(id -u {user}) " if user else ""
-        return subprocess.run(["nsenter", "--all", "--target", first[0], "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+        spaces = ["--mount", "--pid", "--uts", "--ipc", "--cgroup"] if online else ["--all"]
+        return subprocess.run(["nsenter", *spaces, "--target", first[0], "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
                                "HOME=/root", "LC_ALL=C.UTF-8", "bash", "-c", f"cd /; {sudo}{command}"],
-                              input=typed, capture_output=True, text=True, timeout=600, check=False)
+                              input=typed, capture_output=True, text=True, timeout=3600 if online else 600, check=False)
 
     def end(self):
         self.cut_power()
@@ -135,7 +138,7 @@ def token_in(text):
     return re.search(r"sudo sf-node join (\S+)$", text.strip())[1]
 
 
-def try_on(names, packages, test):
+def try_on(names, packages, test, root="/"):
     """Calls `test` with new machines, which have copies of the packages in their root folders."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"shakenfist-{TEST}.", dir="/var/tmp"))
@@ -146,7 +149,7 @@ def try_on(names, packages, test):
                         f"-n {lan} address add 10.98.0.1/24 dev lan"):
             subprocess.run(["ip", *command.split()], check=True)
         for number, name in enumerate(names, 11):
-            machines.append(Machine(folder, lan, name, number))
+            machines.append(Machine(folder, lan, name, number, root))
             for copy, package in packages.items():
                 shutil.copy(package, machines[-1].folder / "changes" / copy)
             machines[-1].boot()

@@ -152,6 +152,9 @@ def main():
 
 def tracked(root):
     """The files of the repository, including new ones that git does not ignore."""
+    if not (root / ".git").exists():  # a source archive
+        tops = [top for top in root.iterdir() if top.name != "build"]
+        return sorted(str(path.relative_to(root)) for top in tops for path in (top, *top.rglob("*")) if path.is_file())
     command = ["git", "-c", "safe.directory=*", "ls-files", "-z"]
     command += ["--cached", "--others", "--exclude-standard"]
     listed = subprocess.run(command, cwd=root, check=True, capture_output=True, text=True)

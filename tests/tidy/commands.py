@@ -14,6 +14,9 @@ FOLLOWED = {
     "Ansible": "tests/functional/test_manual.py",
     "HTTPS": "tests/functional/test_tls.py",
     "Backup and restore": "tests/functional/test_backup.py",
+    "The sources": "tests/package/installation",
+    "The first machine": "tests/package/installation",
+    "Only the command line": "tests/package/installation",
     "Upgrades": "tests/functional/test_upgrade.py",
 }
 # It needs a whole machine, and checks its result itself.
@@ -48,10 +51,8 @@ DONE = {
     "sf instance execute": ("tests/functional/test_agent.py", 'sf("instance", "execute"'),
     "sf instance upload": ("tests/functional/test_agent.py", 'sf("instance", "upload"'),
     "sf instance download": ("tests/functional/test_agent.py", 'sf("instance", "download"'),
-    "cmake --preset release": ("tests/run", "build release deb"),
-    "cmake --preset dev": ("tests/run", "build \"$preset\" unit_tests"),
+    "cmake --preset dev": ("tests/stages.sh", "build \"$preset\" unit_tests"),
     "vagrant/provision.sh install": ("tests/run", "vagrant/provision.sh install"),
-    "apt install ./build/release/": ("tests/package/run", "dpkg -i /package.deb"),
     "sf-node check": ("tests/functional/test_lifecycle.py", 'tool("check"'),
     "sf-node bootstrap-system-key": ("tests/functional/cluster.py", 'tool("bootstrap-system-key"'),
     "sf-node setup": ("tests/package/cluster", "sf-node setup --yes"),
