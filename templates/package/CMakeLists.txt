@@ -113,6 +113,7 @@ and are no nodes of it. The package shakenfist makes a machine a node.")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
+get_cmake_property(CPACK_COMPONENTS_ALL COMPONENTS) # Otherwise a single one would get the name of the whole.
 set(CPACK_PACKAGE_NAME shakenfist)
 set(CPACK_PACKAGE_VERSION ${SF_PACKAGE_VERSION})
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "minimal cloud of virtual machines")
