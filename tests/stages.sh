@@ -3,22 +3,22 @@
 # The stages of tests/run: a row of the table and a function stage_NAME for each.
 # shellcheck disable=SC2154  # tests/run sets the options
 
-# The minutes that a stage adds on two cores, if all is compiled and if nothing is; its group, whose stages
+# An estimate of the minutes that a stage adds on two cores, if all is compiled and if nothing is; its group, whose stages
 # run side by side; and what it needs. Needs are those of vagrant/require, and "compiler".
 stage_table() {
   cat <<'TABLE'
 format        0   0  -      program:clang-format
 tidy          0   0  -      program:/usr/bin/python3
-build         0  15  -      compiler
-unit          2   2  pure   compiler program:qemu-img program:isoinfo
+build         0  12  -      compiler
+unit          1   1  pure   compiler program:qemu-img program:isoinfo
 sim           1   1  pure   compiler
 host          2   2  hosts  hosts compiler
 package       3   3  hosts  hosts compiler
-functional   10  10  hosts  hosts compiler
+functional   14  14  hosts  hosts compiler
 lint          1   2  -      apt packages:lint compiler
 cppcheck      3   3  -      packages:lint program:cppcheck
 address       2  13  -      compiler
-release       0  13  -      compiler
+release       0  10  -      compiler
 asan          3  20  -      compiler
 tsan          3  15  -      compiler
 fuzz          2   4  -      compiler
