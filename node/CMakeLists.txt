@@ -52,7 +52,7 @@ add_dependencies(sf-node-crashable sf-services)
 # For the tests of upgrades: a daemon that looks like the next release to the nodes beside it. The files that differ
 # are compiled again, and the linker finds them before those in the libraries.
 add_executable(sf-node-next EXCLUDE_FROM_ALL base/release.cc store/schema.cc ../gossip/advert_codec.cc)
-file(GLOB next_steps ${PROJECT_SOURCE_DIR}/tests/functional/next_release/*.sql)
+file(GLOB next_steps ${PROJECT_SOURCE_DIR}/tests/functional/releases/next_release/*.sql)
 sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/next ${SF_SCHEMA_SQL} ${next_steps})
 target_include_directories(sf-node-next PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/next)
 target_compile_definitions(sf-node-next PRIVATE SF_NEXT_RELEASE SF_RELEASE="${PROJECT_VERSION}-next")

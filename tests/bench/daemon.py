@@ -21,7 +21,7 @@ from figures import now
 import processes
 
 sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[1] / "functional"))
-from client import Client
+from support.client import Client
 
 ADDRESS, PORT = "127.0.0.1", 13000
 KEY = "benchmark"

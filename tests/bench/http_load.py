@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 import suite  # makes the next modules available
-import disk_images
+from support import disk_images
 
 EVENTS = 100
 SECONDS = 2  # for each load

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import suite  # makes the next modules available
-import cluster
+from support import cluster
 
 IMAGE = "cluster.qcow2"
 RUNS, LONG_RUNS = 9, 100

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import threading
 
-from cluster import HOSTS, Node, confined
+from support.cluster import HOSTS, Node, confined
 
 DISK_MIB = 8192  # almost nothing is ever written
 RESERVE_GIB = 1

@@ -7,8 +7,8 @@ import random
 import threading
 import time
 
-import disk_images
-from client import Client, WrongAnswer
+from support import disk_images
+from support.client import Client, WrongAnswer
 from ledger import DONE, EITHER, NO, REFUSED, UNKNOWN, YES
 
 PATIENCE = 8        # seconds for an answer

@@ -10,16 +10,16 @@ import sys
 import time
 import unittest
 
-import disk_images
+from support import disk_images
 from breakable_node import BreakableNode
-from cluster import LOGS, cluster, wait_for
+from support.cluster import LOGS, cluster, wait_for
 from faults import Faults
 from ledger import Ledger, read_rows
 from load import Load
-from mesh_watch import BOTH, MeshWatch
-from oracle import disagreements
+from support.mesh_watch import BOTH, MeshWatch
+from support.oracle import disagreements
 from schedule import deal
-from three_nodes import ThreeNodes
+from support.three_nodes import ThreeNodes
 from watch import Watch
 
 SEED = int(os.environ.get("SF_SEED") or random.randrange(1 << 32))

@@ -4,11 +4,11 @@
 import time
 import unittest
 
-import disk_images
+from support import disk_images
 from breakable_node import BreakableNode
-from cluster import cluster, wait_for
-from mesh_watch import BOTH
-from three_nodes import ThreeNodes
+from support.cluster import cluster, wait_for
+from support.mesh_watch import BOTH
+from support.three_nodes import ThreeNodes
 
 
 class Found(ThreeNodes):

@@ -3,8 +3,8 @@
 
 import unittest
 
-from oracle import disagreements, wait_agreed
-from three_nodes import ThreeNodes
+from support.oracle import disagreements, wait_agreed
+from support.three_nodes import ThreeNodes
 
 LOST = "0badc0de-0000-4000-8000-000000000000"
 

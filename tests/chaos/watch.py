@@ -7,7 +7,7 @@ import signal
 import threading
 import time
 
-from client import WrongAnswer
+from support.client import WrongAnswer
 from load import HastyClient
 
 PERIOD = 0.5

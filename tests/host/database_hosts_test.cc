@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // SQL_URL may name several hosts. What only Galera does is tested by
-// tests/functional/test_galera.py.
+// tests/functional/database/test_galera.py.
 #include <thread>
 
 #include "node/store/sql/database.h"

@@ -117,6 +117,30 @@ def processes(group):
     return found
 
 
+def accounting():
+    """The hierarchy that counts processor time."""
+    found = hierarchies()
+    return next((h for h in found if h.version == 2), None) or next(h for h in found if "cpuacct" in h.options)
+
+
+def own_group(hierarchy):
+    """The folder of the calling process's group."""
+    lines = (line.split(":", 2) for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
+    controllers = set(hierarchy.options.split(","))
+    return next(hierarchy.mount / path.lstrip("/") for _, names, path in lines if controllers & set(names.split(",")))
+
+
+def processor_seconds(group):
+    """The processor time that the group and all groups below it have used. 0 if it does not exist."""
+    hierarchy = accounting()
+    path = hierarchy.mount / group
+    if not path.exists():
+        return 0
+    if hierarchy.version == 1:
+        return int((path / "cpuacct.usage").read_text()) / 1e9
+    return int((path / "cpu.stat").read_text().split()[1]) / 1e6
+
+
 def kill_and_remove(group, seconds=20):
     """Ends every process of the group and removes it, with all groups below it."""
     deadline = time.monotonic() + seconds

@@ -71,7 +71,7 @@ class Rules(unittest.TestCase):
         self.passes("tests/node/x_test.cc", HEAD + '#include <uv.h>\n\n#include "tests/catch.h"\n')
 
     def test_what_a_document_names_is_there(self):
-        files = ["net/README.md", "net/link.h", "tests/functional/test_mesh.py"]
+        files = ["net/README.md", "net/link.h", "tests/functional/networks/test_mesh.py"]
         text = "`test_mesh` of `tests/functional`, [links](link.h), [all](../tests/functional/)\n"
         self.assertEqual([], list(check.check_names("net/README.md", text, files)))
         text = "`test_gone`\n`tests/gone.py`\n[this](gone.h)\n"

@@ -11,8 +11,8 @@ import uuid
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
 
-from client import SLOW
-from cluster import SYSTEM_KEY
+from support.client import SLOW
+from support.cluster import SYSTEM_KEY
 from model import promises
 from model.group_promises import GroupWatch
 from model.promises import Broken, promise

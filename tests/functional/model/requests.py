@@ -5,8 +5,8 @@ import hashlib
 
 from hypothesis import strategies as st
 
-import disk_images
-from client import SSH_KEY
+from support import disk_images
+from support.client import SSH_KEY
 from model.world import PLAIN_FIELDS
 
 FILES = {"small": disk_images.qcow2(), "other": disk_images.qcow2("2M"), "large": disk_images.qcow2("2G"),

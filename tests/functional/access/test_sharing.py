@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Limits of a namespace, keys that end, and instances that are deleted after a time, in a cluster of
+three nodes."""
+
+import concurrent.futures
+import time
+
+from support import disk_images
+from support.cluster import cluster, wait_for
+from support.three_nodes import ThreeNodes
+
+
+class Sharing(ThreeNodes):
+    prefix, port = "sharing", 15600
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.make_team()
+        cls.image = cluster().images.offer("/sharing/image", disk_images.qcow2())
+
+    def create(self, client, name="box", **fields):
+        return client.request("POST", "/instances", {
+            "name": name, "cpus": 1, "memory": 64, "disk": [{"base": self.image, "size": 1}], "network": [],
+            **fields})
+
+    def test_of_fifty_creates_at_once_exactly_ten_succeed(self):
+        path = "/auth/namespaces/team/limits"
+        self.assertEqual({"instances": 10}, self.admin.call("PUT", path, {"instances": 10})["limits"])
+        clients = [self.here, *self.others]
+        for client in clients:
+            client.log_in()
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            answers = list(pool.map(lambda i: self.create(clients[i % 3], f"box-{i}"), range(50)))
+        refused = [answer for answer in answers if answer.status != 200]
+        self.assertEqual(40, len(refused))
+        self.assertEqual({507}, {answer.status for answer in refused})
+        self.assertIn("namespace team would exceed its limit for instances: 10 allowed, 10 in use, 1 more requested; "
+                      "most is used by box-", refused[0].error)
+        self.assertEqual(10, self.here.call("GET", "/auth/namespaces/team")["used"]["instances"])
+        self.assertEqual({}, self.admin.call("PUT", path, {"instances": None})["limits"])
+        for uuid in self.here.call("DELETE", "/instances", {"confirm": True}):
+            self.here.wait(uuid, "deleted", 120)
+
+    def test_an_instance_is_deleted_when_its_time_is_over_and_another_one_stays(self):
+        short, longer = (self.create(self.here, name, delete_after=5).json for name in ("short", "longer"))
+        self.assertAlmostEqual(time.time() + 5, short["delete_at"], delta=5)
+        view = self.others[0].call("POST", f"/instances/{longer['uuid']}/deleteafter", {"delete_after": 3600})
+        self.assertGreater(view["delete_at"], longer["delete_at"] + 3000)
+        self.here.wait(short["uuid"], "deleted", 40)
+        self.assertIn("instance deleted because its time is over", self.here.history(short["uuid"]))
+        self.assertNotEqual("deleted", self.here.show(longer["uuid"])["state"])
+        self.assertIsNone(self.here.call(
+            "POST", f"/instances/{longer['uuid']}/deleteafter", {"delete_after": None})["delete_at"])
+        self.here.call("DELETE", f"/instances/{longer['uuid']}")
+        self.here.wait(longer["uuid"], "deleted", 60)
+
+    def test_an_upload_that_a_limit_refuses_is_published_when_there_is_room(self):
+        path = "/auth/namespaces/team/limits"
+        upload = self.here.call("POST", "/upload")["uuid"]
+        self.assertEqual(6, self.here.request("POST", f"/upload/{upload}", b"sent 1").json)
+        self.admin.call("PUT", path, {"disk": 0})
+        self.assertEqual(507, self.here.request("POST", "/upload", {"size": 1}).status)
+        publish = ("POST", "/artifacts/upload/late", {"upload_uuid": upload})
+        self.assertIn("GB of disk", self.here.call(*publish, 507)["error"])
+        self.here.refused(409, "POST", f"/upload/{upload}", b"more")
+        self.admin.call("PUT", path, {"disk": None})
+        blob = self.here.call(*publish)["blob_uuid"]
+        self.assertEqual(b"sent 1", self.here.request("GET", f"/blobs/{blob}/data").data)
+        self.assertEqual([], self.here.call("GET", "/upload"))
+
+    def test_a_key_ends_when_its_time_is_over_and_so_do_its_tokens(self):
+        self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": "guest", "key": "guest",
+                                                              "expires_in": 4})
+        guests = [node.client("team", "guest") for node in self.nodes]
+        for guest in guests:
+            self.assertEqual(200, guest.request("GET", "/instances").status)
+        for guest in guests:
+            wait_for(lambda: guest.request("GET", "/instances").status == 401, 10, "the token has ended")
+            self.assertEqual(401, guest.bare("POST", "/auth", {"namespace": "team", "key": "guest"}).status)
+        key = "/auth/namespaces/team/keys/guest"
+        self.here.refused(400, "PUT", key, {"key": "again"})  # It would have ended, too.
+        self.here.call("PUT", key, {"key": "again", "expires_in": 60})
+        self.assertEqual(200, self.here.bare("POST", "/auth", {"namespace": "team", "key": "again"}).status)
+
+    def test_what_an_older_node_would_ignore_is_refused_and_names_it(self):
+        older = self.nodes[2].name
+        self.nodes[2].stop()
+        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 19 WHERE name = '{older}'")
+        refused = self.admin.call("PUT", "/auth/namespaces/team/limits", {"cpus": 5}, 409)
+        self.assertIn(older, refused["error"])
+        self.assertEqual(409, self.create(self.here, delete_after=60).status)
+        self.here.refused(409, "POST", "/auth/namespaces/team/keys", {"key_name": "r", "key": "r", "read_only": True})

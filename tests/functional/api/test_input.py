@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: Apache-2.0
+"""No input is dropped silently: it has its effect, or is refused, or a warning says that it has none."""
+
+import concurrent.futures
+import http.server
+import json
+import pathlib
+import re
+import shlex
+import tempfile
+import threading
+
+from support import openapi
+from releases import test_released
+from support.case import user_data
+from support.client import SSH_KEY
+from support.sf_program import USAGE, SfTest
+
+BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
+NONSENSE = [[]]  # No field can have this value.
+VALUES = {"--diskspec": "size=7", "--networkspec": "network_uuid=n", "--videospec": "model=vga", "--metadata": "a=b",
+          "--sshkey": __file__, "--userdata": __file__, "--delete-after": "7h", "--expires": "7h"}
+# These flags do not change the first request of their verb.
+ELSEWHERE = {
+    "the default": ("instance reboot --soft", "network create --dhcp", "network create --nat"),
+    "test_sf_files": ("instance snapshot --label",),
+    "test_cloud_init": ("instance ssh --login", "instance ssh --identity"),
+    "test_rebuild": ("instance rebuild --yes",),
+    "test_tls": ("namespace invite --keyname", "namespace invite --read-only", "namespace invite --expires"),
+    "test_agent": ("instance upload --mode",),
+    "test_sf": ("node cpuhogs --ignore", "node cpuhogs --threshold"),
+}
+
+
+class Recorder(http.server.BaseHTTPRequestHandler):
+    """Lets sf log in, and refuses each other request with its own text."""
+
+    def answer(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+        good = self.path == "/auth" or self.command == "GET" and self.path.endswith("/interfaces")
+        self.send_response_only(200 if good else 400)
+        self.end_headers()
+        self.wfile.write(json.dumps({"access_token": "t", "error": f"{self.path} {body}"}).encode())
+
+    do_GET = do_POST = do_PUT = do_DELETE = answer
+
+
+class Input(SfTest):
+    def spoiled(self, description, schema, body):
+        """Yields each field of `schema`, with a copy of `body` in which that field is nonsense."""
+        schema = description.resolve(schema.get("anyOf", [schema])[0])
+        if "items" in schema:
+            yield from ((name, [one]) for name, one in self.spoiled(description, schema["items"], body and body[0]))
+        for field, inner in schema.get("properties", {}).items():
+            body = body or schema.get("examples", [{}])[0]
+            if inner.keys() - {"description"}:  # Otherwise it takes any value.
+                for name, value in ((field, NONSENSE), *self.spoiled(description, inner, body.get(field))):
+                    yield name, {**body, field: value}
+
+    def test_each_field_of_the_api_is_read(self):
+        description = openapi.Description(self.admin.call("GET", "/openapi.json"))
+        objects = openapi.one_of_everything(self.new_namespace(), self.empty, self.node.name, "system",
+                                            lambda statement: self.bed.sql(self.node.database, statement))
+        count = 0
+        self.admin.call("POST", openapi.fill("/auth/namespaces/{name}/keys", objects),
+                        {"key_name": "deploy", "key": "x"})
+        for route in (route for route in description.routes if route.path != "/join"):  # That needs HTTPS.
+            example = description.body(route)
+            if isinstance(example, dict) and "confirm" in example:
+                example = {**example, "namespace": self.client.namespace}
+            for field, body in self.spoiled(description, description.takes(route), example):
+                with self.subTest(f"{route.method} {route.path} {field}"):
+                    answer = self.admin.request(route.method, openapi.fill(route.path, objects), body)
+                    refusal = answer.error if answer.status in (400, 406) else ""
+                    self.assertIn(field, refusal + answer.headers.get("Warning", ""), answer)
+                    count += 1
+        self.assertGreater(count, 200)
+
+    def test_each_flag_of_sf_changes_its_request_or_is_refused(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+
+        def request_of(*words):
+            return self.run_sf(*words, SHAKENFIST_API_URL=f"http://127.0.0.1:{server.server_port}").stderr
+
+        silent = []
+        for name, flags in test_released.verbs_of():
+            verb, flags = name.split()[1:], [flag for flag in flags if flag.startswith("--") and flag != "--help"]
+            if len(verb) != 2 or not flags:
+                continue
+            text = self.sf(*verb, "--help")
+            example = shlex.split(re.split(r" -\S| <", text.partition("Example:\n  sf ")[2])[0])
+            example = [__file__ if word.endswith((".qcow2", "-")) else word for word in example]
+            if "--force" in flags:
+                example = [*verb, "web", "1", "128", "-d", "1"]
+            plain = request_of(*example)
+            for flag in flags:
+                value = [VALUES.get(flag, "7")] if re.search(rf"{flag} (TEXT|NUMBER|SIZE)", text) else []
+                if request_of(*example[:3], flag, *value, *example[3:]) == plain:
+                    silent.append(" ".join((*verb, flag)))
+        self.assertCountEqual([flag for flags in ELSEWHERE.values() for flag in flags], silent)
+
+    def test_other_spellings_take_effect_and_unknown_fields_are_named(self):
+        answer = self.client.request("POST", "/instances", {
+            **BLANK, "name": "dry", "dry-run": True, "networks": [], "disk": [{"size": 1, 'a"\r\nb': 1}]})
+        self.client.refused(404, "GET", "/instances/dry")
+        self.assertEqual(["the field disk.a???b is unknown, and has no effect",
+                          "the field networks is unknown, and has no effect; did you mean network?"],
+                         re.findall('299 shakenfist "(.*?)"', answer.headers["Warning"]))
+        path = f"/auth/namespaces/{self.client.namespace}"
+        self.client.call("POST", f"{path}/keys", {"key_name": "look", "key": "x", "readonly": True})
+        self.assertTrue(self.client.call("GET", path)["lesser_keys"]["look"]["read_only"])
+
+    def test_sf_warns_at_once(self):
+        done = self.run_sf("--async", "continue", "instance", "create", "warned", "1", "128", "-D", "size=1,buss=usb",
+                           "-U", user_data("packages: [git]\n"), "--delete-after", "800", "-i", __file__, "-I", SSH_KEY,
+                           "--configdrive", "none")
+        self.assertEqual(0, done.returncode, done)
+        for text in ("did you mean bus", "cloud-init ignores it", "means 800 seconds", "--sshkey has no effect",
+                     "configdrive is none"):
+            self.assertRegex(done.stderr, f"sf: warning: .*{text}")
+
+    def test_sf_suggests_the_word_for_that_of_another_tool(self):
+        for typed, meant in (("instance exec a ls", "execute"), ("image list", "artifact"),
+                             ("instance strat a", "start"), ("exec a ls", "sf instance execute")):
+            self.assertIn(f"did you mean {meant}?", self.fails(USAGE, *typed.split()))
+        self.assertIn("is a folder", self.fails(USAGE, "artifact", "upload", "/tmp", "x"))
+
+    def test_a_port_may_name_its_protocol(self):
+        self.sf("network", "create", "front", "10.36.0.0/24")
+        self.client.call("POST", "/groups", {"name": "dns", "keep": 0,
+                                             "instance": {**BLANK, "network": [{"network_uuid": "front"}]}})
+        self.assertIn("both TCP and UDP", self.run_sf("group", "publish", "dns", "53:5353/udp").stderr)
+        self.assertEqual([{"port": 53, "to": 5353}], self.client.call("GET", "/groups/dns")["published"])
+        self.sf("group", "unpublish", "dns", "53/udp")
+
+    def test_a_signature_is_in_no_log_error_or_event(self):
+        uuid = self.client.create("signed", f"{self.empty}.gone?Signature=s3cret")["uuid"]
+        error = self.client.wait(uuid, "error")["error_message"]
+        self.assertIn(".gone?...: the server answered 404", error)
+        self.assertNotIn("s3cret", error + self.client.history(uuid) + self.node.log.read_text())
+
+    def test_errors_name_their_place(self):
+        self.assertIn("line 2, column 9", self.client.refused(400, "POST", "/instances", b'{\n "a": 1,}'))
+        self.assertIn("from 1024", self.client.refused(400, "POST", "/instances", {
+            **BLANK, "name": "v", "video": {"model": "vga", "memory": 16}}))
+
+    def test_options_with_the_line_ends_of_an_old_mac(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=self.node.storage)))
+        (folder / "node.conf").write_bytes(b"# ours\rZONE=attic\r")
+        path = f"{self.node.options['STORAGE_PATH']}/{folder.name}/node.conf"
+        self.assertRegex(self.node.tool("--config", path, "config").stdout, "ZONE.*attic")
+
+    def test_a_name_that_looks_like_another_one_is_refused(self):
+        self.sf("network", "create", "blank", "10.36.1.0/24")
+        for name in ("blank ", " blank", "blank\u00a0", "\ufeffblank"):
+            self.client.refused(409, "POST", "/networks", {"name": name, "netblock": "10.36.1.0/24"})
+
+    def test_a_repeated_create_makes_no_twin(self):
+        def create(client, name="once"):
+            return client.request("POST", "/instances", {**BLANK, "name": name, "disk": [{"base": self.empty}]},
+                                  {"Idempotency-Key": "k1"})
+
+        with concurrent.futures.ThreadPoolExecutor(4) as threads:
+            made = {answer.json["uuid"] for answer in threads.map(create, [self.client] * 4)}
+        self.assertEqual({self.client.show("once")["uuid"]}, made)
+        self.assertEqual(409, create(self.client, "other").status)
+        self.assertNotIn(create(self.new_namespace()).json["uuid"], made)

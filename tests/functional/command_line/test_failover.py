@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf goes on with another node, and sf status says what is wrong."""
+import json
+import subprocess
+import tempfile
+import threading
+import time
+
+from support.cluster import SF, SYSTEM_KEY, slow, wait_for
+from support.three_nodes import ThreeNodes
+
+
+class Failover(ThreeNodes):
+    prefix, port = "failover", 17500
+
+    def sf(self, *words):
+        done = subprocess.run([SF, *words], env={"HOME": self.home}, text=True, capture_output=True, timeout=120)
+        self.assertEqual((0, ""), (done.returncode, done.stderr), f"{words}\n{done.stdout}")
+        return done.stdout
+
+    def setUp(self):
+        super().setUp()
+        self.home = self.enterContext(tempfile.TemporaryDirectory())
+        self.victim = self.nodes[2]
+        self.keep_role_from(self.victim)
+        self.sf("login", self.victim.url, "--key", SYSTEM_KEY)
+
+    def test_creates_and_lists_go_on_while_the_node_of_the_login_goes_dark(self):
+        self.sf("node", "drain", self.victim.name)  # Its own instances would wait for it.
+        self.addCleanup(self.delete_all)
+        self.addCleanup(self.bed.hosts, "heal")
+        # The node commits a create, but its long answer does not leave it. Then it falls silent.
+        self.bed.run(self.victim.host, "nft", "add table inet mute; add chain inet mute out { type filter hook output"
+                     f" priority 0; }}; add rule inet mute out tcp sport {self.port} meta length > 900 drop")
+        self.addCleanup(self.bed.run, self.victim.host, "nft", "delete table inet mute")
+
+        def go_dark():
+            wait_for(lambda: self.nodes[0].client().call("GET", "/instances"), 60, "the first create has arrived")
+            self.bed.hosts("cut", self.victim.host)
+
+        dark = threading.Thread(target=go_dark)
+        dark.start()
+        self.addCleanup(dark.join)
+        for count in range(1, 4):
+            self.sf("instance", "create", f"box{count}", "1", "128", "-d", "1")
+            self.assertEqual(count, len(json.loads(self.sf("--json", "instance", "list"))))
+        self.nodes[0].wait_problem(f"{self.victim.name}: it is silent")
+
+    @slow
+    def test_status_is_quick_and_names_each_cause(self):
+        node = self.nodes[0]
+        self.victim.kill()  # It reports the errors of earlier tests for some minutes.
+        self.victim.start()
+        wait_for(lambda: node.status()[0] == 0, 60, "all is well", lambda: node.status()[1])
+        for cause, fail, mend in (
+                (f"{self.victim.name}: it", self.victim.freeze, self.victim.kill),
+                ("the database does not answer", lambda: self.bed.hosts("cut", node.host, "infra"),
+                 lambda: self.bed.hosts("heal"))):
+            fail()
+            time.sleep(0.3)  # until the cached rows are too old
+            try:
+                status, text, seconds = node.status()
+            finally:
+                mend()
+            self.assertEqual((1, True, True), (status, cause in text, seconds < 2), f"{text}{seconds}")
+        self.bed.hosts("kill", node.host, "dockerd")
+        self.addCleanup(self.bed.hosts, "start", node.host, "dockerd")
+        node.wait_problem(f"{node.name}: it cannot serve the networks")

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf run: a fresh machine for one command, with the tiny guest. test_cloud_init has the same with Debian."""
+import os
+import pty
+import signal
+import stat
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from support import manual
+from support.cluster import SF, slow, wait_for
+from support.run_case import FAILED, RunTest
+
+ODD = (b"a b", b"-n", b"it's $HOME *", b"line\nbreak", b"\xff\xfe", "größe".encode(), b"x" * 200)
+OWN_SERVER = """tar -C / -xf /boot/ssh.tar; mkdir -p ~/.ssh; cut -f2 /run/meta | grep ^ssh- >~/.ssh/authorized_keys
+/usr/bin/dropbearkey -t ed25519 -f /run/other >/dev/null; /usr/sbin/dropbear -r /run/other >/dev/null 2>&1"""
+
+
+def content(folder):
+    return {path.relative_to(folder): (path.lstat().st_mode, os.readlink(path) if path.is_symlink() else
+                                       path.is_file() and path.read_bytes()) for path in folder.rglob("*")}
+
+
+class Run(RunTest):
+    def test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing(self):
+        killed = self.start(self.empty, "--memory", "128", "--name", "killed")
+        orphan = self.wait_created("killed")
+        waiting = self.start(self.empty, "--memory", "128", "--name", "waiting")
+        killed.kill()
+        killed_at = time.monotonic()
+        renewed = self.wait_created("waiting")
+        events = self.client.events(renewed["uuid"])
+
+        source = self.here / "source"
+        (source / "empty").mkdir(parents=True)
+        for name in ODD:
+            (source / os.fsdecode(name)).write_bytes(name)
+        (source / "tool").write_bytes(os.urandom(300_000))
+        (source / "tool").chmod(0o751)
+        (source / "empty/up").symlink_to("../tool")
+        script = """printf "[%s]" "$@"; cat; echo oops >&2
+            mkdir -p /tmp/b; cp -a . /tmp/b/report; mv /tmp/b build; exit 255"""
+        words = ("--json", "", "help", "--", *map(os.fsdecode, ODD))
+        self.assertEqual((255, os.fsencode("".join(f"[{word}]" for word in words)) + b"in\0put", "oops\n"),
+                         self.on_tiny("--name", "job", "--in", "source", "--out", "build/report/", "--",
+                                      "sh", "-c", script, "sh", *words, stdin=b"in\0put"))
+        self.assertEqual(content(source), content(self.here / "build/report"))
+        self.wait_gone("job")
+        self.assertEqual(["default"], [one["name"] for one in self.client.call("GET", "/networks")])
+
+        self.wait_gone("killed", 120 - (time.monotonic() - killed_at))
+        self.assertGreater(time.monotonic() - killed_at, 85)
+        self.assertIn("nobody renewed its lease", self.client.history(orphan["uuid"]))
+        self.assertEqual(renewed["version"], self.client.show(renewed["uuid"])["version"])
+        self.assertEqual(events, self.client.events(renewed["uuid"]))
+        waiting.send_signal(signal.SIGINT)
+        self.assertEqual(-signal.SIGINT, waiting.wait(30))
+        self.wait_gone("waiting")
+
+    def test_a_broken_stream_fails_and_still_brings_only_harmless_files(self):
+        status, _, errors = self.on_tiny("--out", "out", "--", "sh", "-c", """
+            mkdir -p out; cd out; echo once >>runs; chown 7:7 runs; chmod 6755 runs
+            mknod disk b 254 0; ln -s /etc/passwd absolute; ln -s ../.. above
+            kill -9 $(cut -d' ' -f4 /proc/$PPID/stat)""")
+        self.assertEqual(FAILED, status, errors)
+        self.assertRegex(errors, "was left out\n.*the connection broke: ")
+        self.assertEqual([(stat.S_IFREG | 0o755, b"once\n")], list(content(self.here / "out").values()))
+        self.assertEqual(os.geteuid(), (self.here / "out/runs").stat().st_uid)
+
+    def test_reach_makes_a_network_that_ends_with_the_machine(self):
+        status, _, errors = self.on_tiny("--name", "shut", "--reach", "good.example", "--", "nslookup", "bad.example.")
+        self.assertEqual(1, status, errors)
+        self.assertRegex(errors, "--reach: names refused.*bad.example")
+        wait_for(lambda: "shut" not in self.sf("network", "list"), 30, "the network is deleted")
+        self.sf("network", "create", "ci", "10.1.0.0/24", "--reach", "github.com,192.0.2.0/24")
+        self.assertEqual(["192.0.2.0/24", "github.com"], self.client.call("GET", "/networks/ci")["reach"])
+        self.sf("network", "reach", "ci", "all")
+        self.assertIsNone(self.client.call("DELETE", "/networks/ci")["reach"])
+
+    def test_a_wrong_host_key_is_refused(self):
+        status, output, errors = self.on_tiny(*self.script(OWN_SERVER), "--", "echo", "ran")
+        self.assertEqual((FAILED, b""), (status, output))
+        self.assertIn("another host key than its console shows", errors)
+
+    def test_a_guest_that_does_not_come_up(self):
+        status, _, errors = self.job(self.empty, "--memory", "128", "--name", "silent", "--boot-timeout", "1s")
+        self.assertEqual(FAILED, status)
+        self.assertIn("--trust-first-key", errors)
+        self.wait_gone("silent")
+        for words in ((), ("--nonsense",), (self.empty, "--out", "../x"), (self.empty, "--in", "none"),
+                      ("label:none",)):
+            self.assertEqual(FAILED, self.job(*words)[0], words)
+
+    @slow
+    def test_the_console_is_shown_and_the_first_key_can_be_trusted(self):
+        self.assertIn("console: last words", self.on_tiny(*self.script("echo last words >/dev/ttyS0; poweroff -f"))[2])
+        self.assertEqual((0, b"root\n"), self.on_tiny(*self.script(f"{OWN_SERVER}; sleep 9999"), "--trust-first-key",
+                                                      "--keep", "--name", "kept", "--", "id", "-un")[:2])
+        self.assertFalse(self.named("kept")[0]["lease"])
+        self.client.delete(self.named("kept")[0]["uuid"])
+
+
+class FromGroup(RunTest):
+    def group(self, *words):
+        self.assertEqual(0, self.run_sf("group", "create", "ci", *words).returncode)
+        self.addCleanup(self.sf, "group", "delete", "ci")
+
+    def test_a_shell_on_a_terminal_with_the_key_of_the_group(self):
+        self.group(self.tiny, "--memory", "128", "-s", "")
+        (self.here / "stranger").mkdir()
+        before = self.client.call("GET", "/groups/ci")["members"]
+        status, _, errors = self.job("--from", "ci", HOME=str(self.here / "stranger"))
+        self.assertEqual((FAILED, before), (status, self.client.call("GET", "/groups/ci")["members"]))
+        self.assertIn("none of your SSH keys", errors)
+
+        leader, follower = pty.openpty()
+        process = subprocess.Popen([SF, "run", "--from", "ci"], env=self.environment(), start_new_session=True,
+                                   stdin=follower, stdout=follower, stderr=follower)
+        self.addCleanup(process.kill)
+        self.addCleanup(os.close, leader)
+        self.addCleanup(os.close, follower)
+        os.write(leader, b"test -t 0 && test -t 1 && exit 7\n")
+        self.assertEqual(7, process.wait(600))
+
+    def test_the_agent_adds_a_key_and_the_recipe_runs(self):
+        self.group("1", "128", "-d", self.tiny, "-n", self.sf("--simple", "network", "create", "ci").split()[0][5:])
+        (self.here / "ci.sh").write_text("mkdir -p build; echo passed >build/report")
+        self.assertEqual((0, b""), self.job(*manual.commands("CI jobs")[1][2:])[:2])
+        self.assertEqual("passed\n", (self.here / "build/report").read_text())
+
+    @slow
+    def test_twelve_jobs_at_once_have_a_machine_each(self):
+        self.group(self.tiny, "--memory", "128", "--keep", "3", "--ready", "tcp/22", "--async", "block")
+        with ThreadPoolExecutor(12) as pool:
+            jobs = list(pool.map(lambda _: self.job("--from", "ci", "--", "grep", "uuid", "/www/index.html"),
+                                 range(12)))
+        self.assertEqual([(0, "")] * 12, [(status, errors) for status, _, errors in jobs])
+        self.assertEqual(12, len({output for _, output, _ in jobs}))
+
+
+@slow
+class Outage(RunTest):
+    def test_no_lease_ends_while_the_database_is_away_or_soon_after(self):
+        jobs = [self.start(self.empty, "--memory", "128", "--name", name) for name in ("killed", "alive")]
+        machines = [self.wait_created(name) for name in ("killed", "alive")]
+        jobs[0].kill()
+        self.bed.hosts("db", "stop")
+        try:
+            time.sleep(300)  # the outage
+        finally:
+            self.bed.hosts("db", "start")
+        back = time.monotonic()
+        wait_for(lambda: self.client.request("GET", "/instances").status == 200 and not self.named("killed"), 150,
+                 "the lease ends")
+        self.assertGreater(time.monotonic() - back, 85)
+        self.assertEqual((None, "created"), (jobs[1].poll(), self.client.show(machines[1]["uuid"])["state"]))

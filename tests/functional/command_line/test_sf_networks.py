@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf with networks: addresses, ports, names, and who may use them."""
+
+import re
+
+from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
+
+
+class Networks(SfTest):
+
+    def test_the_deletion_of_a_network_says_for_whom_it_waits(self):
+        self.sf("network", "create", "busy", "10.0.0.0/24")
+        self.client.create("user1", self.empty, network=[{"network_uuid": "busy"}])
+        done = self.run_sf("network", "delete", "busy")
+        self.assertEqual((0, ""), (done.returncode, done.stdout))
+        self.assertIn("network busy waits for user1", done.stderr)
+        self.sf("network", "undelete", "busy")
+        self.assertIn("created", self.sf("network", "show", "busy"))
+
+    def test_an_instance_floats_by_its_name(self):
+        self.sf("network", "create", "up", "10.7.0.0/24")
+        uuid = self.client.create("boat", self.empty, network=[{"network_uuid": "up"}])["uuid"]
+        self.client.wait(uuid, "created")
+        address = self.sf("instance", "float", "boat").strip()
+        self.assertEqual(address, self.client.show(uuid)["interfaces"][0]["floating"])
+        self.assertIn("without", self.fails(REFUSED, "instance", "float", "boat"))
+        self.sf("instance", "defloat", "boat")
+        interface = self.client.show(uuid)["interfaces"][0]
+        self.assertIsNone(interface["floating"])
+        self.sf("interface", "float", interface["uuid"])
+        self.assertRegex(self.sf("interface", "show", interface["uuid"]), r"(?m)^Floating: +[\d.]+$")
+        self.sf("interface", "defloat", interface["uuid"])
+        self.assertRegex(self.sf("interface", "show", interface["uuid"]), r"(?m)^Floating: +-$")
+        self.client.delete(uuid)
+        self.sf("network", "rm", "up")
+
+    def test_ports_are_published_and_opened(self):
+        self.sf("network", "create", "shared", "10.8.0.0/24")
+        self.client.create("shop", self.empty, network=[{"network_uuid": "shared"}])
+        gateway = self.client.call("GET", "/networks/shared")["floating_gateway"]
+        self.assertRegex(self.sf("instance", "publish", "shop", "443:8443"),
+                         rf"Address: +{gateway}\nPort: +443\nLeads to port: +8443\n")
+        self.sf("instance", "publish", "shop", "80", "--network", "shared")
+        self.assertEqual([[gateway, "443", "8443"], [gateway, "80", "80"]],
+                         [line.split() for line in self.sf("instance", "ports", "shop").splitlines()][-2:])
+        self.fails(USAGE, "instance", "publish", "shop", "https")
+        self.sf("instance", "unpublish", "shop", "443")
+        self.fails(NOT_FOUND, "instance", "unpublish", "shop", "443")
+        address = self.sf("instance", "float", "shop", "--ports", "22,443")
+        self.assertEqual(address, self.sf("instance", "float", "shop", "--ports", "22"))
+        self.assertEqual([22], self.client.show("shop")["interfaces"][0]["open_ports"])
+        self.sf("instance", "float", "shop", "--ports", "all")
+        self.assertIsNone(self.client.show("shop")["interfaces"][0]["open_ports"])
+
+    def test_trust_addresses_and_another_interface(self):
+        own, friend = self.client.namespace, self.new_namespace().namespace
+        self.assertIn(friend, self.sf("namespace", "add-trust", own, friend))
+        self.assertNotIn(friend, self.sf("namespace", "remove-trust", own, friend))
+        self.assertRegex(self.sf("namespace", "list"), rf"(?m)^{own} +created ")
+        self.sf("namespace", "set-metadata", own, "owner", "ops")
+        self.assertEqual('{"owner":"ops"}\n', self.sf("namespace", "get-metadata", own))
+        self.sf("namespace", "delete-metadata", own, "owner")
+        self.sf("network", "create", "wide", "10.5.0.0/24")
+        routed = self.sf("network", "add-routed", "wide").strip()
+        self.assertRegex(self.sf("network", "addresses", "wide"), rf"(?m)^{routed} +routed +")
+        self.sf("network", "delete-routed", "wide", routed)
+        uuid = self.client.create("plugged", self.empty)["uuid"]
+        self.client.wait(uuid, "created")
+        self.fails(USAGE, "instance", "add-interface", "plugged")
+        added = self.sf("instance", "add-interface", "plugged", "-n", "wide@10.5.0.9")
+        self.assertRegex(added, r"(?m)^Address: +10\.5\.0\.9$")
+        interface = re.search(r"(?m)^UUID: +(\S+)$", added)[1]
+        self.sf("interface", "set-metadata", interface, "role", "uplink")
+        self.assertIn('{"role":"uplink"}', self.sf("interface", "show", interface))
+        self.client.delete(uuid)
+        self.sf("network", "delete", "wide")
+
+    def test_dns_records(self):
+        self.sf("network", "create", "named", "10.5.0.0/24", "--dns")
+        self.sf("network", "set-dns", "named", "db.internal", "10.5.0.9")
+        self.assertRegex(self.sf("network", "dns", "named"), r"(?m)^db\.internal +10\.5\.0\.9$")
+        self.fails(USAGE, "network", "set-dns", "named", "not_a_name", "10.5.0.9")
+        self.sf("network", "delete-dns", "named", "db.internal")
+        self.assertNotIn("db.internal", self.sf("network", "dns", "named"))
+        self.sf("network", "delete", "named")
+        self.sf("network", "create", "nameless", "10.5.0.0/24")
+        self.assertIn("--dns", self.fails(REFUSED, "network", "set-dns", "nameless", "db", "10.5.0.9"))
+        self.assertRegex(self.sf("network", "list"), r" nameless +\S+ +10\.5\.0\.0/24 +created\n")
+        self.sf("network", "delete-all", "--confirm")
+        self.assertNotIn("nameless", self.sf("network", "list"))

@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf status, sf events, logins and invitations. Tests of failures check what sf status says of them."""
+import json
+import pathlib
+import shlex
+import subprocess
+import tempfile
+import time
+
+from support.cluster import SF, SYSTEM_KEY, slow, wait_for
+from support.sf_program import NOT_FOUND, REFUSED, SfTest
+
+
+class Status(SfTest):
+    def as_admin(self, *words):
+        return self.sf(*words, client=self.admin)
+
+    def events(self, *words, **options):
+        return json.loads(self.sf("--json", "events", *words, **options))
+
+    def test_a_namespace_sees_its_own_problems_and_quota(self):
+        ann, bob = self.new_namespace(), self.new_namespace()
+        self.as_admin("namespace", "limit", ann.namespace, "--cpus", "16")
+        wait_for(lambda: self.run_sf("status", client=ann).returncode == 0, 30, "the node serves the networks")
+        self.assertRegex(self.sf("status", client=ann), r"Quota: +cpus 0 of 16\n\nAll is well")
+        ann.wait(ann.create("broken", self.empty + "-missing")["uuid"], "error")
+        done = self.run_sf("status", client=ann)
+        self.assertEqual(REFUSED, done.returncode)
+        self.assertRegex(done.stdout, r"! instance broken: .*404.*\n  .*delete")
+        self.assertIn("All is well", self.sf("status", client=bob))
+        self.assertRegex(self.run_sf("status", client=self.admin).stdout,
+                         rf"(?s)h1 +up, serves networks +\d.*Database: +1 of 1.*instance {ann.namespace}/broken")
+        for path in ("/livez", "/readyz", "/healthz"):
+            self.assertEqual(200, bob.bare("GET", path).status)
+
+    def test_events_say_who_acted_and_outlive_their_objects(self):
+        ann = self.new_namespace()
+        uuid = ann.wait(ann.create("box")["uuid"], "created")["uuid"]
+        self.as_admin("namespace", "limit", ann.namespace, "--cpus", "4")
+        self.sf("namespace", "add-key", ann.namespace, "second", "x", client=ann)
+        self.sf("instance", "delete", "box", client=ann, SHAKENFIST_KEY="x")
+        self.bed.sql(self.node.database, f"DELETE FROM instances WHERE uuid = '{uuid}'")  # as an hour later
+        by = {event["message"].partition(":")[0]: event["by"] for event in self.events(client=ann)}
+        address = self.bed.settings["BED_MACHINE"]
+        self.assertEqual({"namespace": ann.namespace, "key": "second", "address": address},
+                         by["instance deletion requested"])
+        self.assertEqual(({"part": "reconciler"}, {"namespace": "system"}, "k"),
+                         (by["instance deleted"], by["limits set"], by["key second set"]["key"]))
+        self.assertEqual({uuid}, {event["object"] for event in self.events("box", "--since", "1h", client=ann)})
+        self.assertEqual([], self.events("--since", "2999-01-01", client=ann) + self.events(uuid) + self.events("box"))
+
+        self.as_admin("namespace", "delete", ann.namespace)
+        self.assertIn(f"{ann.namespace}/second from {address}", self.as_admin("--namespace", ann.namespace, "events"))
+        self.admin.call("POST", "/auth/namespaces", {"namespace": ann.namespace, "key_name": "k", "key": "secret"})
+        self.assertEqual(["namespace created, with the key k"], [one["message"] for one in self.events(client=ann)])
+        ann.log_in()
+
+    def test_follow_prints_each_event_once(self):
+        client = self.new_namespace()
+        with subprocess.Popen([SF, "--json", "events", "-f"], env=self.environment(client),
+                              stdout=subprocess.PIPE) as sf:
+            self.addCleanup(sf.kill)
+            seen = [json.loads(sf.stdout.readline())["message"]]
+            for key in "ab":
+                client.call("PUT", f"/auth/namespaces/{client.namespace}/metadata/{key}", {"value": "x"})
+                seen.append(json.loads(sf.stdout.readline())["message"])
+            sf.kill()
+        self.assertEqual(["namespace created, with the key k", "metadata a set", "metadata b set"], seen)
+
+    def test_an_administrator_acts_in_a_namespace(self):
+        ann, name = self.new_namespace(), ("--namespace", self.client.namespace)
+        uuids = [client.create("twin")["uuid"] for client in (self.client, ann)]
+        for words in ((*name, "instance", "show", "twin"), ("instance", "show", f"{name[1]}/twin")):
+            self.assertEqual(uuids[0], json.loads(self.as_admin("--json", *words))["uuid"])
+        self.assertEqual(uuids[:1],
+                         [one["uuid"] for one in json.loads(self.as_admin("--json", "instance", "list", *name))])
+        self.fails(NOT_FOUND, "instance", "show", f"{name[1]}/twin", client=ann)
+        self.as_admin("namespace", "clean", name[1], "--confirm")
+        self.assertEqual((0, 1), tuple(len(client.call("GET", "/instances")) for client in (self.client, ann)))
+
+    def test_everybody_uses_the_label_of_a_shared_image(self):
+        artifact = self.admin.call("POST", "/artifacts",
+                                   {"url": self.offer("shared", b"\0" * 510 + b"\x55\xaa" + b"s" * 512)})
+        self.admin.wait(artifact["uuid"], "created", kind="artifacts")
+        self.as_admin("label", "set", "for-all", artifact["source_url"])
+        self.addCleanup(self.as_admin, "label", "delete", "for-all")
+        self.addCleanup(self.as_admin, "artifact", "delete", artifact["uuid"])
+        request = {"name": "a", "cpus": 1, "memory": 64, "disk": [{"base": "label:for-all"}], "dry_run": True}
+        self.client.refused(404, "POST", "/instances", request)
+        self.admin.call("POST", f"/artifacts/{artifact['uuid']}/share")
+        self.client.call("POST", "/instances", request)
+
+    def test_an_invitation_is_one_line_and_logins_are_kept(self):
+        home = self.enterContext(tempfile.TemporaryDirectory())
+
+        def at_home(*words):
+            return subprocess.check_output([SF, *words], env={"HOME": home}, text=True)
+
+        line = self.as_admin("namespace", "invite", "invited")
+        self.addCleanup(self.as_admin, "namespace", "delete", "invited")
+        at_home("login", self.node.url, "--key", SYSTEM_KEY)
+        at_home(*shlex.split(line)[1:])
+        self.assertEqual(f"* invited@{self.node.address}\n  system@{self.node.address}\n", at_home("use"))
+        self.assertEqual(["invited"], [one["name"] for one in json.loads(at_home("--json", "namespace", "list"))])
+        at_home("use", "system")
+        settings = json.loads(pathlib.Path(home, ".shakenfist").read_text())
+        self.assertEqual((self.node.url, "system"), (settings["apiurl"], settings["namespace"]))
+
+
+@slow
+class ManyEvents(SfTest):
+    on_victim = True
+
+    def test_pages_of_a_million_events_and_the_room_of_a_namespace(self):
+        def sql(statement):
+            return self.bed.sql(self.node.database, statement)
+
+        quiet, name = self.new_namespace(), self.client.namespace
+        self.addCleanup(sql, "TRUNCATE events")
+        self.node.freeze()  # It would trim them.
+        for part in range(10):
+            sql("INSERT INTO events (object_type, object, timestamp, type, node, message, extra, namespace,"
+                " namespace_born, name) SELECT 'instance', UUID(), UNIX_TIMESTAMP() - 1000000 + seq, 'audit', 'h2',"
+                " 'filler', '{}', name, born, CONCAT('box', seq % 5000)"
+                f" FROM seq_{part}00000_to_{part}99999, namespaces WHERE name = '{name}'")
+        self.node.kill()
+        self.node.start()
+        for client in (self.admin, self.client, quiet):
+            for query in ({}, {"name": "box7"}, {"name": "none"}, {"since": int(time.time()) - 500_000},
+                          {"before": 500_000}):
+                began = time.monotonic()
+                for _ in range(10):
+                    client.call("GET", "/events", query)
+                print(f"\n{client.namespace} {query}: {(time.monotonic() - began) * 100:.0f} ms", end=" ")
+        wait_for(lambda: int(sql(f"SELECT COUNT(*) FROM events WHERE namespace = '{name}'")[0][0]) == 100_000, 600,
+                 "a namespace keeps 100,000 events")
+        self.assertEqual(1, len(quiet.call("GET", "/events")))

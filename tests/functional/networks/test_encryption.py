@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The mesh inside WireGuard. wireguard-go makes the links, because the kernel of a test machine may lack
+WireGuard: tests/package/machine has the kernel's own."""
+
+import contextlib
+import subprocess
+
+from support import stand_ins
+from support.cluster import slow, wait_for
+from support.three_nodes import ThreeNodes
+
+MARK = "5345435245542121"  # SECRET!!
+
+
+class Encryption(ThreeNodes):
+    prefix, port = "wg", 17900
+    hosts = ("h1", "h2")
+    options = {"FLOATING_NETWORK": "192.168.80.0/24"}
+    link = "sf-wg-17903"
+
+    def setUp(self):
+        super().setUp()
+        self.wait_well()
+        self.client = self.nodes[0].client()
+        self.addCleanup(self.end)
+        network = self.client.call("POST", "/networks", {"name": "front", "netblock": "10.5.0.0/24"})
+        self.far = [
+            self.enterContext(stand_ins.guest(node, self.client, name, network))
+            for node, name in zip(self.nodes, "ab")][1]
+        self.links = {node: self.enterContext(contextlib.ExitStack()) for node in self.nodes}
+        for node in self.nodes:
+            self.bed.run(node.host, "sysctl", "-qw", "net.ipv4.conf.all.rp_filter=1")
+            self.addCleanup(self.bed.run, node.host, "sysctl", "-qw", "net.ipv4.conf.all.rp_filter=0")
+            self.add_link(node)
+
+    def end(self):
+        self.bed.sql(self.database, "UPDATE cluster SET value = '0' WHERE name = 'mesh_encryption'")
+        self.delete_all()
+        for node in self.nodes:
+            node.stop()
+
+    def add_link(self, node):
+        self.links[node].enter_context(
+            stand_ins.running(self.bed, node.host, "wireguard-go", "-f", self.link, stderr=subprocess.DEVNULL))
+        wait_for(lambda: self.link in self.bed.run(node.host, "wg", "show", "interfaces"), 20, "the link is there")
+
+    def pings(self):
+        """With frames as large as guests from before the switch send."""
+        return " 0% packet loss" in self.bed.run(
+            "h1", "sh", "-c", f"ip netns exec a ping -c 3 -i 0.01 -W 1 -M do -s 1422 -p {MARK} "
+            f"{self.far['ipv4']}; true")
+
+    def line(self):
+        """Whether guests reach each other, and whether the line shows what they say."""
+        with stand_ins.running(self.bed, "h1", *"tcpdump -Anl --immediate-mode -i eth0 not tcp".split(),
+                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as capture:
+            while b"listening" not in capture.stdout.readline():
+                self.assertIsNone(capture.poll())
+            answered = self.pings()
+        return answered, b"SECRET!!" in capture.stdout.read()
+
+    def encrypt(self, *words, status=0):
+        done = self.nodes[0].tool("encrypt", "mesh", *words)
+        self.assertEqual(status, done.returncode, done)
+        return done.stdout + done.stderr
+
+    def test_a_running_cluster_is_switched_and_never_falls_back(self):
+        wait_for(self.pings, 30, "they reach each other")
+        self.assertEqual((True, True), self.line())
+        self.assertIn("no frame is sent or accepted in clear", self.encrypt())
+        self.assertEqual((True, False), self.line())
+        self.assertIn("Mesh:       encrypted", self.nodes[0].status()[1])
+
+        first = self.nodes[0]
+        first.kill()
+        self.assertEqual((True, False), self.line())
+        self.links[first].close()
+        self.add_link(first)  # As after a boot, it has no key and no peers.
+        self.bed.hosts("cut", first.host, "infra")
+        self.addCleanup(self.bed.hosts, "heal")
+        first.start()
+        wait_for(self.pings, 60, "the mesh is back without the database", first.tail)
+        self.assertEqual((True, False), self.line())
+        self.bed.hosts("heal")
+
+        self.bed.sql(self.database, "DELETE FROM cluster WHERE name = 'mesh_encryption'")  # as after a restore
+        self.links[self.nodes[1]].close()
+        self.bed.run("h2", "ip", "link", "add", self.link, "type", "bridge")  # A kernel with WireGuard fails, too.
+        self.addCleanup(self.bed.run, "h2", "ip", "link", "del", self.link)
+        first.wait_problem(f"{self.nodes[1].name}: wg ")
+        self.assertRegex(self.nodes[1].tool("check").stdout, "mesh +FAILED +wg ")
+        self.assertEqual((False, False), self.line())
+        self.bed.sql(self.database, "INSERT INTO cluster VALUES ('mesh_encryption', '3')")
+
+    @slow
+    def test_the_switch_is_refused_without_handshakes_and_can_be_taken_back(self):
+        self.bed.run("h2", "nft", "add table inet shut; add chain inet shut in { type filter hook input priority 0; };"
+                                  " add rule inet shut in udp dport 17903 drop")
+        try:
+            self.assertIn(f"no handshake with {self.nodes[1].name}", self.encrypt(status=1))
+            self.assertIn("17903/udp", self.nodes[1].tool("check").stdout)
+        finally:
+            self.bed.run("h2", "nft", "delete table inet shut")
+        self.assertEqual((True, True), self.line())
+        with stand_ins.running(self.bed, "h1", *f"ip netns exec a ping -q -i 0.1 {self.far['ipv4']}".split()):
+            self.encrypt()
+            self.encrypt("--off")
+        self.assertEqual((True, True), self.line())
+
+        self.encrypt()
+
+        def peers():
+            return self.bed.run("h1", "wg", "show", self.link, "peers").split()
+
+        self.assertEqual(1, len(peers()))
+        self.nodes[1].stop()
+        self.client.call("DELETE", f"/nodes/{self.nodes[1].name}")
+        wait_for(lambda: not peers(), 30, "a deleted node is no peer")

@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A large cluster on one MariaDB with the default limit of connections. Every node is a real
+sf-node on a separate host. Three hosts have Docker and libvirtd. The others use libvirt's test
+driver, so they have no guests."""
+
+import concurrent.futures
+import functools
+import json
+import os
+import re
+import statistics
+import time
+import unittest
+
+from support.cluster import LONG, Bed, Node, slow, wait_for
+
+WHOLE = 3
+COUNT = 200 if LONG else 20
+NETWORKS = 20 if LONG else 3
+DEFAULT_CONNECTIONS = 151
+
+
+@slow
+class ManyNodes(unittest.TestCase):
+    """One sequence of events: all nodes start at once, one more joins, networks are created and
+    deleted, a key is revoked, and a fifth of the nodes die."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.bed = Bed(WHOLE, COUNT + 1 - WHOLE, f"/var/tmp/shakenfist-many.{os.getpid()}")
+        cls.addClassCleanup(cls.bed.hosts, "down")
+        cls.bed.hosts("db", "sql", f"SET GLOBAL max_connections = {DEFAULT_CONNECTIONS}")
+        cls.nodes = [cls.make(number) for number in range(1, COUNT + 2)]
+        cls.nodes[0].bootstrap()
+        cls.pool = concurrent.futures.ThreadPoolExecutor(16)
+        cls.addClassCleanup(cls.pool.shutdown)
+
+    @classmethod
+    def make(cls, number):
+        driver = {} if number <= WHOLE else {"LIBVIRT_URI": "test:///default"}
+        return Node(cls.bed, f"h{number}", name=f"many-{number}", database="sf_many", port=14400,
+                    storage="/srv/many", **driver)
+
+    def test_they_agree_and_keep_the_promises(self):
+        *first, last = self.nodes
+        self.timed(f"{len(first)} nodes start at once and know each other", 600, lambda: [
+            self.each(first, functools.partial(Node.start, wait=False)), self.wait_alive(first, len(first), 600)])
+        self.timed("one more is known to all", 30, lambda: [
+            last.start(wait=False), self.wait_alive(self.nodes, len(self.nodes), 60)])
+        self.check_networks()
+        self.check_revoked_key()
+        self.check_deaths()
+
+    def check_networks(self):
+        client = self.nodes[0].client()
+        times = []
+        for number in range(1, NETWORKS + 1):
+            began = time.monotonic()
+            client.call("POST", "/networks", {"name": f"net-{number}", "netblock": "10.1.0.0/24",
+                                              "provide_dhcp": False, "provide_nat": False})
+            self.each(self.nodes, lambda node: self.joined(node, number))
+            times.append(time.monotonic() - began)
+            print(f"in all meshes after {times[-1]:.1f} s,", end=" ", flush=True)
+        # Without the nudges, the nodes would read the rows within ten seconds.
+        self.assertLess(statistics.median(times), 2 if COUNT < 100 else 5)
+        client.call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
+        self.each(self.nodes, lambda node: self.joined(node, 0))
+
+    def joined(self, node, count):
+        """Waits until the node has logged that it is in this many meshes."""
+        wait_for(lambda: re.findall(r"meshes changed .*all=(\d+)$", node.log.read_text(), re.MULTILINE)[-1:]
+                 == [str(count)], 60, f"{node.name} is in {count} meshes", node.tail)
+
+    def check_revoked_key(self):
+        admin = self.nodes[0].client()
+        admin.call("POST", "/auth/namespaces", {"namespace": "team", "key_name": "k", "key": "secret"})
+        clients = [node.client("team", "secret") for node in self.nodes]
+        self.each(clients, lambda client: client.call("GET", "/instances"))
+        admin.call("DELETE", "/auth/namespaces/team/keys/k")
+        time.sleep(1)
+        statuses = self.each(clients, lambda client: client.bare("GET", "/instances", headers={
+            "Authorization": f"Bearer {client.token}"}).status)
+        self.assertEqual({401}, set(statuses))
+
+    def check_deaths(self):
+        holder = self.holder()
+        dead = [holder, *self.nodes[WHOLE:WHOLE + len(self.nodes) // 5 - 1]]
+        left = [node for node in self.nodes if node not in dead]
+        self.each(dead, Node.kill)
+        self.timed("a fifth is dead, and others serve", 60, lambda: wait_for(
+            lambda: self.holder(left[-1]) not in (None, holder), 60, "another node serves", left[-1].tail))
+        self.wait_alive(left, len(left), 60)
+
+    def holder(self, asked=None):
+        members = json.loads((asked or self.nodes[0]).tool("members", "--json").stdout)
+        name = next((one["name"] for one in members if one["role"]), None)
+        return next((node for node in self.nodes if node.name == name), None)
+
+    def wait_alive(self, nodes, count, seconds):
+        alive = 'gossip_members{state="alive"}'
+        self.each(nodes, lambda node: wait_for(
+            lambda: node.answers() and node.figure(alive) == count, seconds,
+            f"{node.name} knows {count} nodes", node.tail))
+
+    def each(self, things, act):
+        return list(self.pool.map(act, things))
+
+    def timed(self, what, seconds, act):
+        began = time.monotonic()
+        act()
+        took = time.monotonic() - began
+        print(f"{what}: {took:.1f} s,", end=" ", flush=True)
+        self.assertLess(took, seconds)

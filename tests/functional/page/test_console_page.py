@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The serial console and the screen of an instance on the web page. Screenshots are saved in ui/, next
+to the daemons' logs."""
+
+import json
+
+from support.case import NodeTest, guest, user_data
+from support.cluster import slow
+from support.in_browser import InBrowser
+
+BOOT = 90
+# A shell for the keyboard and the screen.
+USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
+CONNECTED = "document.querySelector('.connection')?.innerText === 'connected'"
+STATE = "(document.querySelector('.connection')?.innerText ?? '')"
+PICTURE = "document.querySelector('.surface canvas')?.toDataURL()"
+
+
+class Consoles(InBrowser, NodeTest):
+    """All tests use one instance."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        image = cls.images.offer("/console-page/tiny", guest("tiny"))
+        cls.guest = cls.client.create("web1", image, memory=128, user_data=user_data(USER_DATA))["uuid"]
+        cls.client.wait_console(cls.guest, "TINY BOOTED", BOOT)
+
+    def setUp(self):
+        super().setUp()
+        self.log_in(self.client.namespace, "secret")
+
+    def asked(self):
+        return self.node
+
+    def wait_surface(self, text):
+        """Waits for a text in the terminal, which draws it and has it for screen readers."""
+        self.browser.wait(f"document.querySelector('.surface').textContent.includes('{text}')")
+
+    def select_and_paste(self, line):
+        """Double-clicks the first word of a line in the terminal. Returns what the clipboard has then."""
+        browser = self.browser
+        x, y = browser.wait(f"""(() => {{
+          const rows = [...document.querySelectorAll(".surface [role=listitem]")];
+          const box = rows.find((one) => one.textContent.startsWith("{line}"))?.getBoundingClientRect();
+          return box && [box.x + 20, box.y + box.height / 2];
+        }})()""")
+        for count in (1, 2):
+            for kind in ("mousePressed", "mouseReleased"):
+                browser.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
+        browser.click("Paste")
+        browser.fill("text", "")
+        browser.call("Input.dispatchKeyEvent", type="keyDown", key="v", code="KeyV", modifiers=2,
+                     windowsVirtualKeyCode=ord("V"), commands=["paste"])
+        text = browser.wait("document.querySelector('[name=text]').value")
+        browser.click("Cancel")
+        return text
+
+    def open_stream(self, **options):
+        """Opens the console elsewhere, which another tab would do. Its end is in window.elsewhere."""
+        ticket = self.client.call("POST", f"/instances/{self.guest}/ticket", {"to": "console", **options})
+        url = f"{self.node.url.replace('http', 'ws', 1)}{ticket['path']}"
+        self.browser.js(f"""(() => {{
+          window.elsewhere = "connecting";
+          const stream = new WebSocket("{url}");
+          stream.onopen = () => {{ window.elsewhere = "connected"; }};
+          stream.onclose = ({{reason}}) => {{ window.elsewhere = `closed: ${{reason}}`; }};
+        }})()""")
+        self.browser.wait("window.elsewhere === 'connected'")
+
+    # ---- the console -----------------------------------------------------------------------------
+
+    def test_commands_typed_and_pasted_into_the_console_have_results(self):
+        browser = self.browser
+        self.view("instances", self.guest)
+        browser.click("Console")
+        browser.wait(CONNECTED)
+        self.wait_surface("TINY BOOTED")  # the end of the log
+        browser.press_keys("factor 1234567\n")
+        self.wait_surface("1234567: 127 9721")
+        browser.click("Paste")
+        browser.fill("text", "factor 7654321\n")
+        browser.click("Paste", "dialog button")
+        self.wait_surface("7654321: 19 402859")
+        self.assertEqual("7654321:", self.select_and_paste("7654321: 19"))
+        browser.js("document.querySelector('.xterm').id = 'before'")
+        browser.click("Reconnect")
+        browser.wait(f"{CONNECTED} && !document.getElementById('before')")
+        for full in ("true", "false"):
+            browser.click("Full screen")
+            browser.wait(f"Boolean(document.fullscreenElement) === {full}")
+        for kind in ("keyDown", "keyUp"):  # with Ctrl and Alt
+            browser.call("Input.dispatchKeyEvent", type=kind, key="Home", code="Home", modifiers=3, windowsVirtualKeyCode=36)
+        browser.wait("document.activeElement.textContent === 'Reconnect'")
+        self.assertEqual("web1: console - Shaken Fist", browser.js("document.title"))
+        browser.click("Close")
+        browser.wait_text("Interfaces")
+
+    def test_a_console_in_use_is_taken_over_and_back(self):
+        browser = self.browser
+        self.open_stream()
+        self.view("instances", self.guest, "console")
+        browser.wait(f"{STATE}.includes('uses the console')")
+        self.assertNotIn("--take", browser.text())
+        self.look("console-in-use", "light", 1280)
+        browser.screen(360, scheme="dark")
+        self.look("console-in-use", "dark", 360)
+        browser.click("Take over")
+        browser.wait(CONNECTED)
+        browser.wait("window.elsewhere.includes('has taken over the console')")
+        self.open_stream(take=True)
+        browser.wait(f"{STATE}.includes('has taken over the console')")
+        browser.click("Reconnect")
+        browser.click("Take over")
+        browser.wait(CONNECTED)
+
+    def test_the_reason_of_an_end_is_shown_and_the_way_back_works(self):
+        browser = self.browser
+        uuid = self.client.create("short", self.empty)["uuid"]
+        self.addCleanup(self.client.delete, uuid)
+        self.client.wait(uuid, "created")
+        self.view("instances", uuid, "console")
+        browser.wait(CONNECTED)
+        self.client.call("POST", f"/instances/{uuid}/poweroff")
+        browser.wait(f"{STATE}.includes('The instance has closed the connection')")
+        browser.click("Reconnect")
+        browser.wait(f"{STATE}.includes('instance short is off')")
+        self.client.call("POST", f"/instances/{uuid}/poweron")
+        self.wait_power(uuid, "on")
+        browser.click("Reconnect")
+        browser.wait(CONNECTED)
+
+    # ---- the screen ------------------------------------------------------------------------------
+
+    def test_the_screen_shows_keys_and_gets_pasted_text(self):
+        browser = self.browser
+        self.view("instances", self.guest)
+        browser.click("Screen")
+        browser.wait(CONNECTED)
+        before = browser.wait(PICTURE)
+        browser.press_keys("echo hello\n")
+        browser.wait(f"{PICTURE} !== {json.dumps(before)}")
+        browser.click("Paste")
+        browser.fill("text", 'echo "Typed: $((6 * 7))!" >/dev/console\n')
+        browser.click("Paste", "dialog button")
+        self.client.wait_console(self.guest, "Typed: 42!", 30)
+
+    @slow
+    def test_the_screen_takes_ctrl_alt_del(self):
+        browser = self.browser
+        self.view("instances", self.guest)
+        browser.click("Screen")
+        browser.wait(CONNECTED)
+        booted = len(self.client.console(self.guest))
+        browser.click("Ctrl-Alt-Del")
+        self.client.wait_console(self.guest, "TINY BOOTED", BOOT, booted)
+        browser.wait(CONNECTED)
+
+    def test_a_missing_library_is_named_with_its_package(self):
+        self.bed.run("h1", "mount", "-t", "tmpfs", "none", "/usr/share/novnc")
+        self.addCleanup(self.bed.run, "h1", "umount", "/usr/share/novnc")
+        self.view("instances", self.guest, "screen")
+        self.browser.wait(f"{STATE}.includes('apt install novnc')")
+
+    def test_a_refused_connection_is_explained(self):
+        """The page uses a ticket twice here."""
+        browser = self.browser
+        path = self.client.call("POST", f"/instances/{self.guest}/ticket", {"to": "screen"})["path"]
+        browser.js(f"window.first = new WebSocket('{self.node.url.replace('http', 'ws', 1)}{path}')")
+        browser.wait("window.first.readyState === 1")
+        browser.js(f"""(() => {{
+          const fetched = window.fetch;
+          window.fetch = async (url, options) => (String(url).endsWith("/ticket")
+            ? new Response('{{"path": "{path}", "expires_in": 30}}') : fetched(url, options));
+        }})()""")
+        self.view("instances", self.guest, "screen")
+        browser.wait(f"{STATE}.includes('The node has refused the connection')")
+
+    # ---- how it looks ----------------------------------------------------------------------------
+
+    def test_both_on_any_screen_in_light_and_dark_can_be_read(self):
+        browser = self.browser
+        for scheme, width in (("light", 1280), ("dark", 1280), ("light", 360), ("dark", 360)):
+            browser.screen(width, scheme=scheme)
+            for kind in ("console", "screen"):
+                self.view("instances", self.guest, kind)
+                browser.wait(f"document.title.startsWith('web1: {kind}') && {CONNECTED}")
+                browser.wait("document.querySelector('.surface canvas')?.width > 300")
+                self.look(kind, scheme, width)

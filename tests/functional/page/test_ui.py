@@ -1,0 +1,519 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The dashboard in a browser: what users can see and do there, and that text of other users does no
+harm. Screenshots of all views are saved in ui/, next to the daemons' logs."""
+
+import json
+import uuid
+
+from support.case import NodeTest, guest, user_data
+from support.client import SSH_KEY
+from support.cluster import GUESTS, LOGS, SYSTEM_KEY, cluster, slow, wait_for
+from support.image_server import Slow
+from support.in_browser import InBrowser
+from support.three_nodes import ThreeNodes
+
+BOOT = 90
+# Markup, quotes, characters that change the direction of text, and a control character.
+EVIL = "<script>window.owned=1</script><img src=x onerror=window.owned=1>'\"&amp;\u202e\u2066x"
+SEEN = "<script>window.owned=1</script><img src=x onerror=window.owned=1>'\"&amp;\u27e8202e\u27e9\u27e82066\u27e9x"
+
+
+class Dashboard(InBrowser, NodeTest):
+    def asked(self):
+        return self.node
+
+    def be_user(self):
+        self.log_in(self.client.namespace, "secret")
+        self.browser.click("Instances")
+
+    def with_network(self, name, **fields):
+        network = self.client.call("POST", "/networks",
+                                   {"name": name, "netblock": "10.0.0.0/24", **fields})["uuid"]
+        self.addCleanup(self.client.call, "DELETE", f"/networks/{network}")
+        return network
+
+    # ---- login -----------------------------------------------------------------------------------
+
+    def test_a_wrong_key_is_refused_in_words_and_the_right_one_is_kept_nowhere(self):
+        browser = self.browser
+        browser.fill("namespace", self.client.namespace)
+        browser.fill("key", "wrong")
+        browser.click("Log in")
+        browser.wait_text("No such namespace, or the key is wrong")
+        browser.fill("key", "secret")
+        browser.click("Log in")
+        browser.wait("!!document.querySelector('.view time')")  # the latest events
+        browser.wait("!!document.querySelector('.well, .problem')")
+        self.assertNotIn("Networks served by", browser.text())  # only administrators see it
+        kept = browser.js("JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie])")
+        self.assertNotIn("secret", kept)
+        self.assertIn("token", kept)
+        self.view("instances")
+        browser.call("Page.reload")
+        browser.wait_text("Create instance")
+        browser.click("Log out")
+        browser.wait_text("Namespace")
+        self.assertNotIn("token", browser.js("JSON.stringify({...sessionStorage})"))
+
+    def test_a_token_that_has_ended_is_renewed_by_the_page_and_asked_for_after_a_reload(self):
+        browser = self.browser
+        self.be_user()
+        end = "sessionStorage.setItem('shakenfist.token', 'ended')"
+        browser.js(end)
+        browser.wait("sessionStorage.getItem('shakenfist.token') !== 'ended'")
+        browser.click("Networks")
+        browser.wait_text("Create network")
+        browser.js(end)
+        browser.call("Page.reload")
+        browser.wait_text("Your log-in has ended")
+        browser.fill("key", "secret")
+        browser.press("Enter")
+        browser.wait_text("Create network")  # the view that was open before
+
+    # ---- objects ---------------------------------------------------------------------------------
+
+    def test_a_group_from_the_form_to_its_end(self):
+        browser = self.browser
+        self.with_network("herd")
+        self.be_user()
+        browser.click("Groups")
+        browser.click("Create group")
+        for name, value in (("name", "web"), ("keep", "1"), ("cpus", "1"), ("memory", "64"), ("base-0", self.empty),
+                            ("size-0", "")):
+            browser.fill(name, value)
+        browser.click("Create")
+        browser.wait_text("1 of 1", BOOT)
+        browser.wait_text("web-1")
+        browser.click("Change the number")
+        browser.fill("keep", "2")
+        browser.click("Save")
+        browser.wait_text("2 of 2", BOOT)
+        browser.click("Publish a port")
+        browser.fill("port", "80")
+        browser.click("Publish", "dialog button")
+        browser.wait_text(f"{self.client.call('GET', '/networks/herd')['floating_gateway']}:80 to 80")
+        browser.click("Change the instances")
+        browser.fill("memory", "96")
+        browser.click("Replace", "dialog button")
+        browser.wait_text("96 MiB")
+        browser.click("Delete")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("There are none here")
+        self.assertEqual([], self.client.call("GET", "/groups"))
+
+    @slow
+    def test_an_instance_from_the_form_to_its_end(self):
+        browser = self.browser
+        self.with_network("front")
+        url = self.offer("tiny", Slow(guest("tiny"), 2))
+        self.be_user()
+        browser.click("Create instance")
+        for name, value in (("name", "web1"), ("cpus", "1"), ("memory", "128"), ("base-0", url),
+                            ("size-0", ""), ("user_data", "#!/bin/sh\necho hello from ä user\n")):
+            browser.fill(name, value)
+        browser.choose("network", "front")
+        browser.click("Create")
+        browser.wait("!!document.querySelector('progress')")
+        browser.wait_text("Fetching its image")
+        browser.wait_text("TINY BOOTED", BOOT)
+        browser.wait_text("TINY USERDATA hello from ä user")
+        instance = self.client.show("web1")
+        for text in (instance["uuid"], instance["interfaces"][0]["ipv4"], "front", "instance created"):
+            self.assertIn(text, browser.text())
+        self.assertNotIn("Fetching its image", browser.text())
+        self.assertEqual("web1", browser.js("document.querySelector('h1').textContent"))
+        self.share(browser)
+        self.press_all(browser)
+        browser.click("Delete")
+        browser.wait_text("Delete web1?")
+        browser.click("Delete", "dialog button")
+        browser.wait("document.querySelector('.states').innerText.startsWith('delete')")
+        self.client.wait(instance["uuid"], "deleted")
+        browser.wait("document.querySelector('.states').innerText.startsWith('deleted')")
+        self.assertNotIn("Power off", browser.text())
+
+    def share(self, browser):
+        """Publishes a port, opens another one, and sets an end."""
+        gateway = self.client.call("GET", "/networks/front")["floating_gateway"]
+        browser.click("Publish a port")
+        browser.fill("port", "443")
+        browser.fill("to", "8443")
+        browser.click("Publish")
+        browser.wait_text(f"{gateway}:443")
+        browser.click("Close port 443")
+        browser.wait_text("Port 443 is closed")
+        browser.click("Give floating address")
+        browser.click("Open ports")
+        browser.fill("ports", "22, 443")
+        browser.click("Save")
+        browser.wait_text("ports 22, 443")
+        browser.click("Take floating address")
+        browser.click("Delete later")
+        browser.fill("hours", "0.5")
+        browser.click("Save")
+        browser.wait_text("Will be deleted")
+        self.assertTrue(self.client.show("web1")["delete_at"])
+
+    def press_all(self, browser):
+        browser.click("Take a screenshot")
+        browser.wait("document.querySelector('.screen img')?.naturalWidth > 300")
+        browser.click("Power off")
+        browser.wait_text("Power off web1?")
+        browser.click("Cancel")
+        self.assertEqual("on", self.client.show("web1")["power_state"])
+        browser.click("Power off")
+        browser.click("Power off", "dialog button")
+        browser.wait_text("Power on")
+        self.assertEqual("off", self.client.show("web1")["power_state"])
+        browser.click("Power on")
+        browser.click("Pause")
+        browser.wait_text("Resume")
+        browser.click("Resume")
+        browser.wait_text("Reset")
+
+    def test_a_file_becomes_an_instance_that_one_can_log_in_to_watch_and_copy(self):
+        browser = self.browser
+        self.with_network("front")
+        key = f"{SSH_KEY} ops@example.com"
+        before = self.client.create("before", self.empty, ssh_key=key)["uuid"]
+        self.addCleanup(self.client.delete, before)
+        self.be_user()
+        browser.click("Artifacts")
+        browser.click("Upload a file")
+        browser.give("file", GUESTS / "tiny.qcow2")
+        self.assertEqual("tiny", browser.js("document.querySelector('[name=name]').value"))
+        browser.click("Upload")
+        browser.wait_text("tiny is uploaded")
+        browser.click(f"sf://upload/{self.client.namespace}/tiny")
+        browser.click("Label version 1")
+        browser.fill("label", "debian")
+        browser.click("Label", "dialog button")
+        browser.wait_text("It is label:debian")
+
+        browser.click("Instances")
+        browser.click("Create instance")
+        browser.wait("!!document.querySelector('#images option[value=\"label:debian\"]')")
+        for name, value in (("name", "web1"), ("memory", "128"), ("base-0", "label:debian"), ("size-0", "")):
+            browser.fill(name, value)
+        # The form has selected the only network and the only key.
+        self.assertEqual(["front (10.0.0.0/24)", key], browser.js(
+            "[document.querySelector('[name=network]').selectedOptions[0].label, document.querySelector('[name=ssh_key]').value]"))
+        browser.click("Create")
+        browser.wait("document.querySelector('.states')?.innerText.startsWith('created')")
+        instance = self.client.show("web1")
+        self.addCleanup(self.client.delete, instance["uuid"])
+        self.assertEqual(key, instance["ssh_key"])
+        login = f"ssh debian@{instance['interfaces'][0]['ipv4']}"
+        browser.wait_text(login)
+        browser.wait_text("sf instance ssh web1")
+        browser.call("Browser.grantPermissions", permissions=["clipboardReadWrite"])
+        browser.click(f"Copy {login}")
+        browser.wait_text("Copied")
+
+        browser.click("Add metadata")
+        browser.fill("key", "tags")
+        browser.fill("value", "web")
+        browser.click("Save")
+        browser.wait_text("The value of tags is JSON")
+        browser.fill("value", '["web"]')
+        browser.click("Save")
+        browser.wait_text("The metadata is saved")
+        self.assertEqual({"tags": ["web"]}, self.client.show("web1")["metadata"])
+        browser.click("Take a snapshot")
+        browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Label')")
+        browser.wait("!!document.querySelector('svg[aria-label^=\"CPUs: now\"] path')?.getAttribute('d')")
+
+    def test_what_is_refused_is_said_in_the_form_which_keeps_what_was_typed(self):
+        browser = self.browser
+        self.be_user()
+        browser.click("Networks")
+        browser.click("Create network")
+        browser.fill("name", "large")
+        browser.fill("netblock", "0.0.0.0/4")
+        browser.click("Create")
+        browser.wait_text("is not of a size from /8 to /29")
+        browser.fill("netblock", "10.0.0.0/24")
+        browser.click("Create")
+        browser.wait("!!document.querySelector('tbody th a')")
+        browser.click("large")
+        browser.wait_text("the router")
+        browser.click("Delete")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("There are none here.")
+
+    def test_a_network_in_use_says_for_whom_its_deletion_waits_and_is_kept(self):
+        browser = self.browser
+        network = self.with_network("front")
+        user = self.client.create("web1", self.empty, network=[{"network_uuid": network}])
+        self.addCleanup(self.client.delete, user["uuid"])
+        self.be_user()
+        browser.click("Networks")
+        browser.click("front")
+        browser.wait_text("the router")
+        browser.click("Delete")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("Network front waits for web1")
+        browser.click("Keep this network")
+        browser.wait_text("Network front is kept")
+        self.assertEqual("created", self.client.call("GET", f"/networks/{network}")["state"])
+
+    def test_an_unfinished_upload_is_listed_and_deleted(self):
+        browser = self.browser
+        upload = self.client.call("POST", "/upload")["uuid"]
+        self.be_user()
+        browser.click("Artifacts")
+        browser.wait_text(upload)
+        browser.click(f"Delete upload {upload}")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("The upload is deleted")
+        self.assertEqual([], self.client.call("GET", "/upload"))
+
+    def test_dns_records_of_a_network(self):
+        browser = self.browser
+        network = self.with_network("named", provide_dns=True)
+        self.be_user()
+        browser.click("Networks")
+        browser.click("named")
+        browser.click("Add DNS record")
+        browser.fill("name", "db.internal")
+        browser.fill("value", "10.0.0.9")
+        browser.click("Add")
+        browser.wait_text("db.internal")
+        self.assertEqual([{"name": "db.internal", "value": "10.0.0.9"}],
+                         self.client.call("GET", f"/networks/{network}/dns"))
+        browser.click("Delete the DNS record db.internal")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("The DNS record db.internal is deleted")
+
+    def test_an_artifact_is_fetched_and_events_are_chosen_by_kind(self):
+        browser = self.browser
+        url = self.offer("disk", Slow(guest("tiny"), 1))
+        self.be_user()
+        browser.click("Artifacts")
+        browser.click("Fetch image")
+        browser.fill("url", url)
+        browser.click("Fetch")
+        browser.wait("!!document.querySelector('progress')")
+        browser.wait("document.querySelector('tbody .badge').textContent === 'created'")
+        browser.click(url)
+        browser.wait_text("SHA-256")
+        browser.wait("!!document.querySelector('.events tbody tr')")
+        browser.choose("type", "prune")
+        browser.wait_text("Nothing has happened of this kind.")
+
+    def test_a_namespace_and_its_keys(self):
+        browser = self.browser
+        name = f"t-ui-{uuid.uuid4().hex[:6]}"
+        self.log_in("system", SYSTEM_KEY)
+        browser.click("Namespaces")
+        browser.click("Create namespace")
+        for field, value in (("namespace", name), ("key_name", "first"), ("key", "a long secret")):
+            browser.fill(field, value)
+        browser.click("Create")
+        browser.click(f"Add a key to {name}")
+        browser.fill("key_name", "second")
+        browser.fill("key", "another")
+        browser.click("It can only read", "dialog label")
+        browser.fill("days", "30")
+        browser.click("Add")
+        browser.wait_text("can only read, until ")
+        browser.click(f"Limits of {name}")
+        browser.fill("cpus", "16")
+        browser.click("Save")
+        browser.wait_text("0 / 16")
+        browser.click(f"Delete the key first of {name}")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("Key first is deleted")
+        self.assertEqual(["second"], self.admin.call("GET", f"/auth/namespaces/{name}/keys"))
+        browser.click(f"Delete the namespace {name}")
+        browser.wait_text(f"Delete namespace {name}?")
+        browser.click("Delete", "dialog button")
+        browser.wait_text(f"Namespace {name} is deleted")
+
+    # ---- text of other users ---------------------------------------------------------------------
+
+    def test_what_strangers_write_is_text_and_runs_nothing(self):
+        browser = self.browser
+        network = self.with_network(EVIL)
+        says = EVIL.replace("'", "'\\''")
+        instance = self.client.create(
+            "named", self.offer("tiny", guest("tiny")), memory=128, network=[{"network_uuid": network}],
+            user_data=user_data(f"#!/bin/sh\nprintf '%s\\n' '{says}'\nprintf '\\033[31mred\\033[0m\\007\\n'\n"),
+            metadata={EVIL.replace("/", ""): EVIL})["uuid"]
+        self.addCleanup(self.client.delete, instance)
+        self.client.wait(instance, "created")
+        self.bed.sql(self.node.database, "UPDATE events SET message = CONCAT(message, FROM_BASE64('"
+                     f"{user_data(EVIL)}')), extra = JSON_OBJECT('x', FROM_BASE64('{user_data(EVIL)}'))"
+                     f" WHERE object = '{instance}'")
+        self.be_user()
+        self.view("networks")
+        browser.wait_text(SEEN)
+        self.view("networks", network)
+        browser.wait(f"document.querySelector('h1').textContent === {json.dumps(SEEN)}")
+        self.view("instances", instance)
+        browser.wait(f"[...document.querySelectorAll('td')].some((one) => one.textContent === {json.dumps(SEEN)})")
+        browser.wait(f"document.querySelector('.events')?.innerText.includes({json.dumps(SEEN)})")
+        browser.wait(f"document.querySelector('.console')?.innerText.includes({json.dumps(SEEN)})", BOOT)
+        browser.wait("document.querySelector('.console').innerText.includes('red\\u2407')")
+        browser.wait(f"document.querySelector('.events code').textContent.includes('window.owned')")
+        for kind in ("events", "instances", "artifacts"):
+            self.view(kind)
+            browser.wait("!!document.querySelector('h1')")
+        self.view(EVIL)  # a link may contain such text as well
+        self.view("events", "instances", instance)
+        browser.wait_text(SEEN)
+        self.assertEqual(1, browser.js("document.scripts.length"))
+        self.assertIsNone(browser.js("window.owned"))
+        self.assertEqual(0, browser.js("document.images.length"))
+
+    # ---- accessibility ---------------------------------------------------------------------------
+
+    def test_everything_by_keyboard(self):
+        browser = self.browser
+        browser.type(self.client.namespace)  # this field has the focus
+        browser.press("Tab")
+        browser.type("secret")
+        browser.press("Enter")
+        browser.wait_text("Log out")
+        browser.call("Page.reload")
+        browser.wait_text("Log out")
+        browser.tab_to("Skip to content")
+        browser.wait("document.activeElement.getBoundingClientRect().top >= 0")
+        browser.press("Enter")
+        self.assertEqual("main", browser.js("document.activeElement.id"))
+        browser.call("Page.reload")
+        browser.wait_text("Log out")
+        browser.tab_to("Networks")
+        browser.press("Enter")
+        browser.wait_text("Create network")
+        browser.tab_to("Create network")
+        browser.press("Enter")
+        browser.wait("document.activeElement.name === 'name'")
+        browser.press("Escape")
+        browser.wait("!document.querySelector('dialog')")
+        self.assertEqual("Create network", browser.js("document.activeElement.textContent"))
+        browser.press("Enter")
+        browser.wait("document.activeElement.name === 'name'")
+        browser.type("keyed")
+        browser.tab_to("Netblock")
+        browser.type("10.0.0.0/24")
+        browser.tab_to("Create")
+        browser.press("Enter")
+        browser.wait("!!document.querySelector('tbody th a')")
+        browser.tab_to("keyed")
+        # Updates of the list must not move the focus.
+        before = len(browser.requests)
+        wait_for(lambda: browser.js("1") and len(browser.requests) > before + 2, 60, "the list again")
+        self.assertEqual("keyed", browser.js("document.activeElement.textContent"))
+        browser.press("Enter")
+        browser.wait_text("the router")
+        browser.tab_to("Delete")
+        browser.press("Enter")
+        browser.wait_text("Delete network keyed?")
+        browser.tab_to("Delete")
+        browser.press("Enter")
+        browser.wait_text("There are none here.")
+
+    @slow
+    def test_every_view_on_any_screen_in_light_and_dark_can_be_read(self):
+        browser = self.browser
+        network = self.with_network("front")
+        artifact = self.client.call("POST", "/artifacts", {"url": self.empty})["uuid"]
+        instance = self.client.create("web1", self.empty, network=[{"network_uuid": network}])["uuid"]
+        failed = self.client.create("large", disk=[
+            {"base": self.offer("none", b"no image"), "size": 1, "bus": None, "type": "disk"}])["uuid"]
+        for one in (instance, failed):
+            self.addCleanup(self.client.delete, one)
+        self.client.wait(instance, "created")
+        wait_for(lambda: self.client.show(failed)["state"] == "error", 30, "the other fails")
+        for scheme in ("light", "dark"):
+            browser.screen(1280, scheme=scheme)
+            self.look("log-in", scheme, 1280)
+        self.log_in("system", SYSTEM_KEY)
+        views = (("cluster",), ("instances",), ("instances", instance), ("networks",), ("networks", network),
+                 ("artifacts",), ("artifacts", artifact), ("namespaces",), ("events",))
+        for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
+            browser.screen(width, scheme=scheme)
+            for path in views:
+                self.view(*path)
+                browser.wait(f"!!document.querySelector('.view {'time' if path[0] == 'events' else '.badge'}')")
+                self.look("-".join((path[0], *("one" for _ in path[1:2]))), scheme, width)
+            self.view("instances", instance)
+            browser.wait("!!document.querySelector('.console') && !!document.querySelector('.events time')")
+            self.assertTrue(width < 1000 or browser.js("document.documentElement.scrollHeight") <= 900)
+            self.view("instances")
+            browser.click("Create instance")
+            browser.wait("!!document.querySelector('dialog')")
+            self.look("create", scheme, width)
+            browser.press("Escape")
+
+
+class Outages(InBrowser, ThreeNodes):
+    """What the page shows when nodes or the database are lost, and when they are back."""
+
+    prefix, port = "ui", 15400
+
+    def asked(self):
+        return self.nodes[0]
+
+    def card(self, node):
+        """The text on the card of that node."""
+        cards = self.browser.js("[...document.querySelectorAll('article')].map((one) => one.innerText)")
+        return next((card for card in cards if card.startswith(node.name)), "")
+
+    def wait_card(self, node, text, seconds=30):
+        wait_for(lambda: text in self.card(node), seconds, f"{node.name} is said to be {text}",
+                 self.browser.text)
+
+    @slow
+    def test_few_and_many_instances_can_be_read(self):
+        self.wait_well()
+        client = self.asked().client()
+        self.log_in("system", SYSTEM_KEY)
+        self.addCleanup(self.delete_all)
+        front = client.call("POST", "/networks", {"name": "front", "netblock": "10.0.0.0/22"})["uuid"]
+        for name in ("web1", "web2", "db"):
+            client.wait(client.create(name, memory=1024, network=[{"network_uuid": front}])["uuid"], "created")
+        missing = cluster().images.offer("/ui/no-disk", b"no disk")  # so that the many need no QEMU
+        for count in (3, 500):
+            for number in range(3, count):
+                client.create(f"job-{number}", missing, memory=16)
+            for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
+                self.browser.screen(width, scheme=scheme)
+                for view, text in (("instances", f"{count} instances"), ("cluster", "cores")):
+                    self.view(view)
+                    self.browser.wait_text(text)
+                    self.look(f"{count}-{view}", scheme, width)
+
+    def test_the_cluster_as_gossip_sees_it(self):
+        self.wait_well()
+        self.log_in("system", SYSTEM_KEY)
+        self.browser.wait_text("3 alive")
+        holder = self.holder(self.nodes[0])[0]
+        self.assertIn("network services", self.card(self.node_named(holder)))
+        last = self.nodes[2]
+        for verb in ("Drain", "Undrain"):
+            self.browser.click(verb, f'[data-key="{last.name}"] button')
+            self.wait_card(last, {"Drain": "drained", "Undrain": "Drain"}[verb])
+        last.kill()
+        self.wait_card(last, "dead")
+        self.assertRegex(self.card(last), rf"{self.prefix}-[12] found it \w+: ")
+        self.browser.picture(LOGS / "ui" / "cluster-with-a-dead-node.png")
+        last.start()
+        self.wait_card(last, "alive")
+
+    def test_a_banner_says_who_is_away_and_how_old_the_picture_is(self):
+        browser = self.browser
+        self.log_in("system", SYSTEM_KEY)
+        browser.wait_text("Networks served by")
+        self.addCleanup(self.bed.hosts, "db", "start")
+        self.bed.hosts("db", "stop")
+        browser.wait_text("The database does not answer. What you see is as of ")
+        self.assertIn("alive", self.card(self.nodes[0]))
+        browser.picture(LOGS / "ui" / "cluster-without-a-database.png")
+        self.bed.hosts("db", "start")
+        browser.wait("document.getElementById('banner').textContent === ''")
+        self.nodes[0].stop()
+        browser.wait_text("This node does not answer. Trying again.")
+        self.nodes[0].start()
+        browser.wait("document.getElementById('banner').textContent === ''")

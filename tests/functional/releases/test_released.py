@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What earlier releases offered is still there, and what they stored still opens.
+
+Each file in released/ was recorded from a build of the commit in its name:
+
+    SF_RECORD=COMMIT SF_BUILD=ITS_BUILD tests/functional/run test_released
+"""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import unittest
+
+from support import disk_images
+from support.cluster import SF, Node, cluster, wait_for
+
+RELEASED = pathlib.Path(__file__).parent / "released"
+RECORD = os.environ.get("SF_RECORD")
+FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "images/*.json", "images/urls/*.json")
+NAMED = r"#/components/schemas/(\w+)"
+VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns")
+
+
+def fields_in(part, above=""):
+    """The names of the properties and parameters in a part of an OpenAPI description."""
+    if isinstance(part, dict) and "in" in part:
+        yield part["name"]
+    for key, value in enumerate(part) if isinstance(part, list) else part.items() if isinstance(part, dict) else ():
+        if key != "properties":
+            yield from fields_in(value, above)
+            continue
+        for name, inner in value.items():
+            yield above + name
+            yield from fields_in(inner, f"{above}{name}.")
+
+
+def words_in(help_text):
+    """Its flags, and its subcommands."""
+    flags = re.findall(r"(?m)^  (-[-\w,]+)", help_text)
+    commands = "".join(
+        re.findall(r"(?m)^(?:Subcommands|Daily|Objects|Settings|Power|Network|More):\n((?:.+\n)+)", help_text))
+    return ",".join(flags).split(","), re.findall(r"(?m)^  ([a-z][-\w]*)", commands)
+
+
+def verbs_of(*words):
+    flags, commands = words_in(subprocess.check_output([SF, *words, "--help"], text=True))
+    yield " ".join(("sf", *words)), flags
+    for command in commands:
+        yield from verbs_of(*words, command)
+
+
+def surface_of(node):
+    api = node.client().call("GET", "/openapi.json")
+    schemas = api["components"]["schemas"]
+    # The fields of a route may have moved into a named schema.
+    surface = {f"{method.upper()} {path}": fields_in([operation, *map(schemas.get, re.findall(NAMED, str(operation)))])
+               for path, methods in api["paths"].items() for method, operation in methods.items()}
+    surface.update((name, fields_in(schema)) for name, schema in schemas.items())
+    surface.update(verbs_of())
+    surface["options"], surface["sf-node"] = words_in(node.tool("--help").stdout)
+    for name, labels in re.findall(r"(?m)^(\w+)(\S*)", node.client().call("GET", "/metrics")):
+        surface[name] = re.findall(r'(\w+)="', labels)
+    return {name: " ".join(sorted(set(words))) for name, words in surface.items()}
+
+
+class Released(unittest.TestCase):
+    maxDiff = None
+
+    def node(self, commit):
+        node = Node(cluster().bed, "h3", name="released", database=f"sf_{commit}", storage=f"/srv/{commit}", port=17300)
+        cluster().nodes.append(node)
+        return node
+
+    def add_instance(self, client, name):
+        image = cluster().images.offer("/released.qcow2", disk_images.qcow2())
+        uuid = client.create(name, image, network=[{"network_uuid": "kept"}], metadata={"a": "b"})["uuid"]
+        client.wait(uuid, "created")
+        client.call("POST", f"/instances/{uuid}/poweroff")
+        return uuid
+
+    def record(self):
+        node = self.node(RECORD)
+        node.bootstrap()
+        node.start()
+        client = node.client()
+        client.call("POST", "/networks", {"name": "kept", "netblock": "10.35.0.0/24", "provide_dns": True})
+        record = client.request("POST", "/networks/kept/dns", {"name": "db", "value": "10.35.0.9"})
+        views = VIEWS if record.status == 200 else VIEWS[:-1]  # 9911278 has no DNS records.
+        self.add_instance(client, "kept")
+        release = {"surface": surface_of(node), "views": {path: client.call("GET", path) for path in views}}
+        node.stop()
+        node.tool("backup", f"/srv/{RECORD}/backup")
+        release["files"] = {str(path.relative_to(node.storage)): path.read_text()
+                            for pattern in FILES for path in node.storage.glob(pattern)}
+        (RELEASED / f"{RECORD}.json").write_text(json.dumps(release, indent=1, sort_keys=True) + "\n")
+
+    def assert_has(self, then, now, where):
+        """Later releases may add fields."""
+        if isinstance(then, (dict, list)) and then:
+            for key in then if isinstance(then, dict) else range(len(then)):
+                self.assert_has(then[key], now[key], f"{where} {key}")
+        else:
+            self.assertEqual(then, now, where)
+
+    def assert_keeps(self, node, release):
+        for name, text in release["files"].items():
+            (node.storage / name).parent.mkdir(parents=True, exist_ok=True)
+            (node.storage / name).write_text(text)
+        (node.storage / "instances").mkdir()
+        for sidecar in node.storage.glob("images/*.json"):
+            sidecar.with_suffix(".qcow2").write_bytes(disk_images.qcow2())
+        done = node.tool("restore", f"{node.options['STORAGE_PATH']}/backup")
+        self.assertEqual(0, done.returncode, done)
+        self.assertIn("older release", done.stderr)
+        for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):  # picture.json, then the rows
+            if node.running():
+                node.kill()
+            node.start({**source, "RAM_OVERCOMMIT_RATIO": None})
+            views = {path: node.client().call("GET", path) for path in release["views"]}
+            self.assert_has(release["views"], views, source)
+        wait_for(lambda: node.figure("image_cache_images") == 1, 10, "the cached image is known")
+        total = int(re.search(r"MemTotal: +(\d+)", pathlib.Path("/proc/meminfo").read_text())[1]) // 1024
+        self.assertEqual(int((total - 1024) * 1.5), node.figure("limit_memory_bytes") // 2**20)
+        node.client().delete(self.add_instance(node.client(), "new"))  # Some metrics appear only then.
+        now = surface_of(node)
+        gone = [f"{name}: {word}" for name, words in release["surface"].items() for word in ("", *words.split())
+                if name not in now or word not in ("", *now[name].split())]
+        self.assertEqual([], gone)
+        node.client().delete(release["views"][VIEWS[0]]["uuid"])
+        node.client().call("DELETE", "/networks/kept")
+        node.stop()
+        node.tool("clear-host")
+
+    def test_routes_fields_flags_options_metrics_and_files(self):
+        if RECORD:
+            self.record()
+            return
+        for path in sorted(RELEASED.iterdir()):
+            self.assert_keeps(self.node(path.stem), json.loads(path.read_text()))

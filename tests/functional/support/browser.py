@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A browser inside a test host, driven as a person would drive it: by keys, by clicks on visible
+elements, and by reading the page. Chromium speaks its DevTools protocol through two pipes: JSON
+messages, each followed by a NUL byte."""
+
+import base64
+import fcntl
+import json
+import os
+import select
+import shutil
+import subprocess
+import tempfile
+import time
+import unittest
+
+from support.cluster import HOSTS, wait_for
+
+DEADLINE = 60  # seconds for one command, on a busy machine
+# Keys that are not letters -> their key code, and the text that they produce.
+KEYS = {"Tab": (9, ""), "Enter": (13, "\r"), "Escape": (27, "")}
+
+# Finds the first visible element that matches the selector and has this label. Without a label, the
+# element's text is compared.
+FIND = """((selector, text) => [...document.querySelectorAll(selector)].find((one) =>
+  one.checkVisibility() && (one.getAttribute("aria-label") ?? one.textContent).trim() === text))"""
+
+
+def pipe():
+    """A pipe whose descriptors are above those that a shell uses."""
+    low = os.pipe()
+    high = [fcntl.fcntl(end, fcntl.F_DUPFD_CLOEXEC, 10) for end in low]
+    for end in low:
+        os.close(end)
+    return high
+
+
+class Browser:
+    """One page in one browser. Records all requests, failures and complaints of the page."""
+
+    def __init__(self, bed, host):
+        if not shutil.which("chromium"):
+            raise unittest.SkipTest("chromium is not installed: vagrant/provision.sh install test")
+        self.folder = tempfile.mkdtemp(prefix="browser.")
+        hears, self.to = pipe()
+        self.answers, says = pipe()
+        self.process = subprocess.Popen(
+            # The shell moves the pipes to the descriptors 3 and 4, where chromium expects them.
+            ["bash", "-c", f'exec "$@" 3<&{hears} 4>&{says}', "-",
+             str(HOSTS), "exec", host, "--", "chromium", "--headless=new", "--no-sandbox",
+             "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
+             "--disable-component-update", "--remote-debugging-pipe", f"--user-data-dir={self.folder}",
+             "about:blank"],
+            pass_fds=(hears, says), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL, env={**os.environ, "SF_HOSTS_DIR": str(bed.dir)})
+        os.close(hears)
+        os.close(says)
+        self.buffer, self.sent, self.session, self.page = b"", 0, None, None
+        self.requests, self.failures, self.complaints = [], [], []
+
+    def new_page(self):
+        """Replaces the tab by a new one without any state."""
+        self.session, old = None, self.page
+        self.page = self.call("Target.createTarget", url="about:blank")["targetId"]
+        if old:
+            self.call("Target.closeTarget", targetId=old)
+        self.session = self.call("Target.attachToTarget", targetId=self.page, flatten=True)["sessionId"]
+        self.requests, self.failures, self.complaints = [], [], []
+        for domain in ("Page", "Runtime", "Network", "Log", "Audits"):
+            self.call(f"{domain}.enable")
+
+    def close(self):
+        self.session = None
+        try:
+            self.call("Browser.close")
+        finally:
+            self.process.wait(DEADLINE)
+            os.close(self.to)
+            os.close(self.answers)
+            shutil.rmtree(self.folder, ignore_errors=True)
+
+    # ---- the protocol ----------------------------------------------------------------------------
+
+    def call(self, method, **params):
+        self.sent += 1
+        message = {"id": self.sent, "method": method, "params": params}
+        if self.session:
+            message["sessionId"] = self.session
+        os.write(self.to, json.dumps(message).encode() + b"\0")
+        deadline = time.monotonic() + DEADLINE
+        while (answer := self.receive(deadline)).get("id") != self.sent:
+            self.note(answer.get("method"), answer.get("params", {}))
+        if "error" in answer:
+            raise AssertionError(f"{method} {params}: {answer['error']}")
+        return answer["result"]
+
+    def receive(self, deadline):
+        while b"\0" not in self.buffer:
+            if not select.select([self.answers], [], [], max(0, deadline - time.monotonic()))[0]:
+                raise AssertionError("the browser does not answer")
+            piece = os.read(self.answers, 1 << 20)
+            if not piece:
+                raise AssertionError("the browser has ended")
+            self.buffer += piece
+        message, _, self.buffer = self.buffer.partition(b"\0")
+        return json.loads(message)
+
+    def note(self, event, params):
+        if event == "Network.requestWillBeSent":
+            self.requests.append(params["request"]["url"])
+        elif event == "Network.loadingFailed":
+            self.failures.append(params)
+        elif event == "Runtime.exceptionThrown":
+            self.complaints.append(params["exceptionDetails"])
+        elif event == "Audits.issueAdded" and params["issue"]["code"] == "ContentSecurityPolicyIssue":
+            self.complaints.append(params["issue"])
+        elif event == "Page.javascriptDialogOpening":
+            self.complaints.append(params)
+        elif event == "Log.entryAdded" and params["entry"]["source"] in ("security", "javascript"):
+            self.complaints.append(params["entry"])
+
+    # ---- reading the page ------------------------------------------------------------------------
+
+    def js(self, expression):
+        result = self.call("Runtime.evaluate", expression=expression, returnByValue=True)
+        if "exceptionDetails" in result:
+            raise AssertionError(f"{expression}: {result['exceptionDetails']}")
+        return result["result"].get("value")
+
+    def text(self):
+        return self.js("document.body?.innerText ?? ''")
+
+    def wait(self, expression, seconds=DEADLINE):
+        return wait_for(lambda: self.js(expression), seconds, expression, self.text)
+
+    def wait_text(self, text, seconds=DEADLINE):
+        wait_for(lambda: text in self.text(), seconds, f"the page says {text!r}", self.story)
+
+    def story(self):
+        return "\n".join(map(str, [self.text(), "asked for:", *self.requests, "failed:", *self.failures,
+                                   "complaints:", *self.complaints]))
+
+    def screen(self, width, height=900, scheme="light"):
+        self.call("Emulation.setDeviceMetricsOverride", width=width, height=height,
+                  deviceScaleFactor=1, mobile=False)
+        self.call("Emulation.setEmulatedMedia",
+                  features=[{"name": "prefers-color-scheme", "value": scheme}])
+
+    def picture(self, path):
+        shot = self.call("Page.captureScreenshot", captureBeyondViewport=True, format="png")
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(base64.b64decode(shot["data"]))
+
+    # ---- using the page --------------------------------------------------------------------------
+
+    def open(self, url):
+        self.call("Page.navigate", url=url)
+        self.wait("document.readyState === 'complete'")
+
+    def click(self, text, selector="button, a"):
+        """Clicks the middle of the element with `text`, once it exists, stays in its place, and nothing
+        covers it."""
+        found = f"{FIND}({json.dumps(selector)}, {json.dumps(text)})"
+        where = f"""(() => {{
+          const found = {found};
+          found?.scrollIntoView({{block: "center"}});
+          const box = found?.getBoundingClientRect();
+          const place = box && [box.x + box.width / 2, box.y + box.height / 2];
+          return place && found.contains(document.elementFromPoint(...place)) && place;
+        }})()"""
+        place = None
+        while (now := self.wait(where)) != place:
+            place = now
+        for kind in ("mousePressed", "mouseReleased"):
+            self.call("Input.dispatchMouseEvent", type=kind, x=place[0], y=place[1], button="left",
+                      clickCount=1)
+
+    def fill(self, name, value):
+        """Replaces the content of the field `name`."""
+        self.wait(f"(() => {{ const one = document.querySelector('[name=\"{name}\"]');"
+                  " one?.focus(); one?.select?.(); return !!one; })()")
+        self.type(value)
+
+    def choose(self, name, label):
+        """Selects the option of the list `name` whose label begins with `label`."""
+        self.wait(f"""(() => {{
+          const list = document.querySelector('[name="{name}"]');
+          const option = [...list?.options ?? []].find((one) => one.label.startsWith({json.dumps(label)}));
+          if (!option) return false;
+          list.value = option.value;
+          list.dispatchEvent(new Event("change", {{bubbles: true}}));
+          return true;
+        }})()""")
+
+    def give(self, name, path):
+        """Chooses a file in the file field `name`."""
+        root = self.call("DOM.getDocument")["root"]["nodeId"]
+        field = self.call("DOM.querySelector", nodeId=root, selector=f'[name="{name}"]')["nodeId"]
+        self.call("DOM.setFileInputFiles", files=[str(path)], nodeId=field)
+
+    def type(self, text):
+        self.call("Input.insertText", text=text)
+
+    def press(self, key):
+        code, text = KEYS[key]
+        for kind, typed in (("keyDown", text), ("keyUp", "")):
+            self.call("Input.dispatchKeyEvent", type=kind, key=key, code=key, text=typed,
+                      windowsVirtualKeyCode=code)
+
+    def press_keys(self, text):
+        """Presses the key of each character: a small letter, a digit, a space or a line end."""
+        for character in text:
+            if character == "\n":
+                self.press("Enter")
+                continue
+            capital = character.upper()
+            code = "Space" if character == " " else f"{'Digit' if character.isdigit() else 'Key'}{capital}"
+            for kind, typed in (("keyDown", character), ("keyUp", "")):
+                self.call("Input.dispatchKeyEvent", type=kind, key=character, code=code, text=typed,
+                          windowsVirtualKeyCode=ord(capital))
+
+    def tab_to(self, text, limit=60):
+        """Presses the tab key until the element with `text` has the focus."""
+        for _ in range(limit):
+            self.press("Tab")
+            if self.js("(document.activeElement.getAttribute('aria-label') ??"
+                       " (document.activeElement.labels?.[0] ?? document.activeElement).textContent).trim()") == text:
+                return
+        raise AssertionError(f"no way to {text!r} by the tab key\n{self.text()}")

@@ -1,0 +1,360 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The environment of functional tests: test hosts, sf-node on them, and a server that offers
+images.
+
+One bed of hosts serves a whole run (see `cluster()`). The node that tests share runs on h1. h2 is
+for tests that break things: its node belongs to a separate cluster.
+"""
+
+import atexit
+import functools
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import unittest
+import urllib.request
+
+from support.against import ReachedCluster
+from support.client import SLOW, Client
+from support.image_server import ImageServer
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "hosts"))
+from bed import Bed as HostsBed
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+SUPPORT = ROOT / "tests/functional/support"
+BUILD = pathlib.Path(os.environ.get("SF_BUILD", ROOT / "build/test")).resolve()
+AGAINST = bool(os.environ.get("SF_AGAINST"))  # run the tests against an existing cluster
+SF = BUILD / "node/cli/sf"
+if AGAINST and not SF.exists():
+    SF = pathlib.Path("/usr/bin/sf")
+GUESTS = ROOT / "build/guests"
+# Each build, and each lane of a run, has its own folder for logs.
+LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
+HOSTS = ROOT / "tests/hosts/hosts"
+LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
+SYSTEM_KEY = "functional-tests"
+
+# Marks a test or a class as a slow variant. Each feature must keep a real case without this mark.
+slow = unittest.skipUnless(LONG, "a slow variant: SF_LONG=1")
+
+
+def wait_for(condition, seconds, what, show=lambda: ""):
+    """Waits for the first true value of condition(), and returns it. After a timeout, the failure
+    includes the result of `show`."""
+    began = time.monotonic()
+    while not (value := condition()):
+        waited = time.monotonic() - began
+        if waited > seconds * SLOW:
+            raise AssertionError(f"not within {seconds} s: {what}; last: {value!r}\n{show()}")
+        time.sleep(min(max(0.1, waited / 10), 0.5))  # A long wait leaves the processors to others.
+    return value
+
+
+@functools.cache
+def confined():
+    """The command prefix that limits a program to the capabilities of sf-node's systemd unit."""
+    unit = (ROOT / "templates/sf-node.service").read_text()
+    left, = re.findall("^CapabilityBoundingSet=(.*)$", unit, re.MULTILINE)
+    kept = [f"+{name.removeprefix('CAP_').lower()}" for name in left.split()]
+    return ["setpriv", f"--bounding-set={','.join(['-all', *kept])}"]
+
+
+class Bed:
+    """The test hosts, made by tests/hosts, and linked to this machine so
+    that tests can reach them."""
+
+    def __init__(self, size, bare=0, directory=None):
+        self.dir = pathlib.Path(directory or os.environ.setdefault(
+            "SF_HOSTS_DIR", f"/var/tmp/shakenfist-tests.{os.getpid()}"))
+        if not self.dir.exists():
+            atexit.register(self.hosts, "down")  # before "up", which may be interrupted half way
+            self.hosts("up", "-n", str(size), "--bare", str(bare), "--link", "--docker")
+        lines = self.hosts("env").stdout.splitlines()
+        pairs = (line.partition("=") for line in lines)
+        self.settings = {name: value.strip("'") for name, _, value in pairs}
+        self.addresses = self.settings["BED_HOSTS"].split()
+        if len(self.addresses) < size or not self.settings["BED_MACHINE"]:
+            raise RuntimeError(f"the bed in {self.dir} is not one of 'hosts up -n {size} --link'")
+
+    def hosts(self, *words, **options):
+        """Runs tests/hosts/hosts. If it fails, the exception contains its output."""
+        return self.checked([str(HOSTS), *words], **options)
+
+    def checked(self, command, **options):
+        done = subprocess.run(command, text=True, capture_output=True,
+                              stdin=subprocess.DEVNULL, env={**os.environ, "SF_HOSTS_DIR": str(self.dir)},
+                              **options)
+        if done.returncode != 0:
+            raise RuntimeError(f"{' '.join(command)}: {done.returncode}\n{done.stdout}{done.stderr}")
+        return done
+
+    def inside(self, host, *command):
+        """The command line that `hosts exec` would run. Tests poll with it, and a start of Python
+        takes longer than most commands."""
+        return HostsBed(self.dir).host(host).entering(command, os.getcwd())
+
+    def run(self, host, *command):
+        """The output of a command inside a host."""
+        return self.checked(self.inside(host, *command)).stdout
+
+    def sql(self, database, statement):
+        """The rows of a query, each a list of texts."""
+        lines = self.run("infra", "env", "LC_ALL=C.UTF-8", str(HOSTS.parent / "daemons"), "db", "sql",
+                         f"USE `{database}`; {statement}").splitlines()
+        return [line.split("\t") for line in lines[1:]]
+
+    def disk(self, host):
+        """The root of a host's own disk, as this machine sees it."""
+        return self.dir / host / "disk"
+
+    def address(self, host):
+        return self.addresses[int(host[1:]) - 1]
+
+
+class Node:
+    """sf-node on a host: its process, its settings, and its objects on the host."""
+
+    def __init__(self, bed, host, *, name=None, database=None, port=13000,
+                 storage="/srv/shakenfist", **options):
+        self.bed = bed
+        self.host = host
+        self.name = name or host
+        self.database = database or f"sf_{self.name}"
+        self.address = f"{bed.address(host)}:{port}"
+        self.program = "node/sf-node"
+        self.trust = None  # an ssl.SSLContext, for a node that speaks HTTPS
+        self.storage = bed.disk(host) / storage.lstrip("/")
+        self.log = LOGS / f"{self.name}.log"
+        self.process = None
+        sql_url = bed.settings["BED_SQL_URL"].rpartition("/")[0]
+        self.options = {
+            "SQL_URL": f"{sql_url}/{self.database}", "NODE_NAME": self.name, "API_PORT": str(port),
+            "GOSSIP_PORT": str(port + 2),
+            "STORAGE_PATH": storage, "VIRT_TYPE": "qemu", "CONSOLE_ADDRESS": bed.address(host),
+            # Short timeouts and low limits, so that tests can reach them.
+            "IMAGE_CHECK_INTERVAL": "2", "IMAGE_MAX_SIZE": "3",
+            "DISK_RESERVE": "1", "RAM_OVERCOMMIT_RATIO": "4", **options}
+        LOGS.mkdir(parents=True, exist_ok=True)
+        bed.hosts("db", "create", self.database)
+
+    @property
+    def url(self):
+        return f"{'https' if self.options.get('API_TLS_CERT') else 'http'}://{self.address}"
+
+    # ---- the process -----------------------------------------------------------------------------
+
+    def command(self, *words, program=None):
+        program = str(BUILD / (program or self.program))
+        return self.bed.inside(self.host, *confined(), program, *words)
+
+    def environment(self, options=None, **variables):
+        merged = {**self.options, **(options or {})}
+        return {
+            "PATH": os.environ["PATH"], "SF_HOSTS_DIR": str(self.bed.dir),
+            **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")},
+            **{f"SHAKENFIST_{key}": value for key, value in merged.items() if value is not None},
+            **variables
+        }
+
+    def tool(self, *words, options=None, **variables):
+        """Runs a subcommand of sf-node to its end, whatever its exit status."""
+        return subprocess.run(self.command(*words), env=self.environment(options, **variables),
+                              stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=120)
+
+    def bootstrap(self):
+        done = self.tool("bootstrap-system-key", SHAKENFIST_SYSTEM_KEY=SYSTEM_KEY)
+        if done.returncode != 0:
+            raise AssertionError(
+                f"bootstrap-system-key: {done.returncode}\n{done.stdout}{done.stderr}")
+
+    def start(self, options=None, wait=True, **variables):
+        """Starts the daemon. `options` are its settings, `variables` are for the environment."""
+        test_points = {"SF_CRASH_AT", "SF_HOLD_AT"} & variables.keys()
+        program = "node/sf-node-crashable" if test_points else self.program
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen(
+                self.command("run", program=program), env=self.environment(options, **variables),
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        if wait:
+            wait_for(self.answers, 20, f"sf-node on {self.name} answers", self.tail)
+
+    def answers(self):
+        if self.process.poll() is not None:
+            raise AssertionError(
+                f"sf-node on {self.name} ended: {self.process.returncode}\n{self.tail()}")
+        try:
+            return urllib.request.urlopen(self.url, timeout=2, context=self.trust).status == 200
+        except OSError:
+            return False
+
+    @property
+    def pid(self):
+        """The daemon's own pid. The process that we started only waits for the daemon."""
+        outer = self.process.pid
+        children = pathlib.Path(f"/proc/{outer}/task/{outer}/children")
+        return int(wait_for(lambda: children.read_text().split(), 5, "sf-node has been started")[0])
+
+    def running(self):
+        return self.process is not None and self.process.poll() is None
+
+    def ended(self, seconds=60):
+        """Waits for the end, and returns the exit status. A negative one is the signal's number."""
+        wait_for(lambda: not self.running(), seconds, f"sf-node on {self.name} ends", self.tail)
+        return self.process.returncode
+
+    def stop(self, seconds=30):
+        if self.running():
+            os.kill(self.pid, signal.SIGTERM)
+        return self.ended(seconds)
+
+    def kill(self):
+        if self.running():
+            os.kill(self.pid, signal.SIGKILL)
+            self.thaw()
+        return self.ended()
+
+    def freeze(self):
+        os.kill(self.pid, signal.SIGSTOP)
+        stopped = lambda: pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(") T ")[1]
+        wait_for(lambda: not self.running() or stopped(), 20, f"sf-node on {self.name} stands still")
+
+    def thaw(self):
+        """Continues the process that we started, which stops and continues with the daemon."""
+        os.kill(self.process.pid, signal.SIGCONT)
+
+    def tail(self, lines=25):
+        """The end of the daemon's log."""
+        try:
+            text = self.log.read_text(errors="replace")
+        except OSError:
+            return ""
+        return f"-- {self.log}\n" + "\n".join(text.splitlines()[-lines:])
+
+    def client(self, namespace="system", key=SYSTEM_KEY):
+        return Client(self.url, namespace, key, self.tail, self.trust)
+
+    def status(self):
+        """The exit status of sf status at this node, its text, and its seconds."""
+        began = time.monotonic()
+        done = subprocess.run([SF, "status", "--apiurl", self.url, "--namespace", "system", "--key", SYSTEM_KEY],
+                              text=True, capture_output=True, timeout=60)
+        return done.returncode, done.stdout + done.stderr, time.monotonic() - began
+
+    def wait_problem(self, pattern, seconds=60):
+        """Waits until sf status fails, and names this cause."""
+        wait_for(lambda: (said := self.status())[0] == 1 and re.search(f"(?m)^! .*(?:{pattern})", said[1]), seconds,
+                 f"sf status says {pattern}", lambda: self.status()[1])
+
+    def figure(self, name):
+        """The present value of a metric, named with its labels."""
+        text = self.client().bare("GET", "/metrics").text
+        return float(re.search(rf"^shakenfist_{re.escape(name)} (\S+)", text, re.MULTILINE)[1])
+
+    # ---- its objects on the host -----------------------------------------------------------------
+
+    def virsh(self, *words):
+        return self.bed.run(self.host, "virsh", "-q", "-c", "qemu:///system", *words)
+
+    def domains(self, state="--all"):
+        """The names of the domains of the node's cluster. With state "--state-running", only
+        running ones. Nodes of other clusters may have domains on the same host."""
+        return [name for name in self.virsh("list", "--name", state).split()
+                if name.startswith(f"sf-{self.cluster_id[:8]}-")]
+
+    @functools.cached_property
+    def cluster_id(self):
+        return self.bed.sql(self.database, "SELECT value FROM cluster WHERE name = 'id'")[0][0]
+
+    def domain(self, uuid):
+        """The name of an instance's domain. There must be exactly one."""
+        found = [name for name in self.domains() if name.endswith(uuid)]
+        if len(found) != 1:
+            raise AssertionError(f"instance {uuid} has these domains: {found}\n{self.tail()}")
+        return found[0]
+
+    def folder(self, uuid):
+        return self.storage / "instances" / uuid
+
+    def qemu(self, uuid):
+        """The pid of an instance's QEMU, as this machine sees it. None if there is none."""
+        for entry in pathlib.Path("/proc").iterdir():
+            if not entry.name.isdigit():
+                continue
+            try:
+                words = (entry / "cmdline").read_bytes().split(b"\0")
+            except OSError:
+                continue
+            if b"qemu-system" in words[0] and uuid.encode() in words:
+                return int(entry.name)
+        return None
+
+    def leftovers(self, uuid=""):
+        """What is left of an instance, or of all instances: domains, folders, and rows of ports,
+        interfaces and addresses."""
+        left = [f"domain {name}" for name in self.domains() if name.endswith(uuid)]
+        left += [str(path) for path in (self.storage / "instances").glob(f"*{uuid}")]
+        of = f"instance_uuid = '{uuid}'" if uuid else "1"
+        for kind, rows in (("port", f"ports WHERE {of}"),
+                           ("interface", f"interfaces WHERE live = 1 AND {of}"),
+                           ("address", f"addresses a JOIN interfaces f ON f.uuid = a.owner_uuid WHERE {of}")):
+            left += [f"{kind} {row}"
+                     for row in self.bed.sql(self.database, f"SELECT * FROM {rows}")]
+        return left
+
+    def services(self):
+        """The last report of the node's sf-services. An empty report if it never ran."""
+        try:
+            return json.loads((self.storage / "services/status.json").read_text())
+        except (OSError, ValueError):
+            return {"serving": False, "networks": {}}
+
+    def downloads(self):
+        """Files of images that are being fetched, or that a crash left behind."""
+        return [str(path) for path in (self.storage / "images/incoming").rglob("*")]
+
+
+class Cluster:
+    def __init__(self):
+        shutil.rmtree(LOGS, ignore_errors=True)
+        self.bed = Bed(4)
+        self.images = ImageServer(self.bed.settings["BED_MACHINE"])
+        self.nodes = []
+        atexit.register(self.down)
+
+    def begin(self, host, **settings):
+        """Starts a single node. Nodes with the same name share a database, and so a cluster, unless
+        `settings` name another database."""
+        node = Node(self.bed, host, **settings)
+        self.nodes.append(node)
+        node.bootstrap()
+        node.start()
+        return node
+
+    @functools.cached_property
+    def node(self):
+        """The node that tests share."""
+        return self.begin("h1")
+
+    @functools.cached_property
+    def victim(self):
+        """The node that tests may break. Each test leaves it running."""
+        return self.begin("h2")
+
+    def down(self):
+        for node in self.nodes:
+            if node.running():
+                node.kill()
+        self.images.close()
+
+
+@functools.lru_cache(maxsize=None)
+def cluster():
+    """The cluster of this run. The first call creates it, unless the tests use an existing one."""
+    return ReachedCluster() if AGAINST else Cluster()
