@@ -62,8 +62,8 @@ endif()
 # Options of all our targets. Paths of includes begin at the top of the source tree.
 add_library(sf_options INTERFACE)
 target_include_directories(sf_options INTERFACE ${CMAKE_SOURCE_DIR})
-target_compile_options(sf_options INTERFACE
-  -pthread -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
+# Warnings are errors only in the presets for developers and in CI, because a newer compiler has new warnings.
+target_compile_options(sf_options INTERFACE -pthread -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
 
 # Precompiled headers pay only with clang: g++ needs a second to load them. CMake's own have paths of the checkout in
 # them, so a compiler cache would find nothing in another one. These consist of system headers only.

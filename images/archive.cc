@@ -11,6 +11,7 @@
 #include <set>
 #include <string_view>
 
+#include <fmt/ranges.h>
 #include "images/image_file.h"
 #include "node/base/check.h"
 #include "node/base/file.h"

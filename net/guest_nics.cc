@@ -10,6 +10,7 @@
 #include <sstream>
 #include <utility>
 
+#include <fmt/ranges.h>
 #include "net/nat_rules.h"
 #include "net/services_spec.h"
 #include "node/base/number.h"

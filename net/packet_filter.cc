@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/ranges.h>
 #include "node/base/number.h"
 #include "node/base/text.h"
 

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include <fmt/ranges.h>
 #include "node/base/fields.h"
 #include "node/base/host_name.h"
 #include "node/base/text.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 
+#include <fmt/ranges.h>
 #include "node/api/api.h"
 #include "node/api/resources.h"
 #include "node/api/views.h"

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/ranges.h>
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"

@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include <fmt/ranges.h>
 #include "net/egress.h"
 #include "net/netlink.h"
 #include "net/nftables.h"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include <fmt/ranges.h>
 #include "node/base/http_client.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"

@@ -12,6 +12,7 @@
 #include <sstream>
 #include <utility>
 
+#include <fmt/ranges.h>
 #include "net/egress.h"
 #include "net/services_image.h"
 #include "net/wireguard.h"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include <fmt/ranges.h>
 #include "node/store/artifact_store.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/select.h"

@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include <fmt/ranges.h>
 #include "node/model/namespace.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/select.h"

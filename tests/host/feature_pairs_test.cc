@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <thread>
 
+#include <fmt/ranges.h>
 #include "tests/host/nat_bed.h"
 
 namespace feature_pairs {

@@ -4,6 +4,7 @@
 
 #include <fstream>
 
+#include <fmt/ranges.h>
 #include "net/nat_rules.h"
 #include "net/netlink.h"
 #include "net/nftables.h"

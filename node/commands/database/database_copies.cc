@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include <fmt/ranges.h>
 #include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/cluster/database_hosts.h"
