@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
+# Functions that make a Debian from packages, for the box of Vagrant and for tests.
+
 # host_suite: the name of this machine's Debian, like trixie.
 host_suite() { (. /etc/os-release && echo "$VERSION_CODENAME"); }
 
@@ -24,3 +26,35 @@ make_debian() {
 
 # packages_in FILE.deb FIELD: the packages in Depends or Recommends, for make_debian.
 packages_in() { dpkg-deb -f "$1" "$2" | sed 's/ *([^)]*)//g; s/ *|[^,]*//g; s/, */,/g'; }
+
+# configure_grub ROOT PARAMETER...: lets GRUB start the one kernel in ROOT at once, with a serial console.
+configure_grub() {
+  local kernel=("$1"/boot/vmlinuz-*)
+  local version=${kernel[0]##*vmlinuz-}
+  mkdir -p "$1/boot/grub"
+  cat >"$1/boot/grub/grub.cfg" <<CFG
+serial --unit=0 --speed=115200
+terminal_input serial console
+terminal_output serial console
+set timeout=0
+search --no-floppy --label root --set=root
+linux /boot/vmlinuz-$version root=LABEL=root ro console=tty0 console=ttyS0,115200n8 ${*:2}
+initrd /boot/initrd.img-$version
+boot
+CFG
+}
+
+# make_disk ROOT FILE MEGABYTES: writes a raw disk that a BIOS boots. It needs no loop device and no mount: mke2fs
+# fills the file system from the folder, and GRUB is installed by writing boot.img and core.img one after the other.
+make_disk() {
+  truncate -s "$3M" "$2"
+  echo 'start=2048, type=83, bootable' | sfdisk -q "$2"
+  mke2fs -q -t ext4 -L root -O ^metadata_csum_seed -E offset=1048576,lazy_itable_init=0 -d "$1" \
+    "$2" $((($3 - 1) * 1024))k
+  grub-mkimage -O i386-pc -o "$2.core" -p '(hd0,msdos1)/boot/grub' \
+    biosdisk part_msdos ext2 normal linux search search_label serial terminal configfile
+  [ "$(stat -c %s "$2.core")" -lt $((2047 * 512)) ] || { echo "GRUB does not fit before the partition" >&2; return 1; }
+  dd if=/usr/lib/grub/i386-pc/boot.img of="$2" bs=440 count=1 conv=notrunc status=none
+  dd if="$2.core" of="$2" bs=512 seek=1 conv=notrunc status=none
+  rm "$2.core"
+}

@@ -3,7 +3,7 @@
 # Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat.
 #
 #   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
-#                                      quickstart, test, lint, vagrant, bench, unpacked
+#                                      quickstart, test, lint, box, machine, vagrant, bench, unpacked
 #   provision.sh missing [GROUP...]    print those that are not installed
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
@@ -79,26 +79,36 @@ LIST
         dpkg-dev file help2man
 LIST
       ;;
-      # For several hosts on one machine, and the small guest.
+      # For the quick build, several hosts on one machine, and the small guest.
       quickstart)
         # Debian 12 has it in docker.io.
         is_debian_12 || echo docker-cli
         tr -s ' \n' '\n' <<'LIST'
-        python3 curl util-linux busybox-static cpio dosfstools kmod mtools syslinux
+        clang python3 curl util-linux busybox-static cpio dosfstools kmod mtools syslinux
         syslinux-common xz-utils dropbear-bin openssh-client
 LIST
       ;;
       test)
         packages page
         tr -s ' \n' '\n' <<'LIST'
-        clang clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
+        clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
         libxml2-utils iputils-arping python3-hypothesis tcpdump zstd zsh isc-dhcp-client iperf3
         wireguard-go keepalived ansible-core
         mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage isolinux zip lintian gcovr
 LIST
       ;;
       lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
-      vagrant) printf '%s\n' vagrant vagrant-libvirt rsync ;;
+      # To make the box of Vagrant, also without root.
+      box) printf '%s\n' mmdebstrap uidmap fakeroot e2fsprogs fdisk grub-pc-bin grub-common qemu-utils ;;
+      # In that box: a system, and all that building and running a node needs. A node starts its own MariaDB.
+      machine)
+        packages build package run page | grep -vxE 'mariadb-(server|client)|novnc'
+        tr -s ' \n' '\n' <<'LIST'
+        linux-image-cloud-amd64 initramfs-tools systemd-sysv udev dbus ifupdown isc-dhcp-client netbase
+        openssh-server sudo rsync curl python3
+LIST
+      ;;
+      vagrant) packages box && printf '%s\n' vagrant vagrant-libvirt rsync ;;
       bench) tr -s ' \n' '\n' <<'LIST'
         golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev
         nghttp2-client iproute2 iputils-ping nftables
