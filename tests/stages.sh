@@ -15,6 +15,7 @@ sim           1   1  pure   compiler
 host          2   2  hosts  hosts compiler
 package       3   3  hosts  hosts compiler
 functional   20  20  hosts  hosts compiler
+quickstart    1   4  -      hosts
 lint          8   8  -      apt packages:lint compiler
 cppcheck      3   3  -      packages:lint program:cppcheck
 address       2  13  -      compiler
@@ -40,11 +41,10 @@ TABLE
 
 configure() { cmake --preset "$1" >"$logs/cmake-$1.log" 2>&1 || { cat "$logs/cmake-$1.log"; return 1; }; }
 
-# build PRESET TARGET...: one at a time, because stages run side by side. Huge pages speed up the compiler.
+# build PRESET TARGET...: one at a time, because stages run side by side.
 build() {
   flock 8
-  configure "$1" &&
-    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 cmake --build --preset "$1" --parallel "$jobs" --target "${@:2}"
+  configure "$1" && cmake --build --preset "$1" --parallel "$jobs" --target "${@:2}"
 } 8>"$logs/build.lock"
 
 sources() { find node gossip compute net images templates tests -name "$1"; }
@@ -188,6 +188,7 @@ stage_life() {
 
 stage_machine() { build release deb && tests/guests/tiny && tests/package/machine build/release/shakenfist_*.deb; }
 stage_vagrant() { build release deb && tests/package/vagrant build/release/shakenfist_*.deb; }
+stage_quickstart() { tests/package/quickstart; }
 stage_installation() { tests/package/installation; }
 
 # The functional tests make their own hosts, in SF_HOSTS_DIR.

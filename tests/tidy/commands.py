@@ -6,7 +6,7 @@ import re
 
 # Section -> the test that runs its commands. The test contains the section's name.
 FOLLOWED = {
-    "Try it": "tests/functional/command_line/test_manual.py",
+    "Try it": "tests/package/quickstart",
     "The first hour": "tests/functional/command_line/test_manual.py",
     "A first instance with curl": "tests/functional/command_line/test_manual.py",
     "A day with sf": "tests/functional/command_line/test_sf.py",
@@ -23,8 +23,6 @@ FOLLOWED = {
     "Only the command line": "tests/package/installation",
     "Upgrades": "tests/functional/releases/test_upgrade.py",
 }
-# It needs a whole machine, and checks its result itself.
-NOT_RUN = "vagrant/quickstart"
 # Part of any other command -> the file that does the same, and the words there.
 DONE = {
     "tests/run": (".ci/run", "tests/run"),
@@ -100,7 +98,7 @@ def check_commands(pages, read):
         sections.add(heading)
         words = [words for words in DONE if words in command]
         done.update(words)
-        if heading not in FOLLOWED and not words and NOT_RUN not in command:
+        if heading not in FOLLOWED and not words:
             yield page, number, f"no test runs '{command}': see tests/tidy/commands.py"
     for heading, path in FOLLOWED.items():
         if heading not in sections:

@@ -46,11 +46,6 @@ class Manual(NodeTest):
                            {"Content-Type": "application/octet-stream"})
         made = self.admin.call("POST", "/artifacts/upload/tiny", {"upload_uuid": upload})
         self.admin.call("POST", "/label/tiny", {"blob_uuid": made["blob_uuid"]})
-        try_it = "".join(examples("Try it")).splitlines()
-        shown = self.run_shell("".join(line + "\n" for line in try_it if line.startswith("sf ")), self.admin)
-        self.assertRegex(shown, "(?s)Linux run-.*web1")
-        self.run_shell("sf instance rm web1; sf network rm default", self.admin)
-
         shown = self.run_shell("".join(examples("The first hour")), self.admin, **{"disk.qcow2": guest("tiny")})
         for expected in ("bytes from", "10.20.0.12", "instance placed on", "TINY", "web4: done"):
             self.assertIn(expected, shown)
