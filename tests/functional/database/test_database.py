@@ -50,7 +50,7 @@ class Outage(DatabaseTest):
         for name, uuid in uuids.items():
             with self.subTest(name):
                 self.client.wait(uuid, "deleted" if name.startswith("doomed") else "created", 60)
-        self.assertEqual(1, len(self.node.domain(uuids["still"]).split()))
+        self.assertIn(self.node.domain(uuids["still"]), self.node.domains("--state-running"))
         self.assertEqual([], [left for name, uuid in uuids.items() if name.startswith("doomed")
                               for left in self.node.leftovers(uuid)])
         self.client.wait(self.client.create("afterwards", self.empty)["uuid"], "created")

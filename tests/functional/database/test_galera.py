@@ -88,9 +88,8 @@ class Galera(ThreeNodes):
         done = time.monotonic()
         load.wait_acknowledged(done + 0.3, 30, self.explain)
         if server == 1:
-            wait_for(lambda: set(self.servers_in_use()) <= {2, 3}, RETURN,
-                     "all nodes have left server 1", self.explain)
-            self.assertEqual(1, len(set(self.servers_in_use())), self.explain())
+            wait_for(lambda: set(self.servers_in_use()) in ({2}, {3}), RETURN,
+                     "all nodes have left server 1 for the same server", self.explain)
         return load.outage(self.since)
 
     def assert_kept(self, load):
@@ -141,8 +140,9 @@ class Galera(ThreeNodes):
         for thread in writers:
             thread.join()
         self.assertEqual([], wrong)
-        found = self.nodes[0].client().call("GET", f"/networks/{network}/metadata")
-        self.assertEqual(120, len(found))
+        # The first node answers from rows that may lack the last writes of the second one.
+        found = lambda: self.nodes[0].client().call("GET", f"/networks/{network}/metadata")
+        wait_for(lambda: len(found()) == 120, 5, "all 120 keys are there", found)
         conflicts = self.conflicts() - before
         print(f"{conflicts} conflicts", end=" ", flush=True)
         self.assertGreater(conflicts, 0)

@@ -99,6 +99,7 @@ class WithoutDatabase(ThreeNodes):
             "network": [{"network_uuid": cls.network, "address": ADDRESS}]})["uuid"]
         if LONG:
             cls.host.client().wait_console(cls.guest, rf"TINY IP={ADDRESS}/24 .*via=dhcp", BOOT)
+            cls.host.client().wait_console(cls.guest, "TINY BOOTED", BOOT)  # The next such line is of a reboot.
         client.wait(cls.guest, "created", 30)
         cls.host.domain(cls.guest)  # caches the cluster's ID, which is in the database
 

@@ -6,7 +6,6 @@ import os
 import re
 import signal
 import socket
-import time
 
 from support import disk_images
 from support.case import NodeTest, guest, user_data
@@ -262,9 +261,10 @@ class Power(NodeTest):
     def test_qemu_killed_by_its_host_is_started_again(self):
         before = self.node.qemu(self.uuid)
         os.kill(before, signal.SIGKILL)
-        again = wait_for(lambda: (now := self.node.qemu(self.uuid)) != before and now, 30,
-                         "QEMU runs again", self.node.tail)
-        self.assertTrue(again)
+        wait_for(lambda: (now := self.node.qemu(self.uuid)) != before and now, 30,
+                 "QEMU runs again", self.node.tail)
+        # Until this event, the row may still show the power state of the killed QEMU.
+        wait_for(lambda: "started again" in self.client.history(self.uuid), 30, "an event says so", self.node.tail)
         self.wait_power(self.uuid, "on")
         self.assertEqual("created", self.client.show(self.uuid)["state"])
 

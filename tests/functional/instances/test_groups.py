@@ -232,6 +232,9 @@ class Groups(GroupNodes, SfTest):
             if answer.status != 200:
                 self.assertEqual((503, "5"), (answer.status, answer.headers["Retry-After"]))
         self.assertLessEqual({one["uuid"] for one in before.values()}, {one["uuid"] for one in taken})
+        # The first node may still show members that were taken through other nodes.
+        wait_for(lambda: not {one["uuid"] for one in taken} & {one["uuid"] for one in self.show("pool")["members"]},
+                 10, "they have left the group", lambda: self.show("pool"))
         self.wait_complete("pool")
         addresses = [nic["ipv4"] for one in [*taken, *self.herd("pool").values()] for nic in one["interfaces"]]
         self.assertEqual(len(addresses), len(set(addresses)))

@@ -184,7 +184,7 @@ class Streams(ThreeNodes):
         self.addCleanup(stream.close)
         self.assertEqual(101, stream.status, stream.buffer)
         stream.send(b"GET /index.html HTTP/1.0\r\n\r\n")
-        return stream.read(rb"uuid=\S+")
+        return stream.read(rb"uuid=\S+\n")
 
     def test_two_networks_with_the_same_netblock_are_reached_at_once(self):
         for name, uuid in self.instances.items():
@@ -242,7 +242,7 @@ class Streams(ThreeNodes):
                 return None
             again.send(b"GET /index.html HTTP/1.0\r\n\r\n")
             try:
-                return again.read(rb"uuid=\S+")
+                return again.read(rb"uuid=\S+\n")
             except AssertionError as closed:
                 self.assertIn("not served at this moment", str(closed))
                 return None
@@ -264,7 +264,7 @@ class Streams(ThreeNodes):
         screen = self.open("screen")
         self.assertEqual(b"RFB 003.008\n", screen.read(rb"\n"))
         screen.send(b"RFB 003.008\n")
-        self.assertEqual(b"\x01\x01", screen.read(rb"\x01.?")[:2], "the only kind of security is none")
+        self.assertEqual(b"\x01\x01", screen.read(rb"(?s)..")[:2], "the only kind of security is none")
 
     def test_a_domain_of_an_older_release_gets_its_screen_when_it_is_switched_on(self):
         node = self.nodes[0]

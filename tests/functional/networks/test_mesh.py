@@ -175,4 +175,5 @@ class Mesh(ThreeNodes):
                      f"'{network['uuid']}'; SELECT 1")
         wait_for(lambda: 42 in self.flooded(self.nodes[0]), 15, "the others are in it")
         wait_for(lambda: "br-vxlan-00002a exists that Shaken Fist did not create" in node.tail(), 15, "it is named")
-        self.assertEqual({}, self.links(node))
+        # If the node serves the networks, its services remove their own links later.
+        wait_for(lambda: not self.links(node), 15, "it has no link of the network", lambda: self.links(node))

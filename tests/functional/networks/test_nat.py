@@ -65,6 +65,8 @@ class Nat(ThreeNodes):
     def plug_in(self, node, network, address):
         """Adds a network namespace in place of a guest. It needs no boot."""
         bridge = f"br-vxlan-{network['vxid']:06x}"
+        wait_for(lambda: bridge in self.bed.run(node.host, "ip", "-br", "link"), 20,
+                 f"{node.name} has {bridge}", node.tail)
         self.bed.run(node.host, "sh", "-ec", f"""
             ip netns add stranger
             ip link add stranger mtu 1450 type veth peer name eth0 mtu 1450 netns stranger

@@ -119,7 +119,8 @@ class StopAndStart(NodeTest):
                      f"UPDATE instances SET power_wanted = 0 WHERE uuid = '{uuid}'; SELECT 1")
         self.node.start()
         self.wait_power(uuid, "off")
-        self.assertIn("as had been asked for", self.client.history(uuid))
+        wait_for(lambda: "as had been asked for" in self.client.history(uuid), 10, "an event says why it is off",
+                 lambda: self.client.history(uuid))
 
 
 class Subcommands(NodeTest):
