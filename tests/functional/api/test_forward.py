@@ -101,8 +101,9 @@ class Forward(ThreeNodes):
         self.assertIn(self.nodes[0].name, answer.error)
         self.assertTrue(answer.headers["Retry-After"])
         self.nodes[0].start()
-        wait_for(lambda: self.others[0].request(
-            "GET", f"/instances/{self.uuid}/consoledata").status == 200, 10, "it answers again")
+        for client in self.others:
+            wait_for(lambda client=client: client.request(
+                "GET", f"/instances/{self.uuid}/consoledata").status == 200, 10, "it answers again")
 
     def test_an_interface_is_added_noted_and_listed_by_every_node(self):
         network = self.here.call("POST", "/networks", {

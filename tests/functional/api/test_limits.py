@@ -74,7 +74,8 @@ class Limits(unittest.TestCase):
         wait_for(lambda: self.figure("http_connections") <= 2, 20, "all connections are gone")
         wait_for(lambda: self.descriptors() <= self.before + 8, 20, "all descriptors are free",
                  lambda: f"{self.before} before, {self.descriptors()} now")
-        self.assertLess(self.figure("http_held_bytes"), MEGABYTE)
+        wait_for(lambda: self.figure("http_held_bytes") < MEGABYTE, 20, "all buffers are free",
+                 lambda: f"{self.figure('http_held_bytes')} bytes are held")
         return figures
 
     @contextlib.contextmanager

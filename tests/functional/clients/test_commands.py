@@ -385,5 +385,8 @@ class Nodes(CommandTest):
         self.assertEqual(404, self.command(admin=True).status("GET", "/nodes/nobody"))
 
     def test_admin_lock_list(self):
-        for name, lock in self.command(admin=True)("GET", "/admin/locks").items():
-            "{pid},{node},{operation}".format_map(lock) + name
+        command, role = self.command(admin=True), "role/network-services"
+        locks = wait_for(lambda: role in (found := command("GET", "/admin/locks")) and found, 30,
+                         "the node has taken the role", self.node.tail)
+        lines = {name: "{pid},{node},{operation}".format_map(lock) for name, lock in locks.items()}
+        self.assertRegex(lines[role], rf"\A[1-9]\d*,{self.node.name},serve\Z")

@@ -119,7 +119,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("TINY USERDATA hello from ä user")
         instance = self.client.show("web1")
         for text in (instance["uuid"], instance["interfaces"][0]["ipv4"], "front", "instance created"):
-            self.assertIn(text, browser.text())
+            browser.wait_text(text)
         self.assertNotIn("Fetching its image", browser.text())
         self.assertEqual("web1", browser.js("document.querySelector('h1').textContent"))
         self.share(browser)
@@ -358,7 +358,8 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait(f"document.querySelector('.events code').textContent.includes('window.owned')")
         for kind in ("events", "instances", "artifacts"):
             self.view(kind)
-            browser.wait("!!document.querySelector('h1')")
+            browser.wait(f"document.querySelector('h1').textContent === '{kind.title()}'"
+                         " && !!document.querySelector('.view tbody tr')")
         self.view(EVIL)  # a link may contain such text as well
         self.view("events", "instances", instance)
         browser.wait_text(SEEN)
@@ -407,6 +408,7 @@ class Dashboard(InBrowser, NodeTest):
         self.assertEqual("keyed", browser.js("document.activeElement.textContent"))
         browser.press("Enter")
         browser.wait_text("the router")
+        browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Delete')")
         browser.tab_to("Delete")
         browser.press("Enter")
         browser.wait_text("Delete network keyed?")
@@ -506,6 +508,7 @@ class Outages(InBrowser, ThreeNodes):
         browser = self.browser
         self.log_in("system", SYSTEM_KEY)
         browser.wait_text("Networks served by")
+        self.wait_card(self.nodes[0], "alive")
         self.addCleanup(self.bed.hosts, "db", "start")
         self.bed.hosts("db", "stop")
         browser.wait_text("The database does not answer. What you see is as of ")
