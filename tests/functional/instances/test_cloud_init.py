@@ -12,7 +12,7 @@ import tempfile
 from support.case import NodeTest, guest, user_data
 from support.cluster import LONG, ROOT, SF, cluster, slow
 
-SECONDS = 900  # 80 on an idle machine without KVM; here it boots while other tests run
+SECONDS = 900  # It boots without KVM while other tests run.
 CONFIG = """#cloud-config
 write_files:
 - path: /run/from-user-data

@@ -13,7 +13,7 @@ from support.client import SSH_KEY
 from support.cluster import slow, wait_for
 from support.image_server import Slow
 
-BOOT = 90  # seconds that the tiny guest may take on a busy machine; 8 when it is idle
+BOOT = 90  # seconds that the tiny guest may take on a busy machine
 
 
 class FirstInstance(NodeTest):

@@ -9,7 +9,7 @@ import subprocess
 import time
 from xml.etree import ElementTree
 
-from support import stand_ins
+from support import disk_images, stand_ins
 from support.case import guest, user_data
 from support.cluster import cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
@@ -157,7 +157,7 @@ class Guests(ThreeNodes):
                                        delta=MBIT * 0.25)
 
     def test_a_real_guest_gives_memory_back_and_is_told_why_it_was_killed(self):
-        image = cluster().images.offer("/guests/tiny", guest("tiny"))
+        image = cluster().images.offer("/guests/tiny", disk_images.with_compressed_clusters(guest("tiny")))
         uuid = self.client.create("real", image, memory=512, placed_on=self.other.name,
                                   network=[{"network_uuid": "front"}],
                                   user_data=user_data("#!/bin/sh\nnc -ll -p 23 -e sh >/dev/null 2>&1 &\n"))["uuid"]

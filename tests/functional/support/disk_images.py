@@ -29,6 +29,15 @@ def qcow2(size="1M", *options):
         return path.read_bytes()
 
 
+def with_compressed_clusters(image):
+    """A qcow2 image like those that vendors publish, which a node unpacks."""
+    with tempfile.TemporaryDirectory() as folder:
+        plain, packed = pathlib.Path(folder, "plain"), pathlib.Path(folder, "packed")
+        plain.write_bytes(image)
+        subprocess.run(["qemu-img", "convert", "-c", "-f", "qcow2", "-O", "qcow2", plain, packed], check=True)
+        return packed.read_bytes()
+
+
 def raw(mark=b"", size=1 << 20):
     """A raw disk with the signature of a partition table. `mark` makes its content unique."""
     disk = bytearray(size)
