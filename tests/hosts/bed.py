@@ -35,6 +35,7 @@ class Bed:
         self.bare = kept.get("bare", 0)  # so many hosts, the last ones, have no daemons
         self.docker = kept.get("docker", False)
         self.linked = kept.get("linked", False)
+        self.quick = kept.get("quick", False)
 
     # ---- verbs ---------------------------------------------------------------------------------
 
@@ -44,8 +45,8 @@ class Bed:
             raise HostError(f"the bed in {self.dir} is up already")
         self.down()
 
-    def up(self, whole, bare, docker, linked):
-        self.size, self.bare, self.docker, self.linked = whole + bare, bare, docker, linked
+    def up(self, whole, bare, docker, linked, quick):
+        self.size, self.bare, self.docker, self.linked, self.quick = whole + bare, bare, docker, linked, quick
         self.claim_number()
         (self.dir / "infra/www").mkdir(parents=True)
         infra, *hosts = self.all()
@@ -140,7 +141,7 @@ class Bed:
         raise HostError("no bed number is free: see /run/shakenfist-bed-*")
 
     def save(self):
-        kept = {name: getattr(self, name) for name in ("number", "size", "bare", "docker", "linked")}
+        kept = {name: getattr(self, name) for name in ("number", "size", "bare", "docker", "linked", "quick")}
         (self.dir / "bed.json").write_text(json.dumps(kept))
 
     def link_machine(self):
