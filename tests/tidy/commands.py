@@ -72,7 +72,7 @@ DONE = {
     "systemctl stop sf-node": ("tests/functional/nodes/test_clear_host.py", "node.stop()"),
     "sf-node clear-host": ("tests/functional/nodes/test_clear_host.py", 'tool("clear-host"'),
     "sf node delete": ("tests/functional/command_line/test_sf.py", '"node", "delete"'),
-    "sf-node members": ("tests/functional/support/three_nodes.py", 'tool("members"'),
+    "sf-node members": ("tests/functional/nodes/test_cluster.py", 'tool("members"'),
 }
 
 COMMAND = re.compile(r"    (?:\$ |sudo |\w+=\S+ )*"

@@ -82,8 +82,8 @@ class Trio(ThreeNodes):
         for node in others:
             wait_for(lambda node=node: f"a node is unreachable node={victim.name} "
                      in node.log.read_text()[before[node]:], 5, "it is unreachable", node.tail)
-        evidence = self.members(others[0])[victim.name]["evidence"]
-        self.assertGreaterEqual(len(evidence), 2)
+        evidence = wait_for(lambda: len(said := self.members(others[0])[victim.name]["evidence"]) >= 2 and said, 2,
+                            "it has the word of both witnesses", others[0].tail)
         self.assertEqual({"silent"}, {one["found"] for one in evidence})
         others[0].wait_problem(f"{victim.name}: it is silent")
         self.wait_state("dead", victim, others, 10)

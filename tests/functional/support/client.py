@@ -18,6 +18,11 @@ DEADLINE = 60 * SLOW  # seconds for one request
 SSH_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIELmegp7ELkkFNLkNxJP8CSgZw7GIqIDS7K0XNV5xoz3"  # nobody's
 
 
+def pause_after(began, shortest=0.1):
+    """Sleeps between two polls. A long wait polls less often, which leaves the processors to others."""
+    time.sleep(min(max(shortest, (time.monotonic() - began) / 10), 0.5))
+
+
 class WrongAnswer(AssertionError):
     """An unexpected answer, with all details."""
 
@@ -152,7 +157,8 @@ class Client:
     def wait(self, uuid, states, seconds=60, kind="instances"):
         """Waits until the object's state is one of `states` (a list or a text). Returns it."""
         states = [states] if isinstance(states, str) else states
-        deadline = time.monotonic() + seconds * SLOW
+        began = time.monotonic()
+        deadline = began + seconds * SLOW
         while True:
             view = self.call("GET", f"/{kind}/{uuid}")
             if view["state"] in states:
@@ -161,7 +167,7 @@ class Client:
                 raise WrongAnswer(
                     f"{kind}/{uuid} did not become {' or '.join(states)} within {seconds} s\n"
                     f"{json.dumps(view, indent=1)}\n{self.history(uuid, kind)}\n{self.explain()}")
-            time.sleep(0.1)
+            pause_after(began)
 
     def history(self, uuid, kind="instances"):
         answer = self.request("GET", f"/{kind}/{uuid}/events")
@@ -180,7 +186,8 @@ class Client:
     def wait_console(self, uuid, pattern, seconds, after=0):
         """Returns the first match of `pattern` on the console, from character `after` on. A line counts when it is
         whole, because a slow guest writes it in pieces."""
-        deadline = time.monotonic() + seconds * SLOW
+        began = time.monotonic()
+        deadline = began + seconds * SLOW
         while True:
             text = self.console(uuid)[after:]
             if found := re.search(pattern, text[:text.rfind("\n") + 1]):
@@ -189,4 +196,4 @@ class Client:
                 raise WrongAnswer(
                     f"{pattern!r} was not on the console of {uuid} within {seconds} s\n"
                     f"{text[-2000:]}\n{self.history(uuid)}")
-            time.sleep(0.2)
+            pause_after(began, 0.2)

@@ -7,21 +7,26 @@ for tests that break things: its node belongs to a separate cluster.
 """
 
 import atexit
+import concurrent.futures
+import ctypes
 import functools
+import http.client
 import json
 import os
 import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
 import unittest
+import urllib.parse
 import urllib.request
 
 from support.against import ReachedCluster
-from support.client import SLOW, Client
+from support.client import SLOW, Client, pause_after
 from support.image_server import ImageServer
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "hosts"))
@@ -50,10 +55,9 @@ def wait_for(condition, seconds, what, show=lambda: ""):
     includes the result of `show`."""
     began = time.monotonic()
     while not (value := condition()):
-        waited = time.monotonic() - began
-        if waited > seconds * SLOW:
+        if time.monotonic() - began > seconds * SLOW:
             raise AssertionError(f"not within {seconds} s: {what}; last: {value!r}\n{show()}")
-        time.sleep(min(max(0.1, waited / 10), 0.5))  # A long wait leaves the processors to others.
+        pause_after(began)
     return value
 
 
@@ -70,12 +74,12 @@ class Bed:
     """The test hosts, made by tests/hosts, and linked to this machine so
     that tests can reach them."""
 
-    def __init__(self, size, bare=0, directory=None):
+    def __init__(self, size, bare=0, directory=None, quick=False):
         self.dir = pathlib.Path(directory or os.environ.setdefault(
             "SF_HOSTS_DIR", f"/var/tmp/shakenfist-tests.{os.getpid()}"))
         if not self.dir.exists():
             atexit.register(self.hosts, "down")  # before "up", which may be interrupted half way
-            self.hosts("up", "-n", str(size), "--bare", str(bare), "--link", "--docker")
+            self.hosts("up", "-n", str(size), "--bare", str(bare), "--link", "--docker", *["--quick"] * quick)
         lines = self.hosts("env").stdout.splitlines()
         pairs = (line.partition("=") for line in lines)
         self.settings = {name: value.strip("'") for name, _, value in pairs}
@@ -85,12 +89,14 @@ class Bed:
 
     def hosts(self, *words, **options):
         """Runs tests/hosts/hosts. If it fails, the exception contains its output."""
+        if words[0] == "db":  # Every node needs this verb, and a start of Python takes longer than its work.
+            infra = HostsBed(self.dir).host("infra")
+            return self.checked(infra.entering([str(HOSTS.parent / "daemons"), *words]), infra.environment(), **options)
         return self.checked([str(HOSTS), *words], **options)
 
-    def checked(self, command, **options):
-        done = subprocess.run(command, text=True, capture_output=True,
-                              stdin=subprocess.DEVNULL, env={**os.environ, "SF_HOSTS_DIR": str(self.dir)},
-                              **options)
+    def checked(self, command, environment=None, **options):
+        done = subprocess.run(command, text=True, capture_output=True, stdin=subprocess.DEVNULL,
+                              env=environment or {**os.environ, "SF_HOSTS_DIR": str(self.dir)}, **options)
         if done.returncode != 0:
             raise RuntimeError(f"{' '.join(command)}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
@@ -104,10 +110,28 @@ class Bed:
         """The output of a command inside a host."""
         return self.checked(self.inside(host, *command)).stdout
 
+    def proc(self, host):
+        """The folder in /proc of a host's first process, which leads to its files and namespaces."""
+        pid = HostsBed(self.dir).host(host).pid()
+        if not pid:
+            raise RuntimeError(f"{host} is not up")
+        return pathlib.Path(f"/proc/{pid}")
+
+    def socket_on(self, host):
+        """A TCP socket in a host's network, which reaches the host also while its cable is cut."""
+        def make():
+            with open(self.proc(host) / "ns/net", "rb") as network:
+                if ctypes.CDLL(None, use_errno=True).setns(network.fileno(), 0) != 0:
+                    raise RuntimeError(f"setns to {host}: {os.strerror(ctypes.get_errno())}")
+            return socket.socket()
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:  # Only that thread changes its namespace.
+            return thread.submit(make).result()
+
     def sql(self, database, statement):
         """The rows of a query, each a list of texts."""
-        lines = self.run("infra", "env", "LC_ALL=C.UTF-8", str(HOSTS.parent / "daemons"), "db", "sql",
-                         f"USE `{database}`; {statement}").splitlines()
+        lines = self.checked(["mariadb", "--no-defaults", f"--socket={self.proc('infra')}/root/run/mysqld/mysqld.sock",
+                              "-e", f"USE `{database}`; {statement}"],
+                             {**os.environ, "LC_ALL": "C.UTF-8"}).stdout.splitlines()
         return [line.split("\t") for line in lines[1:]]
 
     def disk(self, host):
@@ -240,6 +264,31 @@ class Node:
     def client(self, namespace="system", key=SYSTEM_KEY):
         return Client(self.url, namespace, key, self.tail, self.trust)
 
+    def members(self):
+        """The list of `sf-node members --json`, which is empty if the node does not answer. Tests poll it, and a
+        start of sf-node is expensive, so this sends the command's request itself, unless that needs TLS."""
+        try:
+            api = json.loads(pathlib.Path(
+                f"{self.bed.proc(self.host)}/root{self.options['STORAGE_PATH']}/local_api.json").read_text())
+        except FileNotFoundError:
+            return []
+        url = urllib.parse.urlsplit(api["url"])
+        if url.scheme == "https":
+            done = self.tool("members", "--json")
+            return json.loads(done.stdout) if done.returncode == 0 else []
+        connection = http.client.HTTPConnection(url.netloc)
+        connection.sock = self.bed.socket_on(self.host)
+        try:
+            connection.sock.settimeout(10)
+            connection.sock.connect((url.hostname, url.port))
+            connection.request("GET", "/members", headers={"Authorization": f"Bearer {api['token']}"})
+            answer = connection.getresponse()
+            return json.load(answer) if answer.status == 200 else []
+        except (OSError, http.client.HTTPException):
+            return []
+        finally:
+            connection.close()
+
     def status(self):
         """The exit status of sf status at this node, its text, and its seconds."""
         began = time.monotonic()
@@ -323,7 +372,7 @@ class Node:
 class Cluster:
     def __init__(self):
         shutil.rmtree(LOGS, ignore_errors=True)
-        self.bed = Bed(4)
+        self.bed = Bed(4, quick=True)
         self.images = ImageServer(self.bed.settings["BED_MACHINE"])
         self.nodes = []
         atexit.register(self.down)

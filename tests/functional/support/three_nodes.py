@@ -12,7 +12,7 @@ class ThreeNodes(unittest.TestCase):
 
     maxDiff = None
     prefix = ""  # of the names of the nodes, the database and the folders
-    port = 0     # must differ from the ports of other tests
+    port = 0     # must differ from the ports of nodes that outlive their tests, such as the shared ones
     hosts = ("h1", "h2", "h3")
     kind = Node
     options = {}  # settings of every node, in addition to those of all tests
@@ -73,8 +73,7 @@ class ThreeNodes(unittest.TestCase):
     # ---- what the nodes see ----------------------------------------------------------------------
 
     def members(self, node):
-        done = node.tool("members", "--json")
-        return {one["name"]: one for one in json.loads(done.stdout)} if done.returncode == 0 else {}
+        return {one["name"]: one for one in node.members()}
 
     def states(self, node):
         return {name: one["state"] for name, one in self.members(node).items()}
