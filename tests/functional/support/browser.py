@@ -159,7 +159,7 @@ class Browser:
 
     def click(self, text, selector="button, a"):
         """Clicks the middle of the element with `text`, once it exists, stays in its place, and nothing
-        covers it."""
+        covers it. If the page moves under the pointer, the click has no effect and is repeated."""
         found = f"{FIND}({json.dumps(selector)}, {json.dumps(text)})"
         where = f"""(() => {{
           const found = {found};
@@ -168,12 +168,23 @@ class Browser:
           const place = box && [box.x + box.width / 2, box.y + box.height / 2];
           return place && found.contains(document.elementFromPoint(...place)) && place;
         }})()"""
-        place = None
-        while (now := self.wait(where)) != place:
-            place = now
-        for kind in ("mousePressed", "mouseReleased"):
-            self.call("Input.dispatchMouseEvent", type=kind, x=place[0], y=place[1], button="left",
-                      clickCount=1)
+        guard = f"""window.clickMissed = true;
+          removeEventListener("click", window.clickGuard, true);
+          addEventListener("click", window.clickGuard = (event) => {{
+            window.clickMissed = !{found}?.contains(event.target);
+            if (window.clickMissed) {{ event.preventDefault(); event.stopPropagation(); }}
+          }}, {{capture: true, once: true}})"""
+
+        def hits():
+            place = None
+            while (now := self.wait(where)) != place:
+                place = now
+            self.js(guard)
+            for kind in ("mousePressed", "mouseReleased"):
+                self.call("Input.dispatchMouseEvent", type=kind, x=place[0], y=place[1], button="left",
+                          clickCount=1)
+            return not self.js("window.clickMissed")
+        wait_for(hits, DEADLINE, f"a click reaches {text!r}", self.story)
 
     def fill(self, name, value):
         """Replaces the content of the field `name`."""
