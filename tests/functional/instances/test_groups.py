@@ -132,6 +132,7 @@ class Groups(GroupNodes, SfTest):
         fewest = 3
         while not (group := self.show())["complete"]:
             fewest = min(fewest, sum(member["state"] in ("ready", "outdated") for member in group["members"]))
+            time.sleep(0.02)  # A replacement takes many times as long.
         self.assertEqual(2, fewest)
         after = self.herd()
         self.assertEqual({80}, {one["memory"] for one in after.values()})
@@ -207,6 +208,7 @@ class Groups(GroupNodes, SfTest):
         wait_for(lambda: drained not in {one["node"] for one in self.show()["members"]}, 40, "it is left", self.show)
         self.wait_complete()
 
+    @slow
     def test_a_member_counts_when_its_port_answers(self):
         self.create_servers("www")
         member = wait_for(lambda: self.show("www")["members"], 20, "it is made", self.nodes[0].tail)[0]["uuid"]

@@ -58,7 +58,8 @@ class Usage(Background):
 
     def write(self, nodes):
         for number in itertools.count():
-            if self.over.wait(10 * PAUSE):
+            # Writes slow the upgrade down. Growing pauses keep a busy machine from adding ever more of them.
+            if self.over.wait(PAUSE * (10 if LONG else 10 + 2 * number)):
                 return
             body = {"name": f"{nodes[0].name}-{number}", "netblock": "10.18.0.0/24",
                     "provide_dhcp": False, "provide_nat": False}
