@@ -67,6 +67,17 @@ bed() {
   export SF_TEST_SQL_URL=${BED_SQL_URL%/*}/sf_test
 }
 
+# The number of lanes of the functional tests: two for each processor, because tests mostly wait, but only one
+# with the slow cases, which compute. Each lane gets 2 GB of the free memory and 5 GB of the free disk. Beyond eight
+# lanes, the longest module decides when the tests end.
+lanes() {
+  local each=2 memory disk
+  [ -z "${SF_LONG:-}" ] || each=1
+  memory=$(awk '/^MemAvailable:/ { print int($2 / 2e6) }' /proc/meminfo)
+  disk=$(($(df --output=avail -BGB /var/tmp | tr -dc 0-9) / 5))
+  printf '%s\n' $((each * $(nproc))) "$memory" "$disk" 8 | sort -n | head -n 1 | sed 's/^0$/1/'
+}
+
 # Runs the test cases of Catch2 programs in parallel: each program in $jobs processes. It is also a failure
 # if a program does not find one of its names again.
 in_shares() {
@@ -194,13 +205,11 @@ stage_installation() { tests/package/installation; }
 # The functional tests make their own hosts, in SF_HOSTS_DIR.
 # SF_MODULES: only these.
 stage_functional() {
-  local lanes=3
-  [ -z "${SF_LONG:-}" ] || lanes=2 # Slow cases keep the processors busy.
   build "$preset" functional_programs
   tests/guests/tiny
   [ -n "${SF_MODULES-}" ] || tests/guests/debian
   # shellcheck disable=SC2086  # a list of words
-  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$lanes" ${SF_MODULES-}
+  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" ${SF_MODULES-}
 }
 
 # Sends random requests to every route of a node with sanitizers. A finding ends the node.
