@@ -95,7 +95,7 @@ sf_precompile(sf_headers)
 # only once. CMake's own unity build uses absolute paths, so a compiler cache would find nothing in another checkout.
 # A file is compiled alone if some program replaces it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 1 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
-set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi.cc node/base/release.cc
+set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi/openapi.cc node/base/release.cc
   node/base/test_point.cc node/options/command_line.cc node/store/schema.cc)
 function(sf_library name)
   set(alone "")
@@ -126,8 +126,11 @@ endfunction()
 
 # In the order of dependencies: a target may only link targets that are listed above it.
 add_subdirectory(node/base)
+add_subdirectory(node/protocols)
+add_subdirectory(node/types)
 add_subdirectory(node/cli)
 if(NOT SF_CLIENT_ONLY)
+  add_subdirectory(node/process)
   add_subdirectory(templates)
   add_subdirectory(gossip)
   add_subdirectory(compute)

@@ -21,5 +21,5 @@ sf_library(sf_images
   upload_files.cc
   user_data.cc)
 target_link_libraries(sf_images
-  PUBLIC sf_base PkgConfig::SODIUM OpenSSL::Crypto
+  PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM OpenSSL::Crypto
   PRIVATE sf_templates PkgConfig::ARCHIVE)

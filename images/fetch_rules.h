@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "node/base/address_block.h"
-#include "node/base/http_client.h"
 #include "node/base/result.h"
+#include "node/protocols/http_client.h"
 
 // Which servers a node may contact for a user's URL. The node can reach hosts that the user cannot.
 namespace sf::images {

@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "node/base/child_process.h"
 #include "node/base/file.h"
+#include "node/process/child_process.h"
 
 namespace sf::images {
 namespace {

@@ -11,8 +11,8 @@
 #include "images/growing_file.h"
 #include "images/room.h"
 #include "node/base/file.h"
-#include "node/base/http_client.h"
 #include "node/base/result.h"
+#include "node/protocols/http_client.h"
 
 namespace sf::images {
 

@@ -25,7 +25,7 @@ sf_library(sf_net
   vxlan_mesh.cc
   wireguard.cc)
 target_link_libraries(sf_net
-  PUBLIC sf_base PkgConfig::SODIUM
+  PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM
   PRIVATE sf_templates PkgConfig::NETLINK PkgConfig::NFTABLES PkgConfig::ARCHIVE)
 
 # Runs in a container that has only the libraries that it links, so it must not link those of unused

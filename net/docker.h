@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "node/base/http_client.h"
 #include "node/base/result.h"
+#include "node/protocols/http_client.h"
 
 namespace sf::net {
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <system_error>
 
-#include "node/base/socket_stream.h"
+#include "node/protocols/socket_stream.h"
 
 namespace sf::net {
 namespace {

@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "node/base/byte_stream.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/id.h"
 #include "node/base/netblock.h"
 #include "node/base/result.h"
+#include "node/protocols/byte_stream.h"
 
 namespace sf::net {
 

@@ -7,8 +7,8 @@
 #include <sstream>
 
 #include "net/services_folder.h"
-#include "node/base/child_process.h"
 #include "node/base/file.h"
+#include "node/process/child_process.h"
 
 namespace sf::net {
 namespace {

@@ -9,10 +9,10 @@
 #include <sstream>
 
 #include "net/netlink.h"
-#include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
+#include "node/process/child_process.h"
 
 namespace sf::net {
 namespace {

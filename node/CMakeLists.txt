@@ -19,6 +19,7 @@ add_subdirectory(store)
 add_subdirectory(http)
 add_subdirectory(options)
 add_subdirectory(cluster)
+add_subdirectory(control)
 add_subdirectory(api)
 add_subdirectory(reconcile)
 
@@ -30,7 +31,8 @@ sf_library(sf_daemon
   daemon/local_api.cc
   daemon/parts.cc
   daemon/settings.cc
-  daemon/storage_checks.cc)
+  daemon/storage_checks.cc
+  daemon/storage_lock.cc)
 target_link_libraries(sf_daemon
   PUBLIC sf_cluster sf_api sf_http sf_config sf_reconcile sf_store sf_compute sf_net sf_images sf_templates sf_base
   PRIVATE PkgConfig::SYSTEMD)

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "compute/kvm_probe.h"
-#include "node/api/auth.h"
+#include "node/api/auth/auth.h"
 #include "node/base/uuid.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/database_hosts.h"

@@ -8,7 +8,7 @@
 #include <system_error>
 
 #include "node/base/check.h"
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 
 namespace sf::net {
 namespace {

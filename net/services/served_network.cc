@@ -26,8 +26,8 @@
 #include "node/base/file.h"
 #include "node/base/host_name.h"
 #include "node/base/log.h"
-#include "node/base/socket_stream.h"
-#include "node/base/tcp_port.h"
+#include "node/protocols/socket_stream.h"
+#include "node/protocols/tcp_port.h"
 
 namespace sf::net {
 namespace {

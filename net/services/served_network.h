@@ -13,10 +13,10 @@
 #include "net/guest_door.h"
 #include "net/netlink.h"
 #include "net/services_folder.h"
-#include "node/base/byte_stream.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
-#include "node/base/tunnels.h"
+#include "node/protocols/byte_stream.h"
+#include "node/protocols/tunnels.h"
 
 namespace sf::net {
 

@@ -1,54 +1,53 @@
 # SPDX-License-Identifier: Apache-2.0
 # The description of the API is compiled in.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi.json)
-file(READ openapi.json SF_OPENAPI)
-set_source_files_properties(openapi.cc PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings) # above 64 KiB
-configure_file(openapi_text.h.in ${CMAKE_CURRENT_BINARY_DIR}/generated/node/api/openapi_text.h @ONLY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi/openapi.json)
+file(READ openapi/openapi.json SF_OPENAPI)
+set_source_files_properties(openapi/openapi.cc PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings) # above 64 KiB
+configure_file(openapi/openapi_text.h.in ${CMAKE_CURRENT_BINARY_DIR}/generated/node/api/openapi/openapi_text.h @ONLY)
 
 sf_library(sf_api
-  addresses.cc
-  agent_operations.cc
   api.cc
-  artifacts.cc
-  auth.cc
-  blobs.cc
   body.cc
-  dashboard.cc
   disk_bases.cc
-  events.cc
-  forward.cc
   group_members.cc
-  groups.cc
-  health.cc
   instance_request.cc
-  instances.cc
-  interfaces.cc
-  joins.cc
-  labels.cc
-  local.cc
-  login_limit.cc
-  namespaces.cc
   network_request.cc
-  networks.cc
-  node_token.cc
-  nodes.cc
-  openapi.cc
-  pages.cc
-  peer_blobs.cc
-  ports.cc
   resources.cc
   router.cc
-  scheduler.cc
-  sealed_claims.cc
-  snapshots.cc
-  status.cc
-  streams.cc
-  ticket.cc
-  unknown_fields.cc
-  uploads.cc
-  usage.cc
-  views.cc)
+  views.cc
+  auth/auth.cc
+  auth/login_limit.cc
+  auth/node_token.cc
+  auth/sealed_claims.cc
+  auth/ticket.cc
+  forwarding/forward.cc
+  forwarding/local.cc
+  forwarding/peer_blobs.cc
+  forwarding/streams.cc
+  openapi/openapi.cc
+  openapi/unknown_fields.cc
+  routes/addresses.cc
+  routes/agent_operations.cc
+  routes/artifacts.cc
+  routes/blobs.cc
+  routes/dashboard.cc
+  routes/events.cc
+  routes/groups.cc
+  routes/health.cc
+  routes/instances.cc
+  routes/interfaces.cc
+  routes/joins.cc
+  routes/labels.cc
+  routes/namespaces.cc
+  routes/networks.cc
+  routes/nodes.cc
+  routes/pages.cc
+  routes/ports.cc
+  routes/snapshots.cc
+  routes/status.cc
+  routes/uploads.cc
+  routes/usage.cc)
 target_include_directories(sf_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_api
-  PUBLIC sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base
+  PUBLIC sf_control sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base
   PRIVATE sf_config sf_templates PkgConfig::SODIUM)

@@ -11,11 +11,11 @@
 #include "images/growing_file.h"
 #include "images/image_cache.h"
 #include "images/upload_files.h"
-#include "node/api/forward.h"
-#include "node/api/health.h"
-#include "node/api/local.h"
+#include "node/api/forwarding/forward.h"
+#include "node/api/forwarding/local.h"
+#include "node/api/forwarding/streams.h"
 #include "node/api/router.h"
-#include "node/api/streams.h"
+#include "node/api/routes/health.h"
 
 namespace sf::api {
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "node/api/auth.h"
+#include "node/api/auth/auth.h"
 #include "node/base/result.h"
 #include "node/model/instance.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/api/auth.h"
+#include "node/api/auth/auth.h"
 #include "node/base/result.h"
 #include "node/model/interface.h"
 #include "node/model/network.h"

@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "node/api/body.h"
-#include "node/api/openapi.h"
+#include "node/api/openapi/openapi.h"
+#include "node/api/openapi/unknown_fields.h"
 #include "node/api/rows.h"
-#include "node/api/unknown_fields.h"
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
@@ -116,7 +116,7 @@ http::Response Router::Refuse(const http::Request& request, const Error& error) 
     log::Error("request failed method={} path={} error={}", request.method, request.path,
                error.message);
   }
-  http::Response failure = http::ErrorResponse(status, error.message);
+  http::Response failure = http::ErrorResponse(status, error);
   if (error.code == Code::kUnavailable) failure.headers.emplace_back("Retry-After", "5");
   if (error.code == Code::kUnauthorized) failure.headers.emplace_back("WWW-Authenticate", "Bearer");
   return failure;

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "node/api/auth.h"
-#include "node/api/node_token.h"
+#include "node/api/auth/auth.h"
+#include "node/api/auth/node_token.h"
 #include "node/base/metrics.h"
 #include "node/base/result.h"
 #include "node/http/message.h"

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <string>
 #include <tl/expected.hpp>
 #include <type_traits>
@@ -28,11 +29,16 @@ enum class Code {
   kInternal,      ///< A failure that no caller can act on.                              500
 };
 
-/// A failure as a value. Callers branch on `code`. `message` is for people, and names the object
-/// and the cause.
+/// The cause of a failure, for clients of the API. node/types/error.h lists the values.
+enum class Reason : std::uint8_t;
+
+/// A failure as a value. Callers branch on `code` or `reason`. `message` is for people, and names
+/// the object and the cause.
 struct Error {
   Code code = Code::kInternal;
   std::string message;
+  Reason reason = {};      ///< unset: the general one for `code`
+  std::string field = {};  ///< of the request, if one is at fault: "disk[0].bus"
 };
 
 /// A T or an Error. A class of its own only because tl::expected is not [[nodiscard]].

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# sf, the command line: a client of the HTTP API. It shares only node/base with the daemon.
+# sf, the command line: a client of the HTTP API. It shares only base, protocols and types with the daemon.
 
 sf_library(sf_cli
   agent.cc
@@ -37,7 +37,7 @@ sf_library(sf_cli
   upload.cc
   verb.cc
   yaml.cc)
-target_link_libraries(sf_cli PUBLIC sf_common PRIVATE PkgConfig::ARCHIVE PkgConfig::SODIUM PkgConfig::YAML)
+target_link_libraries(sf_cli PUBLIC sf_common sf_protocols sf_types PRIVATE PkgConfig::ARCHIVE PkgConfig::SODIUM PkgConfig::YAML)
 
 add_executable(sf main.cc)
 target_link_libraries(sf PRIVATE sf_cli CLI11::CLI11)

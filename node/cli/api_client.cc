@@ -7,10 +7,10 @@
 #include <thread>
 #include <utility>
 
-#include "node/base/http_tunnel.h"
 #include "node/base/uuid.h"
-#include "node/base/web_socket.h"
 #include "node/cli/terminal.h"
+#include "node/protocols/http_tunnel.h"
+#include "node/protocols/web_socket.h"
 
 namespace sf::cli {
 namespace {

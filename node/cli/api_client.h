@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "node/base/byte_stream.h"
-#include "node/base/http_client.h"
 #include "node/base/json_text.h"
 #include "node/cli/settings.h"
+#include "node/protocols/byte_stream.h"
+#include "node/protocols/http_client.h"
 
 namespace sf::cli {
 

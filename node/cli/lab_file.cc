@@ -7,10 +7,10 @@
 #include "node/base/json_text.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
-#include "node/base/reach.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/verb.h"
+#include "node/types/reach.h"
 
 namespace sf::cli {
 namespace {

@@ -17,10 +17,10 @@
 #include <utility>
 
 #include "node/base/number.h"
-#include "node/base/socket_stream.h"
 #include "node/cli/program.h"
 #include "node/cli/ssh.h"
 #include "node/cli/terminal.h"
+#include "node/protocols/socket_stream.h"
 
 namespace sf::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "node/base/file_descriptor.h"
-#include "node/base/tunnels.h"
 #include "node/cli/api_client.h"
 #include "node/cli/verb.h"
+#include "node/protocols/tunnels.h"
 
 namespace sf::cli {
 

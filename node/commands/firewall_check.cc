@@ -19,11 +19,11 @@
 #include "net/nftables.h"
 #include "net/packet_filter.h"
 #include "net/wireguard.h"
-#include "node/base/child_process.h"
 #include "node/base/file_descriptor.h"
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/own_database.h"
 #include "node/daemon/settings.h"
+#include "node/process/child_process.h"
 
 namespace sf {
 namespace {

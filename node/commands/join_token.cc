@@ -5,11 +5,11 @@
 #include <nlohmann/json.hpp>
 
 #include <fmt/ranges.h>
-#include "node/base/http_client.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/http/authority.h"
+#include "node/protocols/http_client.h"
 
 namespace sf {
 namespace {

@@ -8,8 +8,8 @@
 #include <cmath>
 #include <ctime>
 
-#include "node/base/http_client.h"
 #include "node/daemon/local_api.h"
+#include "node/protocols/http_client.h"
 
 namespace sf {
 namespace {

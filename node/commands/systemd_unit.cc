@@ -5,9 +5,9 @@
 
 #include <filesystem>
 
-#include "node/base/child_process.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
+#include "node/process/child_process.h"
 
 namespace sf {
 namespace {

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "node/api/auth.h"
+#include "node/api/auth/auth.h"
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/number.h"

@@ -5,13 +5,13 @@
 
 #include <chrono>
 
-#include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/base/host_name.h"
 #include "node/base/log.h"
 #include "node/base/text.h"
 #include "node/http/authority.h"
 #include "node/http/tls.h"
+#include "node/process/child_process.h"
 
 namespace sf {
 namespace {

@@ -4,11 +4,11 @@
 #include <memory>
 
 #include "node/api/api.h"
-#include "node/api/peer_blobs.h"
-#include "node/base/storage_lock.h"
+#include "node/api/forwarding/peer_blobs.h"
 #include "node/cluster/cluster.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/settings.h"
+#include "node/daemon/storage_lock.h"
 #include "node/reconcile/copy_keeper.h"
 #include "node/reconcile/group_keeper.h"
 #include "node/reconcile/mesh_keeper.h"

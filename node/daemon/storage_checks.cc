@@ -11,10 +11,10 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/periodic_job.h"
-#include "node/base/tcp_port.h"
 #include "node/base/text.h"
 #include "node/cluster/own_backups.h"
 #include "node/daemon/settings.h"
+#include "node/protocols/tcp_port.h"
 #include "node/store/cache/picture_text.h"
 
 namespace sf {

@@ -12,5 +12,5 @@ sf_library(sf_http
   source.cc
   tls.cc)
 target_link_libraries(sf_http
-  PUBLIC sf_base
+  PUBLIC sf_base sf_protocols sf_types
   PRIVATE PkgConfig::HTTPLIB OpenSSL::SSL OpenSSL::Crypto)

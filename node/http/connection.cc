@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "node/base/log.h"
-#include "node/base/socket_stream.h"
-#include "node/base/web_socket.h"
 #include "node/http/status.h"
+#include "node/protocols/socket_stream.h"
+#include "node/protocols/web_socket.h"
 
 namespace sf::http {
 

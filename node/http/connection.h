@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "node/base/address_block.h"
-#include "node/base/tunnels.h"
 #include "node/http/exchange.h"
 #include "node/http/figures.h"
 #include "node/http/message.h"
 #include "node/http/request_reader.h"
 #include "node/http/socket.h"
+#include "node/protocols/tunnels.h"
 
 namespace sf::http {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "node/base/metrics.h"
-#include "node/base/tunnels.h"
+#include "node/protocols/tunnels.h"
 
 namespace sf::http {
 

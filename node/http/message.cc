@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/base/text.h"
+#include "node/types/error.h"
 
 namespace sf::http {
 namespace {
@@ -43,7 +44,12 @@ bool Request::HasCached(std::string_view tag) const {
 }
 
 Response ErrorResponse(int status, std::string_view message) {
-  const nlohmann::json body = {{"error", WithoutQueries(message)}, {"status", status}};
+  return ErrorResponse(status, Error{.message = std::string(message)});
+}
+
+Response ErrorResponse(int status, Error error) {
+  error.message = WithoutQueries(error.message);
+  const nlohmann::json body = ErrorBody(status, error);
   // A message may quote invalid UTF-8. It is replaced, because dump() would throw.
   return {.status = status,
           .body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace)};

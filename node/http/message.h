@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/base/byte_stream.h"
 #include "node/base/result.h"
+#include "node/protocols/byte_stream.h"
 
 namespace sf::http {
 
@@ -79,7 +79,8 @@ struct Response {
 
 using Handler = std::function<Response(const Request&)>;
 
-/// {"error": message, "status": status}: the format of every error of this API.
+/// An error in the format of this API: see ErrorBody().
+Response ErrorResponse(int status, Error error);
 Response ErrorResponse(int status, std::string_view message);
 
 /// Compares names as HTTP does: ignores the case of ASCII letters.

@@ -15,11 +15,11 @@
 
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
-#include "node/base/tunnels.h"
 #include "node/base/worker_pool.h"
 #include "node/http/connection.h"
 #include "node/http/figures.h"
 #include "node/http/message.h"
+#include "node/protocols/tunnels.h"
 
 namespace sf::http {
 

@@ -6,4 +6,4 @@ sf_library(sf_model
   interface.cc
   network.cc
   node_record.cc)
-target_link_libraries(sf_model PUBLIC sf_base)
+target_link_libraries(sf_model PUBLIC sf_base sf_types)

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/base/id.h"
-#include "node/base/reach.h"
+#include "node/types/reach.h"
 
 namespace sf {
 

@@ -9,8 +9,8 @@
 
 #include "node/base/id.h"
 #include "node/base/netblock.h"
-#include "node/base/reach.h"
 #include "node/base/result.h"
+#include "node/types/reach.h"
 
 namespace sf {
 

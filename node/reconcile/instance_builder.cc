@@ -16,8 +16,8 @@
 #include "node/base/log.h"
 #include "node/base/number.h"
 #include "node/base/request_scope.h"
-#include "node/base/tcp_port.h"
 #include "node/base/text.h"
+#include "node/protocols/tcp_port.h"
 #include "node/reconcile/nvram.h"
 
 namespace sf::reconcile {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// JavaScript libraries that packages install on the node, see node/api/dashboard.h.
+// JavaScript libraries that packages install on the node, see node/api/routes/dashboard.h.
 
 import { get } from "./api.js";
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Headers that were not made with the key are refused, and do not block genuine ones.
-#include "node/api/node_token.h"
+#include "node/api/auth/node_token.h"
 
 #include "node/base/check.h"
 #include "tests/fuzz/target.h"

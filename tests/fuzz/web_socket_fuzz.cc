@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Frames of a client: however they are split, they have the same bytes, and the same end.
-#include "node/base/web_socket.h"
+#include "node/protocols/web_socket.h"
 
 #include <algorithm>
 #include <utility>

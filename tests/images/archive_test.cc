@@ -3,7 +3,7 @@
 
 #include <sys/stat.h>
 
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 #include "tests/catch.h"
 #include "tests/images/test_images.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 
 #include <chrono>
 #include <stop_token>

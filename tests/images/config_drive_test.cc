@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "images/config_drive.h"
 
-#include "node/base/child_process.h"
 #include "node/base/text.h"
+#include "node/process/child_process.h"
 #include "tests/catch.h"
 #include "tests/images/test_images.h"
 

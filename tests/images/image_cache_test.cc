@@ -11,7 +11,7 @@
 #include "images/image_cache.h"
 #include "images/image_index.h"
 #include "images/qcow2.h"
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 #include "tests/catch.h"
 #include "tests/images/bad_server.h"
 #include "tests/images/test_images.h"

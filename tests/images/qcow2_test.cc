@@ -2,7 +2,7 @@
 #include "images/qcow2.h"
 
 #include "images/qemu_img.h"
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 #include "tests/catch.h"
 #include "tests/images/test_images.h"
 

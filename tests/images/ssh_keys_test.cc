@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "images/ssh_keys.h"
 
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 #include "tests/catch.h"
 
 namespace sf::images {

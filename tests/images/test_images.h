@@ -8,7 +8,7 @@
 
 #include "images/image_cache.h"
 #include "images/qcow2.h"
-#include "node/base/child_process.h"
+#include "node/process/child_process.h"
 #include "tests/images/test_directory.h"
 
 namespace sf::test {

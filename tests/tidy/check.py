@@ -19,17 +19,22 @@ from commands import check_commands
 # Allowed includes of our own headers: beginning of a file's path -> allowed beginnings of its
 # includes. The first line that matches a file counts. Tests and the top level (main, config,
 # daemon) may include everything.
+API = ("node/api/", "node/control/", "node/http/", "node/cluster/cluster_view.h", "node/model/", "node/store/",
+       "node/protocols/", "node/types/", "node/base/")
 INCLUDES = (
     ("gossip/transport", ("gossip/", "node/base/")),
     ("gossip/", ("gossip/", "node/base/id.h", "node/base/check.h")),
     ("templates/", ("templates/", "node/base/")),
     ("compute/", ("compute/", "node/base/", "templates/")),
-    ("net/", ("net/", "node/base/", "templates/")),
-    ("images/", ("images/", "node/base/", "templates/")),
+    ("net/", ("net/", "node/base/", "node/process/", "node/protocols/", "templates/")),
+    ("images/", ("images/", "node/base/", "node/process/", "node/protocols/", "templates/")),
     ("node/base/", ("node/base/",)),
-    ("node/model/", ("node/model/", "node/base/")),
-    ("node/store/", ("node/store/", "node/model/", "node/base/")),
-    ("node/http/", ("node/http/", "node/base/")),
+    ("node/process/", ("node/process/", "node/base/")),
+    ("node/protocols/", ("node/protocols/", "node/base/")),
+    ("node/types/", ("node/types/", "node/base/")),
+    ("node/model/", ("node/model/", "node/types/", "node/base/")),
+    ("node/store/", ("node/store/", "node/model/", "node/types/", "node/base/")),
+    ("node/http/", ("node/http/", "node/protocols/", "node/types/error.h", "node/base/")),
     # It asks the kernel which links lead to other hosts.
     ("node/options/host_facts.", ("node/options/", "net/link.h", "net/netlink.h", "node/base/")),
     ("node/options/", ("node/options/", "images/fetch_rules.h", "node/base/")),
@@ -37,37 +42,28 @@ INCLUDES = (
                                    "gossip/advert.h", "node/base/")),
     ("node/cluster/", ("node/cluster/", "node/options/", "node/store/", "node/model/", "gossip/",
                        "node/base/")),
-    ("node/api/scheduler", ("node/api/scheduler.h", "node/cluster/cluster_view.h", "node/model/",
+    ("node/control/scheduler", ("node/control/scheduler.h", "node/cluster/cluster_view.h", "node/model/",
                             "gossip/member.h", "gossip/advert.h", "node/base/")),
     ("node/reconcile/plan.", ("node/reconcile/plan.h", "node/cluster/cluster_view.h", "node/model/",
                               "node/base/")),
     ("node/reconcile/copy_plan.", ("node/reconcile/copy_plan.h", "node/model/", "node/base/")),
-    ("node/reconcile/", ("node/reconcile/", "node/cluster/cluster_view.h", "node/model/", "node/store/",
-                         "compute/", "net/", "images/", "templates/", "node/base/")),
-    ("node/api/api.h", ("node/api/", "compute/usage_history.h", "images/")),
-    ("node/api/local.", ("node/api/", "node/http/", "node/cluster/cluster_view.h", "node/api/scheduler.h", "node/model/",
-                         "node/store/", "compute/", "images/", "node/base/")),
-    # Requests are checked before they become rows, by the pure functions of the other folders.
-    ("node/api/instance_request.", ("node/api/", "node/http/", "node/model/", "compute/device_names.h",
-                                    "compute/domain_spec.h", "images/user_data.h", "images/ssh_keys.h",
-                                    "images/image_ref.h", "node/base/")),
-    ("node/api/network_request.", ("node/api/", "node/http/", "node/model/", "compute/domain_spec.h",
-                                   "node/base/")),
-    ("node/api/artifacts.", ("node/api/", "node/http/", "node/model/", "node/store/", "images/image_ref.h",
-                             "node/base/")),
-    ("node/api/blobs.", ("node/api/", "node/http/", "node/model/", "node/store/",
-                         "images/growing_file.h", "images/blob_files.h", "images/image_cache.h", "node/base/")),
-    ("node/api/uploads.", ("node/api/", "node/http/", "node/model/", "node/store/", "images/", "node/base/")),
-    ("node/api/disk_bases.", ("node/api/", "node/http/", "node/model/", "node/store/", "images/image_ref.h",
-                              "node/base/")),
-    ("node/api/labels.", ("node/api/", "node/http/", "node/model/", "node/store/", "images/image_ref.h",
-                          "node/base/")),
-    ("node/api/joins.", ("node/api/", "node/options/sql_url.h", "node/base/")),
-    ("node/api/usage.", ("node/api/", "node/model/", "compute/usage_history.h", "node/base/")),
-    ("node/api/dashboard.", ("node/api/", "node/http/", "templates/", "node/base/")),
-    ("node/api/", ("node/api/", "node/http/", "node/cluster/cluster_view.h", "node/api/scheduler.h", "node/model/",
-                   "node/store/", "node/base/")),
-    ("node/cli/", ("node/cli/", "node/base/")),
+    ("node/reconcile/", ("node/reconcile/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
+                         "compute/", "net/", "images/", "templates/", "node/protocols/tcp_port.h", "node/base/")),
+    # Requests are checked before they become rows, by the pure functions of compute and images.
+    ("node/control/", ("node/control/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
+                       "compute/device_names.h", "compute/domain_spec.h", "images/user_data.h", "images/ssh_keys.h",
+                       "images/image_ref.h", "node/base/")),
+    ("node/api/api.h", (*API, "compute/usage_history.h", "images/")),
+    ("node/api/forwarding/local.", (*API, "compute/", "images/")),
+    ("node/api/routes/artifacts.", (*API, "images/image_ref.h")),
+    ("node/api/routes/blobs.", (*API, "images/growing_file.h", "images/blob_files.h", "images/image_cache.h")),
+    ("node/api/routes/uploads.", (*API, "images/")),
+    ("node/api/routes/labels.", (*API, "images/image_ref.h")),
+    ("node/api/routes/joins.", (*API, "node/options/sql_url.h")),
+    ("node/api/routes/usage.", (*API, "compute/usage_history.h")),
+    ("node/api/routes/dashboard.", (*API, "templates/")),
+    ("node/api/", API),
+    ("node/cli/", ("node/cli/", "node/protocols/", "node/types/", "node/base/")),
 )
 
 # Each library is used in one place: beginning of an include -> files that may have it.
@@ -77,10 +73,10 @@ DOORS = {
     "archive": ("images/archive.", "net/services_image.", "node/cli/unpack."),
     "yaml-cpp/": ("node/cli/yaml.",),
     "cppconn/": ("node/store/sql/connection.",),
-    "curl/": ("node/base/curl_handle.",),
+    "curl/": ("node/protocols/curl_handle.",),
     "fmt/": EVERYWHERE,
     "httplib.h": ("node/http/",),
-    "jwt/": ("node/api/auth.",),
+    "jwt/": ("node/api/auth/auth.",),
     "kainjow/": ("templates/render.",),
     "libvirt/": ("compute/libvirt_link.h",),
     "msgpack": ("gossip/codec.", "gossip/advert_codec."),
@@ -88,14 +84,14 @@ DOORS = {
     "netlink/": ("net/netlink",),
     "nftables/": ("net/nftables.",),
     "nlohmann/": EVERYWHERE,
-    "openssl/": ("images/digest.", "node/base/web_socket.", "node/http/authority.", "node/http/openssl_handle.", "node/http/tls.",
+    "openssl/": ("images/digest.", "node/protocols/web_socket.", "node/http/authority.", "node/http/openssl_handle.", "node/http/tls.",
                  "node/store/schema_lock."),
     "prometheus/": ("node/base/metrics.",),
     "sodium.h": EVERYWHERE + ("gossip/seal.",),
     "spdlog/": ("node/base/log.",),
     "systemd/": ("node/daemon/daemon.",),
     "tl/": EVERYWHERE,
-    "wslay/": ("node/base/web_socket.",),
+    "wslay/": ("node/protocols/web_socket.",),
     "uv.h": ("node/base/event_loop.", "gossip/transport"),
 }
 # Tests may include any library except Catch2, which has two versions.
@@ -107,7 +103,7 @@ HINT_FILE_LINES = 500
 MAX_FUNCTION_LINES = 60
 
 # Code that gets times and random numbers as arguments, so that it can be simulated.
-PURE = re.compile(r"gossip/(?!transport)|node/api/scheduler|node/reconcile/(copy_)?plan\.")
+PURE = re.compile(r"gossip/(?!transport)|node/control/scheduler|node/reconcile/(copy_)?plan\.")
 IMPURE = re.compile(
     r"::now\(|<(thread|mutex|iostream|fstream|random|unordered_map|unordered_set|sys/socket\.h)>"
     r"|std::(j?thread|mutex|cout|cerr|random_device|unordered_\w+)|\b(rand|socket|time|sleep)\("

@@ -47,15 +47,15 @@ class Rules(unittest.TestCase):
         self.catches("may not include", "compute/x.cc", HEAD + '#include "net/netlink.h"\n')
         self.catches("may not include", "images/x.cc", HEAD + '#include "node/store/store.h"\n')
         self.catches("may not include", "gossip/probe.cc", HEAD + '#include "node/base/result.h"\n')
-        self.catches("may not include", "node/api/nodes.cc", HEAD + '#include "compute/console.h"\n')
-        self.passes("node/api/local.cc", HEAD + '#include "compute/console.h"\n')
+        self.catches("may not include", "node/api/routes/nodes.cc", HEAD + '#include "compute/console.h"\n')
+        self.passes("node/api/forwarding/local.cc", HEAD + '#include "compute/console.h"\n')
         self.passes("gossip/transport.cc", HEAD + '#include "node/base/log.h"\n#include <uv.h>\n')
         self.passes("node/daemon/daemon.cc", HEAD + '#include "gossip/gossip.h"\n#include "net/vxlan.h"\n')
 
     def test_a_library_has_one_door(self):
         for door, header in (("compute/libvirt_link.h", "libvirt/libvirt.h"),
                              ("images/archive.cc", "archive.h"),
-                             ("node/base/curl_handle.h", "curl/curl.h"),
+                             ("node/protocols/curl_handle.h", "curl/curl.h"),
                              ("templates/render.cc", "kainjow/mustache.hpp"),
                              ("node/store/sql/connection.cc", "cppconn/driver.h"),
                              ("node/options/command_line.cc", "CLI/CLI.hpp")):
@@ -137,7 +137,7 @@ class Rules(unittest.TestCase):
 
     def test_pure_code_reads_no_clock(self):
         self.catches("pure code", "gossip/probe.cc", HEAD + "auto t = steady_clock::now();\n")
-        self.catches("pure code", "node/api/scheduler.cc", HEAD + "#include <thread>\n")
+        self.catches("pure code", "node/control/scheduler.cc", HEAD + "#include <thread>\n")
         self.catches("pure code", "node/reconcile/plan.cc", HEAD + "std::unordered_map<A, B> m;\n")
         self.passes("node/reconcile/plan.cc", HEAD + "// Not steady_clock::now().\n")
         self.passes("node/reconcile/reconciler.cc", HEAD + "auto t = Clock::now();\n")

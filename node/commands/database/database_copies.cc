@@ -9,7 +9,6 @@
 #include <vector>
 
 #include <fmt/ranges.h>
-#include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/local_copy.h"
@@ -17,6 +16,7 @@
 #include "node/commands/database/position.h"
 #include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
+#include "node/process/child_process.h"
 #include "node/store/tombstones.h"
 
 namespace sf {

@@ -7,13 +7,13 @@
 #include <csignal>
 #include <thread>
 
-#include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/text.h"
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
+#include "node/process/child_process.h"
 
 namespace sf {
 namespace {

@@ -6,7 +6,6 @@
 #include <thread>
 
 #include "compute/capacity.h"
-#include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
@@ -14,6 +13,7 @@
 #include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
 #include "node/http/authority.h"
+#include "node/process/child_process.h"
 
 namespace sf {
 namespace {

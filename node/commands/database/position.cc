@@ -6,12 +6,12 @@
 #include <algorithm>
 
 #include "node/base/file.h"
-#include "node/base/http_client.h"
 #include "node/base/number.h"
-#include "node/base/tcp_port.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/commands/database/own_database.h"
+#include "node/protocols/http_client.h"
+#include "node/protocols/tcp_port.h"
 
 namespace sf {
 namespace {

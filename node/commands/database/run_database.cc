@@ -7,7 +7,6 @@
 #include <thread>
 
 #include "compute/capacity.h"
-#include "node/base/child_process.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
@@ -18,6 +17,7 @@
 #include "node/commands/database/position.h"
 #include "node/daemon/storage_checks.h"
 #include "node/http/authority.h"
+#include "node/process/child_process.h"
 
 namespace sf {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/addresses.h"
+#include "node/api/routes/addresses.h"
 
 #include "tests/catch.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/caller.h"
+#include "node/model/caller.h"
 
 #include "tests/catch.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/dashboard.h"
+#include "node/api/routes/dashboard.h"
 
 #include <regex>
 #include <string>

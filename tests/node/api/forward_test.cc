@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/forward.h"
+#include "node/api/forwarding/forward.h"
 
 #include <optional>
 

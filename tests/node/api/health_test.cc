@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/health.h"
+#include "node/api/routes/health.h"
 
 #include <fstream>
 #include <regex>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/local.h"
+#include "node/api/forwarding/local.h"
 
 #include "node/base/worker_pool.h"
 #include "tests/catch.h"

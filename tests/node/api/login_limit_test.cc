@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/login_limit.h"
+#include "node/api/auth/login_limit.h"
 
-#include "node/api/known_keys.h"
+#include "node/api/auth/known_keys.h"
 #include "tests/catch.h"
 
 namespace sf::api {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/node_token.h"
+#include "node/api/auth/node_token.h"
 
 #include "tests/catch.h"
 

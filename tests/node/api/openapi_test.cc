@@ -7,7 +7,7 @@
 #include "compute/usage_history.h"
 #include "images/image_cache.h"
 #include "node/api/api.h"
-#include "node/api/openapi.h"
+#include "node/api/openapi/openapi.h"
 #include "node/base/worker_pool.h"
 #include "tests/catch.h"
 

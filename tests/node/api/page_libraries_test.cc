@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "node/api/dashboard.h"
+#include "node/api/routes/dashboard.h"
 #include "node/base/file.h"
 #include "tests/catch.h"
 

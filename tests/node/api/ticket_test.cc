@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/ticket.h"
+#include "node/api/auth/ticket.h"
 
-#include "node/api/used_once.h"
+#include "node/api/auth/used_once.h"
 #include "tests/catch.h"
 
 namespace sf::api {

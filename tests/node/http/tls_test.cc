@@ -4,7 +4,7 @@
 
 #include <thread>
 
-#include "node/base/http_client.h"
+#include "node/protocols/http_client.h"
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
 

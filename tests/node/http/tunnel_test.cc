@@ -2,9 +2,9 @@
 // Connections that become streams of bytes.
 #include <poll.h>
 
-#include "node/base/http_tunnel.h"
-#include "node/base/socket_stream.h"
-#include "node/base/web_socket.h"
+#include "node/protocols/http_tunnel.h"
+#include "node/protocols/socket_stream.h"
+#include "node/protocols/web_socket.h"
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
 

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/auth/auth.h"
+
+#include <sodium.h>
+
+#include <algorithm>
+#include <array>
+#include <jwt/jwt.hpp>
+#include <set>
+#include <string_view>
+
+#include "node/base/line_end.h"
+#include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/http/message.h"
+
+namespace sf::api {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kNonceBytes = 16;
+constexpr std::size_t kMaxTokenBytes = 4096;
+
+// A new token is used at once on every node, but their clocks differ: by up to 4 s if `sf-node
+// check` accepts both, and sometimes by more.
+constexpr std::chrono::seconds kClocksDiffer{60};
+
+// Argon2id with 4 MiB and two passes, about 5 ms: enough to make guessing a stored key expensive,
+// and still acceptable for scripts, which log in for every command.
+constexpr unsigned long long kHashPasses = 2;
+constexpr std::size_t kHashMemory = std::size_t{4} << 20;
+
+// A thread that waits for its turn answers no other calls.
+constexpr std::chrono::milliseconds kHashPatience{1000};
+
+bool IsHashOf(const NamespaceKey& key, const std::string& secret) {
+  return crypto_pwhash_str_verify(key.hash.c_str(), secret.data(), secret.size()) == 0;
+}
+
+/// The end of the key's time; the furthest one for a key that does not expire.
+std::chrono::system_clock::time_point EndOf(const NamespaceKey& key) {
+  using Clock = std::chrono::system_clock;
+  if (key.expires_at == 0) return Clock::time_point::max();
+  return Clock::time_point(std::chrono::seconds(key.expires_at));
+}
+
+bool HasExpired(const NamespaceKey& key) { return EndOf(key) <= std::chrono::system_clock::now(); }
+
+Caller CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
+  Caller caller{name_space, key.name};
+  caller.read_only = key.read_only;
+  caller.has_lesser_key = key.IsLesser();
+  return caller;
+}
+
+/// Whether `token` has our signature. Only then does the JWT library get it: it parses a token
+/// before it verifies it, and has assertions for malformed ones, so anybody could end the daemon.
+bool IsSignedBy(const std::string& secret, std::string_view token) {
+  constexpr int kVariant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
+  const auto dot = token.rfind('.');
+  if (dot == std::string_view::npos) return false;
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<const unsigned char*>(text.data());
+  };
+  crypto_auth_hmacsha256_state state;
+  crypto_auth_hmacsha256_init(&state, bytes(secret), secret.size());
+  crypto_auth_hmacsha256_update(&state, bytes(token), dot);
+  std::array<unsigned char, crypto_auth_hmacsha256_BYTES> mac;
+  crypto_auth_hmacsha256_final(&state, mac.data());
+  std::array<char, sodium_base64_ENCODED_LEN(mac.size(), kVariant)> text;
+  sodium_bin2base64(text.data(), text.size(), mac.data(), mac.size(), kVariant);
+  const std::string_view given = token.substr(dot + 1);
+  return given.size() == text.size() - 1 &&
+         sodium_memcmp(given.data(), text.data(), given.size()) == 0;
+}
+
+}  // namespace
+
+// Ignores a line end after `secret`, which comes from a file. Older releases have stored keys with
+// a line end, and those stay valid.
+bool Auth::Matches(const NamespaceKey& key, const std::string& secret) {
+  const std::string line = WithoutLineEnd(secret);
+  return IsHashOf(key, line) || (line != secret && IsHashOf(key, secret));
+}
+
+Result<NamespaceKey> Auth::MakeKey(std::string name, const std::string& secret) {
+  char hash[crypto_pwhash_STRBYTES];
+  if (crypto_pwhash_str(hash, secret.data(), secret.size(), kHashPasses, kHashMemory) != 0) {
+    return Fail(Code::kUnavailable, "not enough memory to hash the key {}", name);
+  }
+  return NamespaceKey{std::move(name), hash, RandomHex(kNonceBytes)};
+}
+
+Result<NamespaceKey> Auth::FindKey(const NamespaceId& name_space,
+                                   const std::function<bool(const NamespaceKey&)>& fits,
+                                   const char* refusal) const {
+  const auto is_it = [&fits](const NamespaceKey& key) { return !HasExpired(key) && fits(key); };
+  const auto picture = rows_.Read().picture;
+  if (const auto known = picture->keys.find(name_space); known != picture->keys.end()) {
+    const auto key = std::ranges::find_if(known->second, is_it);
+    if (key != known->second.end()) return *key;
+  }
+  const auto stored = namespaces_.Keys(name_space);
+  if (stored) {
+    const auto key = std::ranges::find_if(*stored, is_it);
+    if (key != stored->end()) return *key;
+  } else if (stored.error().code != Code::kNotFound) {
+    return tl::unexpected(stored.error());
+  }
+  return Fail(Code::kUnauthorized, "{}", refusal);
+}
+
+bool Auth::MayTry(const NamespaceId& name_space, const std::string& source) {
+  const bool may = limit_.Take(source, name_space.value, LoginLimit::Clock::now());
+  if (!may) ++figures_.refused;
+  return may;
+}
+
+Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::string& key,
+                                      const std::string& source) {
+  constexpr const char* kRefusal = "unknown namespace or wrong key";
+  const auto is_known = [&](const NamespaceKey& one) {
+    return !HasExpired(one) && known_.Knows(one.hash, key);
+  };
+  const auto picture = rows_.Read().picture;
+  Result<NamespaceKey> found = Fail(Code::kUnauthorized, "{}", kRefusal);
+  if (const auto keys = picture->keys.find(name_space); keys != picture->keys.end()) {
+    const auto known = std::ranges::find_if(keys->second, is_known);
+    if (known != keys->second.end()) found = *known;
+  }
+  if (!found && !hashes_.try_acquire_for(kHashPatience)) {
+    found = Fail(Code::kUnavailable, "too many log-ins at once");
+  } else if (!found) {
+    std::set<std::string> tried;  // The picture and the database mostly have the same keys.
+    found = FindKey(
+        name_space,
+        [&](const NamespaceKey& one) {
+          // Another thread may have checked the same key meanwhile, so a crowd with one key needs
+          // only a few hashes.
+          return tried.insert(one.hash).second && (is_known(one) || Matches(one, key));
+        },
+        kRefusal);
+    hashes_.release();
+  }
+  if (found) known_.Remember(found->hash, key);
+  const bool wrong = !found && found.error().code == Code::kUnauthorized;
+  if (!wrong) limit_.GiveBack(source, name_space.value);
+  ++(found ? figures_.good : wrong ? figures_.wrong : figures_.refused);
+  return found;
+}
+
+Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string& key,
+                                const std::string& source) {
+  const NamespaceKey match = TRY(FindSecret(name_space, key, source));
+  try {
+    using namespace jwt::params;
+    const auto now = std::chrono::system_clock::now();
+    jwt::jwt_object token{algorithm("HS256"), secret(secret_)};
+    token.add_claim("iss", zone_);
+    token.add_claim("sub", json::array({name_space.value, match.name}).dump());
+    token.add_claim("nonce", match.nonce);
+    token.add_claim("iat", now);
+    token.add_claim("nbf", now - kClocksDiffer);
+    const auto end = std::min(now + kTokenLifetime, EndOf(match));
+    token.add_claim("exp", end);
+    token.add_claim("jti", MakeUuid());
+    return Token{token.signature(), std::chrono::floor<std::chrono::seconds>(end - now)};
+  } catch (const std::exception& e) {
+    return Fail(Code::kInternal, "cannot make a token: {}", e.what());
+  }
+}
+
+Result<Auth::Claims> Auth::Verify(const std::string& token) const {
+  if (!IsSignedBy(secret_, token)) {
+    return Fail(Code::kUnauthorized, "token refused: not signed by this cluster");
+  }
+  // The library reports some errors and throws others.
+  try {
+    using namespace jwt::params;
+    std::error_code error;
+    const auto decoded =
+        jwt::decode(token, algorithms({"HS256"}), error, secret(secret_), verify(true));
+    if (error) return Fail(Code::kUnauthorized, "token refused: {}", error.message());
+    const auto& payload = decoded.payload();
+    for (const char* claim : {"sub", "nonce", "exp"}) {
+      if (!payload.has_claim(claim)) {
+        return Fail(Code::kUnauthorized, "token refused: it has no claim {}", claim);
+      }
+    }
+    const json subject = json::parse(payload.get_claim_value<std::string>("sub"));
+    return Claims{NamespaceId(subject.at(0).get<std::string>()), subject.at(1).get<std::string>(),
+                  payload.get_claim_value<std::string>("nonce")};
+  } catch (const std::exception&) {
+    return Fail(Code::kUnauthorized, "token refused: not one of ours");
+  }
+}
+
+// See RFC 7617.
+Result<Caller> Auth::AuthenticateByKey(std::string_view credentials, const std::string& source) {
+  const auto text = DecodeBase64(credentials);
+  const std::size_t colon = text ? text->find(':') : std::string::npos;
+  if (colon == std::string::npos) {
+    return Fail(Code::kUnauthorized, "Basic needs base64 of NAMESPACE:KEY");
+  }
+  const NamespaceId name_space(text->substr(0, colon));
+  if (!MayTry(name_space, source)) {
+    return Fail(Code::kUnavailable, "too many wrong log-ins from {}; try again later", source);
+  }
+  const NamespaceKey key = TRY(FindSecret(name_space, text->substr(colon + 1), source));
+  return CallerOf(name_space, key);
+}
+
+Result<Caller> Auth::Authenticate(std::string_view authorization, const std::string& source) {
+  // Schemes are compared without case (RFC 9110, section 11.1).
+  const std::size_t space = std::min(authorization.find(' '), authorization.size());
+  const std::string_view scheme = authorization.substr(0, space);
+  authorization.remove_prefix(
+      std::min(authorization.find_first_not_of(' ', space), authorization.size()));
+  if (http::EqualIgnoringCase(scheme, "Basic")) return AuthenticateByKey(authorization, source);
+  if (!http::EqualIgnoringCase(scheme, "Bearer")) {
+    return Fail(Code::kUnauthorized, "no bearer token; get one by POST /auth");
+  }
+  if (authorization.size() > kMaxTokenBytes) {
+    return Fail(Code::kUnauthorized, "token refused: too long");
+  }
+  if (authorization.size() == local_token_.size() && !local_token_.empty() &&
+      sodium_memcmp(authorization.data(), local_token_.data(), local_token_.size()) == 0) {
+    return Caller{kSystemNamespace, "local"};
+  }
+  const Claims claims = TRY(Verify(std::string(authorization)));
+  const NamespaceKey key = TRY(FindKey(
+      claims.name_space,
+      [&claims](const NamespaceKey& one) {
+        return one.name == claims.key_name && one.nonce == claims.nonce;
+      },
+      "token refused: its key was deleted or replaced, or has expired"));
+  return CallerOf(claims.name_space, key);
+}
+
+}  // namespace sf::api

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <semaphore>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "node/api/auth/known_keys.h"
+#include "node/api/auth/login_limit.h"
+#include "node/base/id.h"
+#include "node/base/result.h"
+#include "node/model/caller.h"
+#include "node/model/namespace.h"
+#include "node/store/cache/current_picture.h"
+#include "node/store/namespace_store.h"
+
+namespace sf::api {
+
+/// Keys and tokens. A token is a JWT signed with the cluster's secret. It contains its namespace,
+/// the name of its key and the key's nonce, so replacing or deleting a key ends its tokens. Keys
+/// are first looked up in the picture of the rows, so that known users can log in without the
+/// database. An unknown key may be new, so it is also looked up in the database.
+///
+/// Thread: HTTP.
+class Auth {
+ public:
+  static constexpr std::chrono::seconds kTokenLifetime{900};
+
+  /// `local_token` makes a caller an administrator, without the database. Commands on this host
+  /// read it from a file that only root may read. It ends with this process.
+  Auth(store::CurrentPicture& rows, store::NamespaceStore& namespaces, std::string secret,
+       std::string local_token, std::string zone, int login_failures)
+      : rows_(rows),
+        namespaces_(namespaces),
+        secret_(std::move(secret)),
+        local_token_(std::move(local_token)),
+        zone_(std::move(zone)),
+        limit_(login_failures),
+        hashes_(kHashesAtOnce) {}
+
+  /// Whether an address may try a key of a namespace: not after many wrong ones. Call before
+  /// LogIn().
+  bool MayTry(const NamespaceId& name_space, const std::string& source);
+
+  struct Token {
+    std::string text;
+    std::chrono::seconds lifetime;
+  };
+  /// A token for a caller with a key of `name_space`. kUnauthorized does not say which is wrong.
+  Result<Token> LogIn(const NamespaceId& name_space, const std::string& key,
+                      const std::string& source);
+
+  /// Counts logins since the start.
+  struct Figures {
+    std::atomic<std::uint64_t> good = 0;
+    std::atomic<std::uint64_t> wrong = 0;
+    std::atomic<std::uint64_t> refused = 0;  ///< without checking the key
+  };
+  const Figures& figures() const { return figures_; }
+
+  /// The caller according to an Authorization header: "Bearer" with a token, or "Basic" with a
+  /// namespace and its key, for clients that cannot log in. `source`: the client's address.
+  Result<Caller> Authenticate(std::string_view authorization, const std::string& source);
+
+  /// Hashes `secret` for storage, and makes a new nonce.
+  static Result<NamespaceKey> MakeKey(std::string name, const std::string& secret);
+  /// Whether `secret` is that of `key`.
+  static bool Matches(const NamespaceKey& key, const std::string& secret);
+
+ private:
+  // More hashes at once would only wait for processors and take memory.
+  static constexpr std::ptrdiff_t kHashesAtOnce = 4;
+
+  struct Claims {
+    NamespaceId name_space;
+    std::string key_name;
+    std::string nonce;
+  };
+
+  Result<Caller> AuthenticateByKey(std::string_view credentials, const std::string& source);
+  Result<NamespaceKey> FindSecret(const NamespaceId& name_space, const std::string& key,
+                                  const std::string& source);
+  Result<Claims> Verify(const std::string& token) const;
+  /// The key of `name_space` that `fits`. If there is none, kUnauthorized with the text `refusal`.
+  Result<NamespaceKey> FindKey(const NamespaceId& name_space,
+                               const std::function<bool(const NamespaceKey&)>& fits,
+                               const char* refusal) const;
+
+  store::CurrentPicture& rows_;
+  store::NamespaceStore& namespaces_;
+  const std::string secret_;
+  const std::string local_token_;
+  const std::string zone_;
+  LoginLimit limit_;
+  KnownKeys known_;
+  std::counting_semaphore<> hashes_;
+  Figures figures_;
+};
+
+}  // namespace sf::api

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/auth/node_token.h"
+
+#include <nlohmann/json.hpp>
+#include <string_view>
+#include <vector>
+
+#include "node/base/uuid.h"
+
+namespace sf::api {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::string_view kScheme = "Node ";
+constexpr std::size_t kNodeNonceBytes = 8;
+
+std::vector<std::string_view> PartsOf(const http::Request& request) {
+  return {request.method, request.target, request.body};
+}
+
+std::int64_t ToMilliseconds(NodeTokens::Time time) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
+}
+
+}  // namespace
+
+std::string NodeTokens::Sign(const http::Request& request, const Caller& caller, const NodeId& to,
+                             Time now) const {
+  const json claims = {{"from", self_.value},
+                       {"to", to.value},
+                       {"namespace", caller.name_space.value},
+                       {"key", caller.key_name},
+                       {"at", ToMilliseconds(now)},
+                       {"nonce", RandomHex(kNodeNonceBytes)}};
+  return std::string(kScheme) + SealClaims(*keys_(), Sealed::kCall, claims, PartsOf(request));
+}
+
+bool NodeTokens::IsIn(const http::Request& request) {
+  return request.Header("Authorization").starts_with(kScheme);
+}
+
+Result<Caller> NodeTokens::Verify(const http::Request& request, Time now) {
+  const std::string_view token = request.Header("Authorization").substr(kScheme.size());
+  const auto claims = OpenClaims(*keys_(), Sealed::kCall, token, PartsOf(request));
+  if (!claims) return Fail(Code::kUnauthorized, "node token refused: {}", claims.error().message);
+  // The token is genuine, so it has the claims of Sign(), or those of another release.
+  try {
+    if (claims->at("to") != self_.value) {
+      return Fail(Code::kUnauthorized, "node token refused: it is for node {}, and this is {}",
+                  claims->at("to").get<std::string>(), self_);
+    }
+    const std::int64_t age = ToMilliseconds(now) - claims->at("at").get<std::int64_t>();
+    if (std::chrono::abs(std::chrono::milliseconds(age)) > kTolerance) {
+      return Fail(Code::kUnauthorized,
+                  "node token refused: it is {:.1f} s old; is the clock of {} or of {} wrong?",
+                  static_cast<double>(age) / 1000, claims->at("from").get<std::string>(), self_);
+    }
+    Caller caller = {NamespaceId(claims->at("namespace").get<std::string>()),
+                     claims->at("key").get<std::string>(),
+                     NodeId(claims->at("from").get<std::string>())};
+    if (const auto first = used_.Use(std::string(token), now); !first) {
+      return Fail(Code::kUnauthorized, "node token refused: {}", first.error().message);
+    }
+    return caller;
+  } catch (const json::exception&) {
+    return Fail(Code::kUnauthorized, "node token refused: it lacks a claim");
+  }
+}
+
+}  // namespace sf::api

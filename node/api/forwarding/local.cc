@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/forwarding/local.h"
+
+#include <chrono>
+#include <future>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "compute/console.h"
+#include "compute/instance_files.h"
+#include "images/image_index.h"
+#include "node/base/log.h"
+#include "node/model/snapshot.h"
+#include "node/protocols/tcp_port.h"
+
+namespace sf::api {
+namespace {
+
+constexpr std::chrono::seconds kDeadline{30};
+/// Time for a person to open the file with the password.
+constexpr std::chrono::minutes kScreenValidity{5};
+/// How much of its log a console shows first.
+constexpr std::size_t kConsoleEnd = 4096;
+
+bool IsLoopback(std::string_view address) {
+  return address.starts_with("127.") || address == "::1";
+}
+
+}  // namespace
+
+template <class T>
+Result<T> LocalInstances::OnWorker(const InstanceId& instance, std::function<Result<T>()> job) {
+  auto promise = std::make_shared<std::promise<Result<T>>>();
+  std::future<Result<T>> done = promise->get_future();
+  if (!workers_.Submit(instance.value,
+                       [promise, job = std::move(job)] { promise->set_value(job()); })) {
+    return Fail(Code::kUnavailable, "node {} is stopping or has too much to do", self_);
+  }
+  if (done.wait_for(kDeadline) != std::future_status::ready) {
+    return Fail(Code::kTimeout, "node {} did not finish this for instance {} within {} s", self_,
+                instance, kDeadline.count());
+  }
+  // A pool that stops destroys the job, and the promise with it.
+  try {
+    return done.get();
+  } catch (const std::future_error&) {
+    return Fail(Code::kUnavailable, "node {} is stopping", self_);
+  }
+}
+
+Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCall& power) {
+  const bool shuts_down = power.change == &compute::Hypervisor::ShutDown;
+  if (!instance.member.group.empty() && (shuts_down || power.wanted == 1)) {
+    TRY(store_.instances.RecordShutdownRequest(instance.uuid, shuts_down));
+  }
+  return OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
+    // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
+    if (power.wanted >= 0) TRY(store_.instances.WantPower(id, power.wanted == 1));
+    if (power.wanted == 1) TRY(prepare_(id));
+    TRY((hypervisor_.*power.change)(id));
+    const compute::DomainState state = TRY(hypervisor_.State(id));
+    TRY(store_.instances.RecordPower(id, std::string(ToString(state.power)),
+                                     /*switched_off=*/false));
+    return store_.events.Add(
+        {.object_type = "instance", .object = id.value, .message = power.name});
+  });
+}
+
+Result<std::string> LocalInstances::ReadConsole(const Instance& instance, std::int64_t length) {
+  return compute::ReadConsole(compute::InstanceFiles(folder_, instance.uuid).console_log(), length);
+}
+
+Result<void> LocalInstances::ClearConsole(const Instance& instance) {
+  return compute::TruncateConsole(compute::InstanceFiles(folder_, instance.uuid).console_log());
+}
+
+Result<std::string> LocalInstances::OpenScreen(const Instance& instance,
+                                               const std::string& viewer) {
+  if (IsLoopback(screen_host_) && !own_addresses_().contains(viewer)) {
+    return Fail(
+        Code::kConflict,
+        "screens listen on {} of node {} only: set CONSOLE_ADDRESS there to an address that "
+        "you reach, and switch the instance off and on; or open the screen on the node",
+        screen_host_, self_);
+  }
+  const auto screen = TRY(OnWorker<compute::Screen>(instance.uuid, [this, id = instance.uuid] {
+    return hypervisor_.OpenScreen(id, kScreenValidity);
+  }));
+  // The password must not be in an event or the log, only in the answer.
+  TRY(store_.events.Add(
+      {.object_type = "instance", .object = instance.uuid.value, .message = "screen opened"}));
+  return fmt::format(
+      "[virt-viewer]\ntype={}\nhost={}\nport={}\npassword={}\ntitle={}\ndelete-this-file=1\n",
+      screen.type, screen_host_, screen.port, screen.password, instance.spec.name);
+}
+
+Result<FileDescriptor> LocalInstances::ConnectConsole(std::uint16_t port) const {
+  return ConnectTcp(screen_host_, port);
+}
+
+Result<FileDescriptor> LocalInstances::ConnectScreen(const InstanceId& instance) {
+  return OnWorker<FileDescriptor>(instance,
+                                  [this, instance] { return hypervisor_.ConnectScreen(instance); });
+}
+
+std::string LocalInstances::ConsoleEnd(const InstanceId& instance) const {
+  const auto end =
+      compute::ReadConsole(compute::InstanceFiles(folder_, instance).console_log(), kConsoleEnd);
+  if (!end) return {};
+  // The first line is incomplete.
+  return end->size() < kConsoleEnd ? *end : end->substr(end->find('\n') + 1);
+}
+
+// Without waiting: consoles have to work while the database is away.
+void LocalInstances::Note(const InstanceId& instance, const std::string& message) {
+  (void)workers_.Submit("events of streams", [this, instance, message] {
+    const auto noted = store_.events.Add(
+        {.object_type = "instance", .object = instance.value, .message = message});
+    if (!noted) log::Warn("no event instance={} message={}", instance, message);
+  });
+}
+
+Result<BlobId> LocalInstances::Screenshot(const Instance& instance) {
+  const std::string picture = TRY(OnWorker<std::string>(
+      instance.uuid, [this, id = instance.uuid] { return hypervisor_.Screenshot(id); }));
+  const images::BlobFile file = TRY(blobs_.KeepBytes(picture));
+  Blob blob;
+  blob.sha256 = file.digests.sha256;
+  blob.sha512 = file.digests.sha512;
+  blob.size = static_cast<std::int64_t>(file.bytes);
+  blob.fetched_at = images::UnixNow();
+  blob = TRY(store_.blobs.Store(self_, blob));
+  TRY(store_.artifacts.Publish({.name_space = instance.spec.name_space,
+                                .type = "other",
+                                .source_url = SnapshotUrl(instance.uuid, "screenshot"),
+                                .blob = blob.uuid,
+                                .message = "screenshot taken"}));
+  return blob.uuid;
+}
+
+}  // namespace sf::api

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/forwarding/peer_blobs.h"
+
+#include <chrono>
+#include <optional>
+#include <sstream>
+#include <string>
+
+#include "node/http/status.h"
+#include "node/model/namespace.h"
+#include "node/protocols/http_client.h"
+
+namespace sf::api {
+namespace {
+
+// The other node has the file on its disk, so it should answer at once.
+constexpr std::chrono::seconds kStallTimeout{10};
+
+constexpr int kOkStatus = 200;
+
+}  // namespace
+
+bool IsPeer(const Caller& caller) {
+  return caller.IsAdmin() && caller.key_name.empty() && !caller.via.empty();
+}
+
+bool PeerBlobs::CanReach(const NodeId& node) const {
+  return node != self_ && ApiUrlOf(*cluster_(), node).has_value();
+}
+
+Result<void> PeerBlobs::Read(const NodeId& node, const BlobId& blob, std::uint64_t bytes,
+                             const http::ByteSink& sink, std::vector<NodeId>& receivers,
+                             const std::stop_token& stop) const {
+  http::Request request;
+  request.method = "GET";
+  request.target = fmt::format("/blobs/{}/data", blob);
+  HttpDownload download;
+  download.url = TRY(ApiUrlOf(*cluster_(), node)) + request.target;
+  download.headers = {
+      {"Authorization", tokens_.Sign(request, Caller{.name_space = kSystemNamespace}, node,
+                                     std::chrono::system_clock::now())}};
+  download.trust.authorities = *authorities_();
+  download.redirects = 0;
+  download.connect_timeout = Forward::kConnectDeadline;
+  download.stall_timeout = kStallTimeout;
+  download.max_bytes = bytes;
+  download.through_proxy = false;
+  std::optional<Error> refusal;
+  const auto on_head = [&](const HttpHead& head) {
+    const std::string length = head.Header("content-length");
+    if (head.status == http::ToStatus(Code::kNotReady)) {
+      refusal = Error{Code::kNotReady, fmt::format("node {} serves others first", node)};
+      std::istringstream names(head.Header("x-receivers"));
+      for (std::string name; std::getline(names, name, ',');) receivers.emplace_back(name);
+    } else if (head.status != kOkStatus) {
+      refusal = Error{Code::kUnavailable, fmt::format("node {} answers {}", node, head.status)};
+    } else if (length != std::to_string(bytes)) {
+      refusal = Error{Code::kCorrupt, fmt::format("node {} has {} bytes, and its row says {}", node,
+                                                  length, bytes)};
+    }
+    return !refusal;
+  };
+  const auto done = HttpClient().Download(download, on_head, sink, stop);
+  if (refusal) return tl::unexpected(*refusal);
+  if (!done) return tl::unexpected(done.error());
+  return {};
+}
+
+}  // namespace sf::api

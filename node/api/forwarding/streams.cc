@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/forwarding/streams.h"
+
+#include <fcntl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "node/api/body.h"
+#include "node/api/references.h"
+#include "node/api/resources.h"
+#include "node/base/number.h"
+#include "node/protocols/socket_stream.h"
+#include "node/protocols/web_socket.h"
+
+namespace sf::api {
+namespace {
+
+using std::chrono::system_clock;
+
+constexpr std::string_view kTcp = "tcp/";
+
+/// The client's address, also if another node has forwarded the call.
+std::string_view ClientOf(const Call& call) {
+  const std::string_view forwarded = call.request.Header("X-Forwarded-For");
+  return call.caller.via.empty() || forwarded.empty() ? call.request.remote_address : forwarded;
+}
+
+}  // namespace
+
+/// The present reader of each console. QEMU serves only one at a time.
+struct Streams::Readers {
+  struct Reader {
+    std::string user;
+    FileDescriptor socket;  ///< a duplicate, to end the connection
+    std::string successor;  ///< who has taken over
+  };
+
+  std::mutex mutex;  // protects all
+  std::map<InstanceId, std::shared_ptr<Reader>> present;
+
+  /// kConflict names the present reader.
+  Result<void> CheckIsFree(const InstanceId& instance) const {
+    const auto found = present.find(instance);
+    if (found == present.end()) return {};
+    return Fail(Code::kConflict, "{} uses the console; to take it over, add \"take\" (sf: --take)",
+                found->second->user);
+  }
+};
+
+/// An open stream, from before its connection until after it. Notes both in the instance's events.
+class Streams::Visit {
+ public:
+  static Result<std::unique_ptr<Visit>> Begin(const Ticket& ticket, LocalInstances& local,
+                                              const std::shared_ptr<Readers>& readers) {
+    auto visit = std::unique_ptr<Visit>(new Visit(ticket, local, readers));
+    if (ticket.to != Ticket::To::kConsole) return visit;
+    const std::lock_guard lock(readers->mutex);
+    if (!ticket.takes_over) TRY(readers->CheckIsFree(ticket.instance));
+    visit->reader_ = std::make_shared<Readers::Reader>();
+    visit->reader_->user = ticket.user;
+    auto& present = readers->present[ticket.instance];
+    if (present) {
+      present->successor = ticket.user;
+      ::shutdown(present->socket.get(), SHUT_RDWR);
+    }
+    present = visit->reader_;
+    return visit;
+  }
+
+  ~Visit() {
+    if (reader_) {
+      const std::lock_guard lock(readers_->mutex);
+      const auto found = readers_->present.find(ticket_.instance);
+      if (found != readers_->present.end() && found->second == reader_) {
+        readers_->present.erase(found);
+      }
+    }
+    if (!connected_) return;
+    const auto took = std::chrono::steady_clock::now() - begun_;
+    Note(fmt::format("closed after {} s", std::chrono::round<std::chrono::seconds>(took).count()));
+  }
+  Visit(const Visit&) = delete;
+  Visit& operator=(const Visit&) = delete;
+
+  /// kConflict: somebody has taken over meanwhile.
+  Result<void> Connected(int socket) {
+    if (reader_) {
+      const std::lock_guard lock(readers_->mutex);
+      TRY(CheckIsReader());
+      reader_->socket = FileDescriptor(::fcntl(socket, F_DUPFD_CLOEXEC, 0));
+    }
+    connected_ = true;
+    Note("opened by " + ticket_.user);
+    return {};
+  }
+
+  /// Why the connection has ended, if somebody has taken over.
+  Result<void> Ended() const {
+    if (!reader_) return {};
+    const std::lock_guard lock(readers_->mutex);
+    return CheckIsReader();
+  }
+
+ private:
+  Visit(Ticket ticket, LocalInstances& local, std::shared_ptr<Readers> readers)
+      : ticket_(std::move(ticket)), local_(local), readers_(std::move(readers)) {}
+
+  Result<void> CheckIsReader() const {
+    if (reader_->successor.empty()) return {};
+    return Fail(Code::kConflict, "{} has taken over the console", reader_->successor);
+  }
+
+  void Note(const std::string& what) const {
+    local_.Note(ticket_.instance, fmt::format("{} {}", ticket_.Target(), what));
+  }
+
+  const Ticket ticket_;
+  LocalInstances& local_;
+  const std::shared_ptr<Readers> readers_;
+  std::shared_ptr<Readers::Reader> reader_;  // null: this is no console
+  const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  bool connected_ = false;
+};
+
+/// The connection of a visit.
+class Streams::Visited : public ByteStream {
+ public:
+  Visited(std::unique_ptr<ByteStream> inner, std::unique_ptr<Visit> visit)
+      : inner_(std::move(inner)), visit_(std::move(visit)) {}
+
+  int descriptor() const override { return inner_->descriptor(); }
+  Result<Arrival> Read(std::string& bytes) override {
+    const Arrival arrival = TRY(inner_->Read(bytes));
+    if (arrival == Arrival::kEnd) TRY(visit_->Ended());
+    return arrival;
+  }
+  Result<std::size_t> Write(std::string_view bytes) override { return inner_->Write(bytes); }
+  Result<bool> End(std::string_view why) override { return inner_->End(why); }
+
+ private:
+  const std::unique_ptr<ByteStream> inner_;
+  const std::unique_ptr<Visit> visit_;
+};
+
+/// Fails at once. Browsers cannot read the status and body of an answer to a WebSocket, but they
+/// get the reason of a close frame.
+class Streams::Refusal : public SocketStream {
+ public:
+  static Result<std::unique_ptr<ByteStream>> Make(Error why) {
+    auto [socket, other] = TRY(MakeSocketPair());
+    return std::unique_ptr<ByteStream>(new Refusal(std::move(socket), std::move(why)));
+  }
+
+  Result<Arrival> Read(std::string& /*bytes*/) override { return tl::unexpected(why_); }
+
+ private:
+  Refusal(FileDescriptor socket, Error why)
+      : SocketStream(std::move(socket), std::string()), why_(std::move(why)) {}
+
+  const Error why_;
+};
+
+Streams::Streams(store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
+                 LocalInstances& local, Forward& forward, Connect connect)
+    : store_(store),
+      self_(std::move(self)),
+      keys_(std::move(keys)),
+      cluster_(std::move(cluster)),
+      local_(local),
+      forward_(forward),
+      connect_(std::move(connect)),
+      readers_(std::make_shared<Readers>()) {}
+
+Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& instance) {
+  const Fields fields(call.body);
+  const std::string to = TRY(fields.Required("to"));
+  Ticket ticket;
+  if (to != "console") call.Ignores({"take"}, "except for the console");
+  ticket.takes_over = TRY(fields.Flag("take", false));
+  TRY(instances::CheckIsCreated(instance));
+  if (instance.power_state == "off") {
+    return Fail(Code::kConflict, "instance {} is off", instance.spec.name);
+  }
+  ticket.node = instance.node;
+  ticket.instance = instance.uuid;
+  ticket.instance_name = instance.spec.name;
+  ticket.user =
+      fmt::format("{}/{} from {}", call.caller.name_space, call.caller.key_name, ClientOf(call));
+  if (to.starts_with(kTcp)) {
+    TRY(AddTcpTarget(call, instance, std::string_view(to).substr(kTcp.size()), ticket));
+  } else if (to == "console") {
+    if (const std::lock_guard lock(readers_->mutex); !ticket.takes_over) {
+      TRY(readers_->CheckIsFree(instance.uuid));
+    }
+    ticket.port = static_cast<std::uint16_t>(instance.console_port);
+  } else if (to == "screen") {
+    ticket.to = Ticket::To::kScreen;
+  } else {
+    return Fail(Code::kInvalid, "to is {:.40}; it can be console, screen, or tcp/PORT", to);
+  }
+  return Json({{"path", "/streams/" + ticket.Seal(*keys_(), system_clock::now())},
+               {"expires_in", Ticket::kLifetime.count()}});
+}
+
+// "22" or "22@NETWORK".
+Result<void> Streams::AddTcpTarget(const Call& call, const Instance& instance, std::string_view to,
+                                   Ticket& ticket) const {
+  const std::size_t at = to.find('@');
+  const auto port = ToNumber<std::uint16_t>(to.substr(0, at));
+  if (!port || *port == 0) {
+    return Fail(Code::kInvalid, "to: {:.40} is no port, like tcp/22 or tcp/22@NETWORK", to);
+  }
+  std::string wanted;
+  if (at != std::string_view::npos) {
+    wanted = to.substr(at + 1);
+    auto filter = ByReference<store::NetworkFilter>(wanted);
+    filter.name_space = instance.spec.name_space;
+    wanted =
+        TRY(OnlyOne(TRY(ListRows(call, store_.networks, filter)), "network", wanted)).uuid.value;
+  }
+  const auto nic = std::ranges::find_if(instance.interfaces, [&](const Interface& each) {
+    return !each.ipv4.empty() && (wanted.empty() || each.network.value == wanted);
+  });
+  if (nic == instance.interfaces.end()) {
+    return Fail(Code::kConflict, "instance {} has no address{}", instance.spec.name,
+                wanted.empty() ? "" : " in this network");
+  }
+  ticket.to = Ticket::To::kTcp;
+  ticket.port = *port;
+  ticket.network = nic->network;
+  ticket.address = TRY(IpAddress::Parse(nic->ipv4));
+  ticket.node = cluster_()->role.holder;
+  if (ticket.node.value.empty()) {
+    return Fail(Code::kNotReady, "no node serves the networks yet");
+  }
+  return {};
+}
+
+Result<http::Response> Streams::Open(const Call& call) {
+  const http::Request& request = call.request;
+  const std::string_view key = request.Header("Sec-WebSocket-Key");
+  if (!http::EqualIgnoringCase(request.Header("Upgrade"), "websocket") || key.empty()) {
+    http::Response refusal = http::ErrorResponse(426, "this path only speaks WebSocket");
+    refusal.headers = {{"Upgrade", "websocket"}};
+    return refusal;
+  }
+  const std::string& text = call.names.at(0);
+  const Ticket ticket = TRY(Ticket::Open(*keys_(), text, system_clock::now()));
+  if (!slots_->Take()) {
+    return Fail(Code::kUnavailable, "node {} has {} open streams, and takes no more", self_,
+                kMostOpen);
+  }
+  const std::shared_ptr<void> slot(nullptr, [slots = slots_](void*) { slots->GiveBack(); });
+  http::Response response;
+  if (ticket.node == self_) {
+    TRY(used_.Use(text, system_clock::now()));
+    response.status = 101;
+    response.headers = {{"Sec-WebSocket-Accept", WebSocket::AcceptKey(key)}};
+    response.tunnel = std::make_shared<http::Tunnel>();
+    auto target = ConnectTo(ticket);
+    if (!target) target = TRY(Refusal::Make(target.error()));
+    response.tunnel->target = *std::move(target);
+  } else {
+    response = TRY(forward_.Switch(ticket.node, request));
+  }
+  if (response.tunnel) response.tunnel->held = slot;
+  return response;
+}
+
+Result<std::unique_ptr<ByteStream>> Streams::ConnectTo(const Ticket& ticket) {
+  auto visit = TRY(Visit::Begin(ticket, local_, readers_));
+  auto connection = TRY(Reach(ticket));
+  TRY(visit->Connected(connection->descriptor()));
+  return std::make_unique<Visited>(std::move(connection), std::move(visit));
+}
+
+Result<std::unique_ptr<ByteStream>> Streams::Reach(const Ticket& ticket) {
+  const std::string name = fmt::format("{}: {}", ticket.instance_name, ticket.Target());
+  if (ticket.to == Ticket::To::kTcp) {
+    return connect_(ticket.network, ticket.address, ticket.port, name);
+  }
+  if (ticket.to == Ticket::To::kScreen) {
+    return std::make_unique<SocketStream>(TRY(local_.ConnectScreen(ticket.instance)), name);
+  }
+  FileDescriptor console = TRY(local_.ConnectConsole(ticket.port));
+  return std::make_unique<SocketStream>(std::move(console), name,
+                                        local_.ConsoleEnd(ticket.instance));
+}
+
+void streams::AddRoutes(RouteTable& table) {
+  const auto issuer = [](Context& api, const Call& call) -> Result<NodeId> {
+    const NodeId host = TRY(instances::Host(api, call));
+    return TRY(Fields(call.body).Required("to")).starts_with(kTcp) ? api.self : host;
+  };
+  const auto issue = [](Context& api, const Call& call) -> Answer {
+    return api.streams.MakeTicket(call, TRY(instances::Resolve(api, call)));
+  };
+  const auto open = [](Context& api, const Call& call) { return api.streams.Open(call); };
+  table.push_back({"POST", "/instances/{ref}/ticket", issue, Access::kUser, issuer, Form::kRead});
+  table.push_back({"GET", "/streams/{ticket}", open, Access::kPublic});
+}
+
+}  // namespace sf::api

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/openapi/unknown_fields.h"
+
+#include <algorithm>
+
+#include "node/base/text.h"
+#include "node/base/typed_value.h"
+
+namespace sf::api {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMostWarnings = 10;
+constexpr std::size_t kLongestName = 40;
+
+/// "Dry-Run" is "dryrun".
+std::string LettersOf(std::string_view name) {
+  std::string letters = Lowered(name);
+  std::erase_if(letters, [](char c) { return c == '-' || c == '_' || c == ' '; });
+  return letters;
+}
+
+void Respell(const char* field, json& body) {
+  std::vector<std::string> others;
+  for (const auto& [name, value] : body.items()) {
+    if (name != field && LettersOf(name) == LettersOf(field)) others.push_back(name);
+  }
+  for (const std::string& name : others) {
+    if (body[field].is_null() || body[field] == false) body[field] = body[name];
+    body.erase(name);
+  }
+}
+
+// The depth is limited by that of a body.
+void WarnOfUnknown(const json& known, const json& given, const std::string& where,
+                   const Call& call) {  // NOLINT(misc-no-recursion)
+  if (!known.is_object() || !given.is_structured()) return;
+  for (const auto& [name, value] : given.items()) {
+    if (given.is_array()) {
+      WarnOfUnknown(known, value, where, call);
+    } else if (known.contains(name)) {
+      WarnOfUnknown(known[name], value, where + name + ".", call);
+    } else if (!value.is_null() && call.warnings.size() < kMostWarnings) {
+      std::vector<std::string> names;
+      for (const auto& each : known.items()) names.push_back(each.key());
+      const std::string typed = name.substr(0, kLongestName);
+      const std::string near = NearestWord(names, Lowered(typed), 3);
+      call.warnings.push_back(fmt::format("the field {}{} is unknown, and has no effect{}", where,
+                                          typed,
+                                          near.empty() ? "" : "; did you mean " + near + "?"));
+    }
+  }
+}
+
+}  // namespace
+
+void CheckFieldNames(const json& known, Call& call) {
+  for (const char* const field : {"read_only", "dry_run"}) {
+    if (known.contains(field)) Respell(field, call.body);
+  }
+  WarnOfUnknown(known, call.body, "", call);
+  if (call.request.method != "GET" && !call.request.query.empty()) {
+    call.warnings.emplace_back("the query has no effect: send its fields in the body");
+  }
+}
+
+std::string ToWarningHeader(const std::vector<std::string>& warnings) {
+  std::string header;
+  for (std::string text : warnings) {
+    std::ranges::replace_if(
+        text, [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\'; }, '?');
+    header += fmt::format("{}299 shakenfist \"{}\"", header.empty() ? "" : ", ", text);
+  }
+  return header;
+}
+
+}  // namespace sf::api

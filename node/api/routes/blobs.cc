@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+// /blobs: files, read from any node that has them. Stored files are the same everywhere; of an
+// image, each node may have its own. A caller may see a blob if it is a version of an artifact
+// that they may see.
+//
+// A streamed body uses its thread until its reader has it completely, so only a few
+// are sent at once, including those from other nodes. Nodes that copy files for
+// themselves have a separate limit, half as high, so readers cannot delay them. Of nodes that want
+// the same file at once, one gets it from here, and the others are sent to it.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "images/blob_files.h"
+#include "images/growing_file.h"
+#include "images/image_cache.h"
+#include "node/api/forwarding/peer_blobs.h"
+#include "node/api/resources.h"
+#include "node/base/file.h"
+#include "node/base/number.h"
+#include "node/base/uuid.h"
+#include "node/http/exchange.h"
+#include "node/http/status.h"
+
+namespace sf::api::blobs {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kPieceBytes = 256 * 1024;
+constexpr std::size_t kSha512Digits = 128;
+
+/// A number of bytes in the query.
+Result<std::uint64_t> QueryNumber(const Call& call, const char* name, std::uint64_t otherwise) {
+  const auto found = call.request.query.find(name);
+  if (found == call.request.query.end()) return otherwise;
+  if (const auto number = ToNumber<std::uint64_t>(found->second)) return *number;
+  return Fail(Code::kInvalid, "{} is not a number of bytes", name);
+}
+
+using Span = http::ByteRange;
+
+Result<Span> AskedFor(const Call& call, std::uint64_t file_bytes) {
+  const std::uint64_t offset = TRY(QueryNumber(call, "offset", 0));
+  const std::uint64_t limit = TRY(QueryNumber(call, "limit", file_bytes));
+  if (offset > file_bytes) {
+    return Fail(Code::kInvalid, "offset {} is past the end: the blob has {} bytes", offset,
+                file_bytes);
+  }
+  return Span{offset, std::min(limit, file_bytes - offset)};
+}
+
+store::BlobFilter VisibleTo(const Caller& caller, bool or_shared) {
+  store::BlobFilter filter;
+  if (!caller.IsAdmin()) filter.of = caller.Managed();
+  filter.or_shared = or_shared;
+  filter.reader = caller.name_space;
+  return filter;
+}
+
+/// The file is open, so it can be read to its end even if it is evicted meanwhile.
+http::BodyStream FromFile(std::shared_ptr<const File> file, Span span) {
+  return {span.bytes, [file = std::move(file), span](const http::ByteSink& sink) -> Result<void> {
+            for (std::uint64_t done = 0; done < span.bytes;) {
+              const auto count = std::min<std::uint64_t>(kPieceBytes, span.bytes - done);
+              const std::string piece = TRY(file->ReadAt(span.offset + done, count));
+              if (piece.size() < count) return Fail(Code::kCorrupt, "the file was truncated");
+              TRY(sink(piece));
+              done += count;
+            }
+            return {};
+          }};
+}
+
+/// Whether a node has the bytes with the blob's digest. Of an image from a URL, nodes may have only
+/// a qcow2 that they made of it.
+bool HasOriginal(const StoredBlob& blob) {
+  return std::ranges::any_of(blob.locations, [&](const BlobLocation& location) {
+    return location.file_sha256 == blob.blob.sha256;
+  });
+}
+
+http::Response Streamed(http::BodyStream stream) {
+  http::Response response;
+  response.content_type = "application/octet-stream";
+  response.stream = std::move(stream);
+  return response;
+}
+
+Result<StoredBlob> Find(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
+                        bool or_shared) {
+  store::BlobFilter filter = VisibleTo(caller, or_shared);
+  filter.uuid = BlobId(uuid);
+  auto found = IsUuid(uuid) ? TRY(blobs.List(filter)) : std::vector<StoredBlob>{};
+  if (found.empty()) return Fail(Code::kNotFound, "blob {:.100} not found", uuid);
+  return std::move(found.front());
+}
+
+Answer List(Context& api, const Call& call) {
+  store::BlobFilter filter{.reader = call.caller.name_space};
+  if (const auto node = TRY(Fields(call.body).NonEmpty("node"))) filter.on = NodeId(*node);
+  return Json(ViewAll(TRY(api.store.blobs.List(filter))));
+}
+
+/// With `to_change`, not a blob that is only shared with the caller.
+Result<StoredBlob> Resolve(Context& api, const Call& call, bool to_change) {
+  return Find(api.store.blobs, call.caller, call.names.at(0), /*or_shared=*/!to_change);
+}
+
+Answer Show(Context& api, const Call& call) {
+  return Json(View(TRY(Resolve(api, call, /*to_change=*/false))));
+}
+
+Answer FindDigest(Context& api, const Call& call) {
+  std::string digest = call.names.at(0);
+  std::ranges::transform(digest, digest.begin(), [](char c) {
+    return c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
+  });
+  if (digest.size() != kSha512Digits ||
+      digest.find_first_not_of("0123456789abcdef") != std::string::npos) {
+    return Fail(Code::kInvalid, "a SHA-512 has {} hexadecimal digits", kSha512Digits);
+  }
+  store::BlobFilter filter = VisibleTo(call.caller, /*or_shared=*/true);
+  filter.sha512 = digest;
+  const auto found = TRY(api.store.blobs.List(filter));
+  return Json(found.empty() || !HasOriginal(found.front()) ? json(nullptr) : View(found.front()));
+}
+
+/// The blob's file on this node; null if there is none.
+Result<std::shared_ptr<const File>> OpenHere(Context& api, const Blob& blob) {
+  std::optional<std::filesystem::path> path;
+  if (blob.stored) {
+    path = api.blobs.Find(blob.sha256);
+  } else if (const auto image = api.images.FindDigest(blob.sha256)) {
+    api.images.Touch(image->sha256);
+    path = image->path;
+  }
+  if (!path) return nullptr;
+  return std::make_shared<const File>(TRY(File::OpenForReading(*path)));
+}
+
+/// The file of `blob`, also while it is still arriving here.
+Result<std::optional<http::BodyStream>> FileToCopy(Context& api, const Blob& blob) {
+  if (auto file = TRY(OpenHere(api, blob))) {
+    const std::uint64_t bytes = TRY(file->Size());
+    return FromFile(std::move(file), {0, bytes});
+  }
+  const auto arriving = api.arriving.Find(blob.uuid.value);
+  if (!arriving) return std::nullopt;
+  return http::BodyStream{arriving->bytes, [arriving](const http::ByteSink& sink) {
+                            return arriving->growing.Read(arriving->file, sink, [] {});
+                          }};
+}
+
+/// Makes `stream` fail if too many others are being sent when it begins.
+http::BodyStream Limited(Context& api, const Call& call, http::BodyStream stream) {
+  const bool is_copy = IsPeer(call.caller);
+  auto& free = is_copy ? api.copies : api.downloads;
+  // A node that copies should try again or ask another node. Other clients should stop.
+  const Code refusal = is_copy ? Code::kNotReady : Code::kUnavailable;
+  return {stream.bytes,
+          [&api, &free, refusal,
+           write = std::move(stream.write)](const http::ByteSink& sink) -> Result<void> {
+            if (!free.Take()) {
+              return Fail(refusal, "node {} is already serving too many blobs", api.self);
+            }
+            Result<void> written = write(sink);
+            free.GiveBack();
+            return written;
+          }};
+}
+
+/// Sends it to another node, but to one at a time.
+http::Response Copy(Context& api, const Call& call, const Blob& blob, http::BodyStream file) {
+  const auto receiver = std::make_shared<const NodeId>(call.caller.via);
+  {
+    const std::lock_guard lock(api.receivers_mutex);
+    std::erase_if(api.receivers, [](const auto& one) { return one.second.expired(); });
+    auto& place = api.receivers[blob.uuid];
+    if (const auto other = place.lock()) {
+      http::Response refusal = http::ErrorResponse(
+          http::ToStatus(Code::kNotReady),
+          fmt::format("node {} is getting it from here, and passes it on", *other));
+      refusal.headers.emplace_back(kReceivers, other->value);
+      return refusal;
+    }
+    place = receiver;
+  }
+  file.write = [receiver, write = std::move(file.write)](const http::ByteSink& sink) {
+    return write(sink);
+  };
+  return Streamed(Limited(api, call, std::move(file)));
+}
+
+/// Answers with the part of a file that the query and Range ask for.
+Answer Send(Context& api, const Call& call, std::uint64_t file_bytes, const std::string& sha256,
+            const std::function<Result<http::BodyStream>(Span)>& read) {
+  const Span asked = TRY(AskedFor(call, file_bytes));
+  const std::string tag = sha256.empty() ? "" : fmt::format("\"{}\"", sha256);
+  if (call.request.HasCached(tag)) return NotModified(tag);
+  const auto range = http::RangeOf(call.request, asked.bytes, tag);
+  if (range && range->bytes == 0) {
+    auto refusal = http::ErrorResponse(
+        416, fmt::format("the range is past the end: the blob has {} bytes", asked.bytes));
+    refusal.headers = {{"Content-Range", fmt::format("bytes */{}", asked.bytes)}};
+    return refusal;
+  }
+  const Span span = range ? Span{asked.offset + range->offset, range->bytes} : asked;
+  http::Response response = Streamed(Limited(api, call, TRY(read(span))));
+  response.headers = {{"Accept-Ranges", "bytes"}};
+  if (!tag.empty()) response.headers.emplace_back("ETag", tag);
+  if (!range) return response;
+  response.status = 206;
+  response.headers.emplace_back(
+      "Content-Range",
+      fmt::format("bytes {}-{}/{}", range->offset, range->offset + range->bytes - 1, asked.bytes));
+  return response;
+}
+
+// A blob's file can have another length on each node. The range is for the file that is read.
+Answer Data(Context& api, const Call& call) {
+  const StoredBlob stored = TRY(Resolve(api, call, /*to_change=*/false));
+  if (IsPeer(call.caller)) {
+    if (auto file = TRY(FileToCopy(api, stored.blob)))
+      return Copy(api, call, stored.blob, *std::move(file));
+  }
+  if (const auto file = TRY(OpenHere(api, stored.blob))) {
+    const auto image =
+        stored.blob.stored ? std::nullopt : api.images.FindDigest(stored.blob.sha256);
+    return Send(api, call, TRY(file->Size()), image ? image->file_sha256 : stored.blob.sha256,
+                [&](Span span) -> Result<http::BodyStream> { return FromFile(file, span); });
+  }
+  for (const BlobLocation& location : stored.locations) {
+    if (location.node == api.self || !api.forward.CanReach(location.node)) continue;
+    return Send(
+        api, call, static_cast<std::uint64_t>(location.bytes), location.file_sha256,
+        [&](Span span) {
+          // Older releases know no Range. Without a limit, a wrong size in the row shows.
+          http::Request part = call.request;
+          part.target = fmt::format("{}?offset={}", part.path, span.offset);
+          if (std::cmp_less(span.offset + span.bytes, location.bytes))
+            part.target += fmt::format("&limit={}", span.bytes);
+          return api.forward.Stream(location.node, {part, call.caller, {}, {}, {}}, span.bytes);
+        });
+  }
+  return Fail(Code::kUnavailable, "blob {} is on {}", stored.blob.uuid,
+              OutOfReach(stored.locations));
+}
+
+Result<Annotated> FindMetadata(Context& api, const Call& call) {
+  const auto found = TRY(Resolve(api, call, /*to_change=*/call.request.method != "GET"));
+  return Annotated{found.blob.uuid.value, found.metadata, found.holder};
+}
+
+}  // namespace
+
+Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller,
+                            const std::string& uuid) {
+  return Find(blobs, caller, uuid, /*or_shared=*/true);
+}
+
+void AddRoutes(RouteTable& table) {
+  table.push_back({"GET", "/blobs", List, Access::kAdmin});
+  table.push_back({"GET", "/blobs/{uuid}", Show});
+  table.push_back({"GET", "/blobs/{uuid}/data", Data});
+  table.push_back({"GET", "/blob_checksums/sha512/{digest}", FindDigest});
+  AddMetadataRoutes(table, "/blobs/{uuid}", store::kBlobMetadata, FindMetadata);
+}
+
+}  // namespace sf::api::blobs

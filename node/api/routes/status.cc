@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+// /status for people, and /livez, /readyz and /healthz for load balancers.
+#include <algorithm>
+#include <future>
+
+#include <fmt/ranges.h>
+#include "node/api/api.h"
+#include "node/api/resources.h"
+#include "node/api/views.h"
+#include "node/protocols/http_client.h"
+
+namespace sf::api::status {
+namespace {
+
+using nlohmann::json;
+
+/// Collects the causes of problems by their condition. Nodes with the same one share a line.
+class Problems {
+ public:
+  void Add(const std::string& condition, const std::string& cause, const std::string& node = "") {
+    auto& nodes = causes_[condition][cause];
+    if (!node.empty()) nodes.push_back(node);
+  }
+
+  json View() {
+    constexpr std::size_t kMostCauses = 5;
+    json list = json::array();
+    for (const auto& [name, remedy] : Conditions()) {
+      const auto& all = causes_[std::string(name)];
+      json causes = json::array();
+      for (const auto& [cause, nodes] : all) {
+        if (causes.size() == kMostCauses) break;
+        causes.push_back(nodes.empty() ? cause
+                                       : fmt::format("{}: {}", fmt::join(nodes, ", "), cause));
+      }
+      if (all.size() > kMostCauses)
+        causes.push_back(fmt::format("and {} more", all.size() - kMostCauses));
+      if (!all.empty()) list.push_back({{"name", name}, {"causes", causes}, {"remedy", remedy}});
+    }
+    return list;
+  }
+
+ private:
+  std::map<std::string, std::map<std::string, std::vector<std::string>>> causes_;
+};
+
+/// The report of a node; an empty one if its release has none.
+Result<json> AskHealth(Context& api, const NodeId& node) {
+  constexpr std::chrono::milliseconds kDeadline{800};
+  if (node == api.self) return api.health.Report();
+  const std::string url = TRY(ApiUrlOf(*api.cluster(), node)) + "/healthz";
+  const HttpResponse answer =
+      TRY(HttpClient().Request({.url = url, .trust = {*api.authorities()}, .timeout = kDeadline}));
+  const json report = json::parse(answer.body, nullptr, false);
+  return report.contains("figures")
+             ? report
+             : json{{"problems", json::object()}, {"figures", json::object()}};
+}
+
+void AddRoomProblem(Problems& problems, std::string_view whose, std::string_view what,
+                    std::int64_t used, std::int64_t limit) {
+  if (limit > 0 && used * 10 > limit * 9)
+    problems.Add("NearlyFull", fmt::format("{} has used {} of {} {}", whose, used, limit, what));
+}
+
+/// Asks all nodes at once.
+json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& problems) {
+  const auto cluster = api.cluster();
+  std::vector<std::future<Result<json>>> reports;
+  reports.reserve(rows.size());
+  for (const NodeRecord& node : rows)
+    reports.push_back(std::async(std::launch::async, AskHealth, std::ref(api), node.name));
+  json nodes = json::array();
+  std::vector<std::string> serving;
+  Capacity used, limit;
+  for (NodeRecord node : rows) {
+    const auto report = reports[nodes.size()].get();
+    const std::string& name = node.name.value;
+    CorrectState(node, *cluster);
+    json& view = nodes.emplace_back(View(node, *cluster));
+    view["figures"] = report ? report->at("figures") : json::object();
+    if (node.state == "missing") {
+      problems.Add("NodeSilent", "it is silent", name);
+    } else if (!report) {
+      problems.Add("NodeDown",
+                   node.state == "created" ? "its API does not answer: " + report.error().message
+                                           : "it is stopped",
+                   name);
+    } else {
+      for (const auto& [condition, cause] : report->at("problems").items())
+        problems.Add(condition, cause, name);
+      if (!node.mesh_problem.empty()) problems.Add("MeshBroken", node.mesh_problem, name);
+      used += node.drained ? Capacity() : node.used;
+      limit += node.drained ? Capacity() : node.limit;
+    }
+    const bool holds = node.state == "created" && node.name == cluster->role.holder;
+    if (view["figures"].value("network_services_serving", holds ? 1 : 0) == 1)
+      serving.push_back(name);
+  }
+  if (serving.empty())
+    problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
+  if (serving.size() > 1)
+    problems.Add("TwoNetworkServices",
+                 fmt::format("{} serve the networks", fmt::join(serving, " and ")));
+  AddRoomProblem(problems, "the cluster", "CPUs", used.cpus, limit.cpus);
+  AddRoomProblem(problems, "the cluster", "MB of memory", used.memory_mb, limit.memory_mb);
+  AddRoomProblem(problems, "the cluster", "GB of disk", used.disk_gb, limit.disk_gb);
+  return nodes;
+}
+
+void AddObjectProblems(const store::Picture& rows, const ClusterView& cluster,
+                       const std::optional<NamespaceId>& only, Problems& problems) {
+  const auto called = [&](const NamespaceId& owner, const std::string& name) {
+    return only ? name : fmt::format("{}/{}", owner, name);
+  };
+  for (const Instance* const instance : rows.List(store::InstanceFilter{.name_space = only})) {
+    const std::string name = called(instance->spec.name_space, instance->spec.name);
+    const MemberView* const host = cluster.Find(instance->node);
+    if (instance->state == InstanceState::kDeleteWait) continue;
+    if (!instance->error_message.empty()) {
+      problems.Add("InstancesInError",
+                   fmt::format("instance {}: {}", name, instance->error_message));
+    } else if (only && (host == nullptr || host->state >= gossip::MemberState::kUnreachable)) {
+      problems.Add("NodeSilent", fmt::format("node {} does not answer", instance->node), name);
+    }
+  }
+  for (const Group& group : rows.List(store::GroupFilter{.name_space = only})) {
+    if (!group.problem.empty())
+      problems.Add(
+          "GroupIncomplete",
+          fmt::format("group {}: {}", called(group.name_space, group.name), group.problem));
+  }
+}
+
+Answer Show(Context& api, const Call& call) {
+  const auto only = TRY(ListedNamespace(call));
+  const store::Picture& rows = *call.rows.picture;
+  const auto cluster = api.cluster();
+  Problems problems;
+  AddObjectProblems(rows, *cluster, only, problems);
+  json status = {{"instances", rows.List(store::InstanceFilter{.name_space = only}).size()}};
+  if (only) {
+    const MemberView* const holder = cluster->Find(cluster->role.holder);
+    if (holder == nullptr || holder->state >= gossip::MemberState::kUnreachable)
+      problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
+    if (!call.rows.stale) {
+      const Limits limits = TRY(api.store.namespaces.Find(*only)).limits,
+                   used = TRY(api.store.namespaces.Use(*only));
+      for (const auto& [resource, most] : limits)
+        AddRoomProblem(problems, only->value, "for " + resource, used.at(resource), most);
+      status.update({{"limits", limits}, {"used", used}});
+    }
+  } else {
+    status["nodes"] = DescribeNodes(api, rows.nodes, problems);
+    status["own_database"] = !rows.cluster.database_hosts.empty();
+  }
+  if (call.rows.stale) problems.Add("DatabaseAway", "the database does not answer");
+  status["problems"] = problems.View();
+  if (!call.caller.IsAdmin()) {
+    for (json& problem : status["problems"]) {
+      if (problem["name"] == "NodeSilent" || problem["name"] == "NoNetworkServices" ||
+          problem["name"] == "DatabaseAway")
+        problem["remedy"] = "Tell an administrator if it lasts.";
+    }
+  }
+  return FromRows(call, status);
+}
+
+Answer IsLive(Context&, const Call&) { return Json("ok"); }
+
+Answer IsReady(Context& api, const Call&) {
+  if (api.rows.Read().stale)
+    return Fail(Code::kUnavailable, "the database does not answer this node");
+  return Json("ok");
+}
+
+// It waits for nothing, because other nodes ask it for /status.
+Answer ShowHealth(Context& api, const Call&) {
+  json report = api.health.Report();
+  if (!report["problems"].contains("DatabaseAway")) return Json(report);
+  constexpr int kUnavailable = 503;
+  report.update({{"error", report["problems"]["DatabaseAway"]}, {"status", kUnavailable}});
+  return http::Response{.status = kUnavailable, .body = ToText(report)};
+}
+
+}  // namespace
+
+void AddRoutes(RouteTable& table) {
+  table.push_back({"GET", "/status", Show});
+  table.push_back({"GET", "/livez", IsLive, Access::kPublic});
+  table.push_back({"GET", "/readyz", IsReady, Access::kPublic});
+  table.push_back({"GET", "/healthz", ShowHealth, Access::kPublic});
+}
+
+}  // namespace sf::api::status

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/protocols/curl_handle.h"
+
+#include "node/base/text.h"
+
+namespace sf {
+namespace {
+
+CURL* NewHandle() {
+  static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+  SF_CHECK(initialised == CURLE_OK);
+  CURL* const curl = curl_easy_init();
+  SF_CHECK(curl != nullptr);
+  return curl;
+}
+
+}  // namespace
+
+CurlHandle::CurlHandle() : curl(NewHandle()) {}
+
+CurlHandle::~CurlHandle() { curl_easy_cleanup(curl); }
+
+void CurlHandle::Begin(const std::string& url, const HttpTrust& trust) {
+  curl_easy_reset(curl);
+  detail_ = {};
+  Set(CURLOPT_ERRORBUFFER, detail_.data());
+  Set(CURLOPT_NOSIGNAL, 1L);  // Otherwise its timeouts use SIGALRM, which is not per thread.
+  Set(CURLOPT_URL, url.c_str());
+  Set(CURLOPT_PROTOCOLS_STR, "http,https");
+  Set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);  // those of a proxy
+  Trust(trust);
+}
+
+void CurlHandle::Trust(const HttpTrust& trust) {
+  if (!trust.public_key.empty()) {
+    Set(CURLOPT_PINNEDPUBLICKEY, trust.public_key.c_str());
+    Set(CURLOPT_SSL_VERIFYPEER, 0L);
+    Set(CURLOPT_SSL_VERIFYHOST, 0L);
+    return;
+  }
+  if (trust.authorities.empty()) return;
+  curl_blob authorities = {const_cast<char*>(trust.authorities.data()), trust.authorities.size(),
+                           CURL_BLOB_NOCOPY};
+  Set(CURLOPT_CAINFO_BLOB, &authorities);
+  // By default, libcurl also uses the folder with the system's authorities.
+  if (!trust.also_system) Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+}
+
+std::string CurlHandle::Explain(CURLcode code, int redirects) const {
+  const std::string_view detail = detail_.data();
+  switch (code) {
+    case CURLE_COULDNT_RESOLVE_HOST: return "its host name cannot be resolved";
+    case CURLE_UNSUPPORTED_PROTOCOL: return "it leads to something that is neither http nor https";
+    case CURLE_TOO_MANY_REDIRECTS: return fmt::format("more than {} redirects", redirects);
+    case CURLE_PEER_FAILED_VERIFICATION:
+      return fmt::format("its certificate is not trusted here: {}", Trimmed(detail));
+    case CURLE_SSL_CACERT_BADFILE: return "the authorities to trust cannot be read";
+    case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
+      return "another server than the one that was meant answers";
+    case CURLE_PARTIAL_FILE: return "the server closed the connection before the end of its answer";
+    case CURLE_GOT_NOTHING: return "the server closed the connection without an answer";
+    case CURLE_ABORTED_BY_CALLBACK: return "it was cancelled";
+    default: return std::string(Trimmed(detail.empty() ? curl_easy_strerror(code) : detail));
+  }
+}
+
+Code CurlHandle::ToCode(CURLcode code) {
+  switch (code) {
+    case CURLE_URL_MALFORMAT:
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_TOO_MANY_REDIRECTS:
+    case CURLE_SSL_CACERT_BADFILE:
+    case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
+    case CURLE_PEER_FAILED_VERIFICATION: return Code::kInvalid;
+    case CURLE_OPERATION_TIMEDOUT: return Code::kTimeout;
+    case CURLE_OUT_OF_MEMORY: return Code::kInternal;
+    default: return Code::kUnavailable;
+  }
+}
+
+}  // namespace sf

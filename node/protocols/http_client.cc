@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/protocols/http_client.h"
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "node/base/text.h"
+#include "node/protocols/curl_handle.h"
+
+namespace sf {
+namespace {
+
+constexpr std::size_t kMaxHeadBytes = 64 << 10;
+
+struct FreeSlist {
+  void operator()(curl_slist* list) const { curl_slist_free_all(list); }
+};
+using Slist = std::unique_ptr<curl_slist, FreeSlist>;
+
+/// The state of one exchange for libcurl's callbacks. They are noexcept, because no exception may
+/// cross C code.
+struct Exchange {
+  const HttpClient::OnHead& on_head;
+  const HttpClient::Sink& sink;
+  const std::stop_token& stop;
+  std::uint64_t max_bytes;
+  CURL* curl = nullptr;
+  const HttpGuard* guard = nullptr;
+
+  HttpHead head = {};
+  std::size_t head_bytes = 0;
+  std::uint64_t received = 0;
+  bool head_given = false;
+  bool body_unwanted = false;
+  std::string refusal = {};              ///< set if one of our limits ended the transfer
+  std::optional<Error> sink_error = {};  ///< set if the sink ended it
+  std::optional<Error> refused = {};     ///< the guard's last error, for an address or a request
+  bool connecting = false;               ///< to an address that the guard has accepted
+
+  void GiveHead() {
+    if (std::exchange(head_given, true)) return;
+    body_unwanted = !on_head(head);
+  }
+};
+
+std::size_t OnHeader(char* bytes, std::size_t, std::size_t count, void* context) noexcept {
+  auto& exchange = *static_cast<Exchange*>(context);
+  const std::string_view line(bytes, count);
+  if (line.starts_with("HTTP/")) {  // Redirects start a new answer.
+    exchange.head = {};
+    exchange.head_bytes = 0;
+    const auto space = line.find(' ');
+    for (const char digit : line.substr(std::min(space, line.size() - 1) + 1, 3)) {
+      exchange.head.status = exchange.head.status * 10 + (digit - '0');
+    }
+    return count;
+  }
+  exchange.head_bytes += count;
+  if (exchange.head_bytes > kMaxHeadBytes) {
+    exchange.refusal = "the headers of the answer are too large";
+    return 0;
+  }
+  if (const auto colon = line.find(':'); colon != std::string_view::npos) {
+    exchange.head.headers[Lowered(line.substr(0, colon))] = Trimmed(line.substr(colon + 1));
+  }
+  return count;
+}
+
+std::size_t OnBody(char* bytes, std::size_t, std::size_t count, void* context) noexcept {
+  auto& exchange = *static_cast<Exchange*>(context);
+  exchange.GiveHead();
+  if (exchange.body_unwanted) return 0;
+  if (count > exchange.max_bytes - exchange.received) {
+    exchange.refusal = fmt::format("the answer exceeds the limit of {} bytes", exchange.max_bytes);
+    return 0;
+  }
+  exchange.received += count;
+  if (Result<void> taken = exchange.sink({bytes, count}); !taken) {
+    exchange.sink_error = std::move(taken).error();
+    return 0;
+  }
+  return count;
+}
+
+int OnProgress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) noexcept {
+  return static_cast<const Exchange*>(context)->stop.stop_requested() ? 1 : 0;
+}
+
+/// The host of `url` as libcurl parses it, so that both always mean the same host.
+std::string HostOf(const char* url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
+  char* host = nullptr;
+  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, url, 0) != CURLUE_OK ||
+      curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0) != CURLUE_OK) {
+    return {};
+  }
+  const std::unique_ptr<char, decltype(&curl_free)> owner(host, &curl_free);
+  return host;
+}
+
+std::string ToText(const sockaddr& address) {
+  std::array<char, INET6_ADDRSTRLEN> text = {};
+  const void* bytes = nullptr;
+  if (address.sa_family == AF_INET) {
+    bytes = &reinterpret_cast<const sockaddr_in&>(address).sin_addr;
+  } else if (address.sa_family == AF_INET6) {
+    bytes = &reinterpret_cast<const sockaddr_in6&>(address).sin6_addr;
+  }
+  if (bytes != nullptr) ::inet_ntop(address.sa_family, bytes, text.data(), text.size());
+  return text.data();
+}
+
+bool Guarded(Exchange& exchange, std::string address) {
+  const char* url = nullptr;
+  curl_easy_getinfo(exchange.curl, CURLINFO_EFFECTIVE_URL, &url);
+  if (url == nullptr) url = "";
+  HttpTarget target{WithoutCredentials(url), HostOf(url), std::move(address)};
+  Result<void> judged = Fail(Code::kInvalid, "{}: the URL names no host", target.url);
+  if (!target.host.empty()) judged = (*exchange.guard)(target);
+  if (judged) return true;
+  exchange.refused = std::move(judged).error();
+  return false;
+}
+
+/// libcurl connects to the address that it passes here, so it cannot change after the check.
+curl_socket_t OnOpenSocket(void* context, curlsocktype, curl_sockaddr* to) noexcept {
+  std::string address = ToText(to->addr);
+  auto& exchange = *static_cast<Exchange*>(context);
+  if (address.empty() || !Guarded(exchange, std::move(address))) return CURL_SOCKET_BAD;
+  exchange.connecting = true;
+  return ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
+/// A connection that exists already, especially to a proxy, can be used for other hosts as well.
+int OnRequest(void* context, char*, char*, int, int) noexcept {
+  auto& exchange = *static_cast<Exchange*>(context);
+  exchange.connecting = false;
+  exchange.refused.reset();  // It was about other addresses of this host.
+  return Guarded(exchange, {}) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+}
+
+Result<Slist> ToSlist(const HttpHeaders& headers) {
+  Slist list;
+  for (const auto& [name, value] : headers) {
+    const std::string line = fmt::format("{}: {}", name, value);
+    const auto is_control = [](char c) { return (c >= 0 && c < 0x20) || c == 0x7f; };
+    if (std::any_of(line.begin(), line.end(), is_control)) {
+      return Fail(Code::kInvalid, "the request header {} holds a control byte", name);
+    }
+    list.reset(curl_slist_append(list.release(), line.c_str()));
+  }
+  // Without this, libcurl asks for permission to send a body, and waits a second for the answer.
+  list.reset(curl_slist_append(list.release(), "Expect:"));
+  return list;
+}
+
+}  // namespace
+
+std::string HttpHead::Header(const std::string& name) const {
+  const auto found = headers.find(name);
+  return found == headers.end() ? "" : found->second;
+}
+
+std::string WithoutCredentials(std::string_view url) {
+  const auto scheme = url.find("://");
+  if (scheme == std::string_view::npos) return std::string(url);
+  const auto host = scheme + 3;
+  const auto at = url.substr(0, url.find_first_of("/?#", host)).rfind('@');
+  if (at == std::string_view::npos || at < host) return std::string(url);
+  return std::string(url.substr(0, host)).append(url.substr(at + 1));
+}
+
+struct HttpClient::Implementation : CurlHandle {
+  void Begin(const std::string& url, const HttpTrust& trust, curl_slist* headers,
+             Exchange& exchange) {
+    CurlHandle::Begin(url, trust);
+    Set(CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+    Set(CURLOPT_USERAGENT, "shakenfist");
+    Set(CURLOPT_HTTPHEADER, headers);
+    Set(CURLOPT_HEADERFUNCTION, &OnHeader);
+    Set(CURLOPT_HEADERDATA, &exchange);
+    Set(CURLOPT_WRITEFUNCTION, &OnBody);
+    Set(CURLOPT_WRITEDATA, &exchange);
+    Set(CURLOPT_XFERINFOFUNCTION, &OnProgress);
+    Set(CURLOPT_XFERINFODATA, &exchange);
+    Set(CURLOPT_NOPROGRESS, 0L);
+  }
+
+  Result<HttpHead> Perform(std::string_view method, const std::string& url, Exchange& exchange,
+                           const HttpDownload* download) {
+    const CURLcode code = curl_easy_perform(curl);
+    if (exchange.body_unwanted) return std::move(exchange.head);
+    if (exchange.sink_error) return tl::unexpected(std::move(*exchange.sink_error));
+    if (!exchange.refusal.empty()) {
+      return Fail(Code::kTooLarge, "{} {}: {}", method, WithoutCredentials(url), exchange.refusal);
+    }
+    // If another address of the host was tried, its failure counts.
+    const bool refused = code == CURLE_ABORTED_BY_CALLBACK ||
+                         (code == CURLE_COULDNT_CONNECT && !exchange.connecting);
+    if (exchange.refused && refused) {
+      return Fail(exchange.refused->code, "{} {}", method, exchange.refused->message);
+    }
+    if (code != CURLE_OK) {
+      std::string cause = Explain(code, download ? download->redirects : 0);
+      curl_off_t connected = 0;
+      curl_easy_getinfo(curl, CURLINFO_CONNECT_TIME_T, &connected);
+      if (code == CURLE_OPERATION_TIMEDOUT && download && connected > 0) {
+        cause = fmt::format("the transfer stalled: less than {} bytes a second came ({})",
+                            kStallSpeed, cause);
+      }
+      return Fail(ToCode(code), "{} {}: {}", method, WithoutCredentials(url), cause);
+    }
+    exchange.GiveHead();  // an answer without a body
+    return std::move(exchange.head);
+  }
+};
+
+HttpClient::HttpClient() : implementation_(std::make_unique<Implementation>()) {}
+
+HttpClient::~HttpClient() = default;
+
+Result<HttpResponse> HttpClient::Request(const HttpRequest& request) {
+  HttpResponse response;
+  const OnHead on_head = [](const HttpHead&) { return true; };
+  const Sink sink = [&](std::string_view bytes) -> Result<void> {
+    response.body += bytes;
+    return {};
+  };
+  const std::stop_token never;
+  Exchange exchange{on_head, sink, never, request.max_body};
+  const Slist headers = TRY(ToSlist(request.headers));
+
+  Implementation& self = *implementation_;
+  self.Begin(request.url, request.trust, headers.get(), exchange);
+  if (!request.through_proxy) self.Set(CURLOPT_PROXY, "");
+  self.Set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout.count()));
+  self.Set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
+  auto dead_after_ms = static_cast<unsigned>(request.dead_after.count());
+  if (dead_after_ms > 0) {
+    const curl_sockopt_callback limit = [](void* ms, curl_socket_t socket, curlsocktype) {
+      ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, ms, sizeof(unsigned));
+      return CURL_SOCKOPT_OK;
+    };
+    self.Set(CURLOPT_SOCKOPTFUNCTION, limit);
+    self.Set(CURLOPT_SOCKOPTDATA, &dead_after_ms);
+    for (const auto option : {CURLOPT_TCP_KEEPALIVE, CURLOPT_TCP_KEEPIDLE, CURLOPT_TCP_KEEPINTVL})
+      self.Set(option, 1L);
+  }
+  if (!request.unix_socket.empty()) {
+    self.Set(CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
+  }
+  if (request.method == "HEAD") {
+    self.Set(CURLOPT_NOBODY, 1L);
+  } else if (!request.body.empty() || request.method == "POST" || request.method == "PUT") {
+    self.Set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    self.Set(CURLOPT_POSTFIELDS, request.body.data());
+  }
+  self.Set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+  response.head = TRY(self.Perform(request.method, request.url, exchange, nullptr));
+  return response;
+}
+
+bool HttpClient::WasSent() const {
+  long bytes = 0;
+  return curl_easy_getinfo(implementation_->curl, CURLINFO_REQUEST_SIZE, &bytes) != CURLE_OK ||
+         bytes > 0;
+}
+
+Result<std::vector<std::string>> HttpClient::ShownCertificates(const std::string& url) {
+  constexpr long kTimeoutMs = 10'000;
+  constexpr std::string_view kField = "Cert:";
+  const OnHead on_head = [](const HttpHead&) { return true; };
+  const Sink sink = [](std::string_view) { return Result<void>(); };
+  const std::stop_token never;
+  Exchange exchange{on_head, sink, never, 0};
+  Implementation& self = *implementation_;
+  self.Begin(url, {}, nullptr, exchange);
+  self.Set(CURLOPT_PROXY, "");
+  self.Set(CURLOPT_TIMEOUT_MS, kTimeoutMs);
+  self.Set(CURLOPT_SSL_VERIFYPEER, 0L);
+  self.Set(CURLOPT_SSL_VERIFYHOST, 0L);
+  self.Set(CURLOPT_CERTINFO, 1L);
+  self.Set(CURLOPT_CONNECT_ONLY, 1L);
+  TRY(self.Perform("CONNECT", url, exchange, nullptr));
+  curl_certinfo* shown = nullptr;
+  curl_easy_getinfo(self.curl, CURLINFO_CERTINFO, &shown);
+  std::vector<std::string> certificates;
+  for (int i = 0; shown != nullptr && i < shown->num_of_certs; ++i) {
+    for (const curl_slist* field = shown->certinfo[i]; field != nullptr; field = field->next) {
+      const std::string_view text = field->data;
+      if (text.starts_with(kField)) certificates.emplace_back(text.substr(kField.size()));
+    }
+  }
+  return certificates;
+}
+
+Result<HttpHead> HttpClient::Download(const HttpDownload& download, const OnHead& on_head,
+                                      const Sink& sink, const std::stop_token& stop) {
+  Exchange exchange{on_head, sink, stop, download.max_bytes};
+  const Slist headers = TRY(ToSlist(download.headers));
+
+  Implementation& self = *implementation_;
+  self.Begin(download.url, download.trust, headers.get(), exchange);
+  if (!download.through_proxy) self.Set(CURLOPT_PROXY, "");
+  if (download.guard) {
+    exchange.curl = self.curl;
+    exchange.guard = &download.guard;
+    self.Set(CURLOPT_OPENSOCKETFUNCTION, &OnOpenSocket);
+    self.Set(CURLOPT_OPENSOCKETDATA, &exchange);
+    self.Set(CURLOPT_PREREQFUNCTION, &OnRequest);
+    self.Set(CURLOPT_PREREQDATA, &exchange);
+  }
+  self.Set(CURLOPT_FOLLOWLOCATION, 1L);
+  self.Set(CURLOPT_MAXREDIRS, static_cast<long>(download.redirects));
+  self.Set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(download.connect_timeout.count()));
+  self.Set(CURLOPT_TIMEOUT, static_cast<long>(download.timeout.count()));
+  self.Set(CURLOPT_LOW_SPEED_LIMIT, static_cast<long>(kStallSpeed));
+  self.Set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(download.stall_timeout.count()));
+  return self.Perform("GET", download.url, exchange, &download);
+}
+
+}  // namespace sf

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <utility>
+
+#include "node/base/result.h"
+#include "node/types/enum_names.h"
+
+namespace sf {
+
+/// The `reason` of an error in the API. Programs branch on these names, so a released name never
+/// changes. docs/api.md explains each.
+enum class Reason : std::uint8_t {
+  kUnset,
+
+  // Each status has a general reason.
+  kInvalid,
+  kUnauthorized,
+  kForbidden,
+  kNotFound,
+  kMethodNotAllowed,
+  kNotReady,
+  kConflict,
+  kTooLarge,
+  kTooManyRequests,
+  kInternal,
+  kUnavailable,
+  kTimeout,
+  kNoRoom,
+
+  // These say more than their status.
+  kQuotaExceeded,
+  kInError,
+  kAgentNotReady,
+  kNoMemberReady,
+  kAddressInUse,
+  kNameInUse,
+  kUpgradeNeeded,
+  kMustReplace,
+};
+
+constexpr auto NamesOf(Reason /*any*/) {
+  return std::to_array<Named<Reason>>({{Reason::kInvalid, "invalid"},
+                                       {Reason::kUnauthorized, "unauthorized"},
+                                       {Reason::kForbidden, "forbidden"},
+                                       {Reason::kNotFound, "not_found"},
+                                       {Reason::kMethodNotAllowed, "method_not_allowed"},
+                                       {Reason::kNotReady, "not_ready"},
+                                       {Reason::kConflict, "conflict"},
+                                       {Reason::kTooLarge, "too_large"},
+                                       {Reason::kTooManyRequests, "too_many_requests"},
+                                       {Reason::kInternal, "internal"},
+                                       {Reason::kUnavailable, "unavailable"},
+                                       {Reason::kTimeout, "timeout"},
+                                       {Reason::kNoRoom, "no_room"},
+                                       {Reason::kQuotaExceeded, "quota_exceeded"},
+                                       {Reason::kInError, "in_error"},
+                                       {Reason::kAgentNotReady, "agent_not_ready"},
+                                       {Reason::kNoMemberReady, "no_member_ready"},
+                                       {Reason::kAddressInUse, "address_in_use"},
+                                       {Reason::kNameInUse, "name_in_use"},
+                                       {Reason::kUpgradeNeeded, "upgrade_needed"},
+                                       {Reason::kMustReplace, "must_replace"}});
+}
+
+/// The general reason of an HTTP status.
+Reason ReasonOfStatus(int status);
+
+/// The body of an answer with this status. An error without a reason gets the general one.
+nlohmann::json ErrorBody(int status, const Error& error);
+
+/// `failure` with a reason that says more than its code: Because(kInError, Fail(…)).
+inline tl::unexpected<Error> Because(Reason reason, tl::unexpected<Error> failure) {
+  failure.value().reason = reason;
+  return failure;
+}
+
+/// `failure` with the field of the request that is at fault.
+inline tl::unexpected<Error> InField(std::string field, tl::unexpected<Error> failure) {
+  failure.value().field = std::move(field);
+  return failure;
+}
+
+/// kInvalid because of `field`. The message is the field's name, followed by the text.
+template <class... Args>
+tl::unexpected<Error> WrongField(const std::string& field, fmt::format_string<Args...> format,
+                                 Args&&... args) {
+  return InField(field, Fail(Code::kInvalid, "{} {}", field,
+                             fmt::format(format, std::forward<Args>(args)...)));
+}
+
+/// `cause` as the fault of `field`. Its message becomes "field: message".
+tl::unexpected<Error> Blame(const std::string& field, Error cause);
+
+}  // namespace sf

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/types/reach.h"
+
+#include <algorithm>
+#include <set>
+
+#include "node/base/host_name.h"
+#include "node/base/netblock.h"
+#include "node/base/text.h"
+
+namespace sf {
+namespace {
+
+constexpr std::size_t kMostEntries = 200;
+
+bool Covers(const std::string& wide, const std::string& narrow) {
+  const auto outer = Netblock::Parse(wide), inner = Netblock::Parse(narrow);
+  if (!outer && !inner) return narrow == wide || narrow.ends_with('.' + wide);
+  return outer && inner && outer->Overlaps(*inner) && outer->size() >= inner->size();
+}
+
+/// Without the entries that others include.
+Reach Shortest(const std::set<std::string>& entries) {
+  Reach reach;
+  for (const std::string& entry : entries) {
+    const auto includes = [&](const std::string& other) {
+      return other != entry && Covers(other, entry);
+    };
+    if (std::ranges::none_of(entries, includes)) reach.push_back(entry);
+  }
+  return reach.empty() ? Reach{kNoReach} : reach;
+}
+
+}  // namespace
+
+Result<Reach> ParseReach(const nlohmann::json& list) {
+  if (list.is_null()) return Reach();
+  if (!list.is_array() || list.size() > kMostEntries ||
+      !std::ranges::all_of(list, &nlohmann::json::is_string))
+    return Fail(Code::kInvalid, "reach must be null, or a list of up to {} texts", kMostEntries);
+  std::set<std::string> entries;
+  for (const std::string typed : list) {
+    std::string entry = Lowered(Trimmed(typed));
+    if (entry.starts_with("*.")) entry.erase(0, 2);
+    if (entry.ends_with('.')) entry.pop_back();
+    if (IpAddress::Parse(entry)) entry += "/32";
+    if (!IsHostName(entry) && !Netblock::Parse(entry)) {
+      return Fail(
+          Code::kInvalid,
+          "reach: '{:.80}' is neither a name like example.com, nor a netblock like 192.0.2.0/24",
+          typed);
+    }
+    entries.insert(entry);
+  }
+  return Shortest(entries);
+}
+
+nlohmann::json ReachView(const Reach& reach) {
+  if (reach.empty()) return nullptr;
+  return reach.front() == kNoReach ? Reach() : reach;
+}
+
+Reach Narrowed(const Reach& one, const Reach& other) {
+  if (one.empty() || other.empty()) return one.empty() ? other : one;
+  std::set<std::string> both;
+  for (const std::string& a : one) {
+    for (const std::string& b : other) {
+      if (Covers(a, b) || Covers(b, a)) both.insert(Covers(a, b) ? b : a);
+    }
+  }
+  return Shortest(both);
+}
+
+}  // namespace sf

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/protocols/socket_stream.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include "node/protocols/tcp_port.h"
+#include "tests/catch.h"
+
+namespace sf {
+namespace {
+
+bool Awaits(int socket, short events, int milliseconds) {
+  pollfd ready = {.fd = socket, .events = events, .revents = 0};
+  return ::poll(&ready, 1, milliseconds) > 0;
+}
+
+}  // namespace
+
+TEST_CASE("SocketStream: the end waits until the connection is made") {
+  const FileDescriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address = {};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  REQUIRE(::bind(listener.get(), reinterpret_cast<const sockaddr*>(&address), size) == 0);
+  REQUIRE(::listen(listener.get(), 0) == 0);
+  REQUIRE(::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  const std::uint16_t port = ntohs(address.sin_port);
+
+  // The queue has room for one, so the kernel lets the second one try again after a second.
+  const FileDescriptor first = ConnectTcp("127.0.0.1", port).value();
+  REQUIRE(Awaits(first.get(), POLLOUT, 1000));
+  int at_once = 0;
+  socklen_t length = sizeof at_once;
+  REQUIRE(::getsockopt(first.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, &length) == 0);
+  CHECK(at_once != 0);
+  SocketStream second(ConnectTcp("127.0.0.1", port).value(), "second");
+  REQUIRE_FALSE(Awaits(second.descriptor(), POLLOUT, 10));
+  CHECK(second.End() == false);
+
+  const FileDescriptor accepted(::accept(listener.get(), nullptr, nullptr));
+  REQUIRE(Awaits(second.descriptor(), POLLOUT, 5000));
+  CHECK(second.End() == true);
+  REQUIRE(Awaits(listener.get(), POLLIN, 1000));
+  const FileDescriptor guest(::accept(listener.get(), nullptr, nullptr));
+  REQUIRE(::send(guest.get(), "hello", 5, MSG_NOSIGNAL) == 5);
+  REQUIRE(Awaits(second.descriptor(), POLLIN, 1000));
+  std::string heard;
+  CHECK(second.Read(heard) == ByteStream::Arrival::kBytes);
+  CHECK(heard == "hello");
+}
+
+}  // namespace sf
