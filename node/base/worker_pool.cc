@@ -74,7 +74,7 @@ void WorkerPool::Run(Threads::iterator self) {
     lock.unlock();
     {
       const RequestScope scope(entry.request);
-      const ActorScope acting(entry.actor);
+      const ActorScope actor(entry.actor);
       entry.job();
     }
     entry.job = nullptr;  // Release what the job captured outside the lock.
