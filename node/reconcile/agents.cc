@@ -44,15 +44,14 @@ std::vector<AgentGuest> AgentGuests(const Desired& desired, const Actual& actual
   return guests;
 }
 
-Agents::Agents(WorkerPool& workers, store::Store& store, store::CurrentPicture& rows,
-               images::BlobFiles& blobs, BlobShelf& shelf, Settings settings)
-    : workers_(workers),
-      store_(store),
-      rows_(rows),
-      self_(settings.job.self),
-      deadline_(settings.deadline),
-      job_(std::move(settings.job), store, blobs, shelf),
-      looking_(loop_, workers, "agents", kLookTicks,
+Agents::Agents(Options options)
+    : workers_(options.workers),
+      store_(options.store),
+      rows_(options.rows),
+      self_(options.settings.job.self),
+      deadline_(options.settings.deadline),
+      job_(std::move(options.settings.job), options.store, options.blobs, options.shelf),
+      looking_(loop_, options.workers, "agents", kLookTicks,
                [this] { return [this, found = Look()] { OnLooked(found); }; }) {
   loop_.Every(kTick, [this] { Sweep(); });
   thread_ = std::thread([this] { loop_.Run(); });

@@ -55,8 +55,16 @@ class Agents {
     std::chrono::seconds deadline{};  ///< of an operation: until it begins, and until it ends
   };
 
-  Agents(WorkerPool& workers, store::Store& store, store::CurrentPicture& rows,
-         images::BlobFiles& blobs, BlobShelf& shelf, Settings settings);
+  struct Options {
+    WorkerPool& workers;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    images::BlobFiles& blobs;
+    BlobShelf& shelf;
+    Settings settings;
+  };
+
+  explicit Agents(Options options);
   /// Once the workers have stopped.
   ~Agents();
   Agents(const Agents&) = delete;

@@ -37,16 +37,24 @@ struct ShelfSettings {
 /// Thread: worker.
 class BlobShelf {
  public:
-  BlobShelf(ShelfSettings settings, store::Store& store, store::CurrentPicture& rows,
-            images::ImageCache& cache, images::BlobFiles& files, BlobCopier& copier,
-            ReadCluster cluster)
-      : settings_(std::move(settings)),
-        store_(store),
-        rows_(rows),
-        cache_(cache),
-        files_(files),
-        copier_(copier),
-        cluster_(std::move(cluster)) {}
+  struct Options {
+    ShelfSettings settings;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    images::ImageCache& cache;
+    images::BlobFiles& files;
+    BlobCopier& copier;
+    ReadCluster cluster;
+  };
+
+  explicit BlobShelf(Options options)
+      : settings_(std::move(options.settings)),
+        store_(options.store),
+        rows_(options.rows),
+        cache_(options.cache),
+        files_(options.files),
+        copier_(options.copier),
+        cluster_(std::move(options.cluster)) {}
 
   /// The file of a stored blob. Copies it from another node if it is not here. kNotReady: it is
   /// being copied, or the nodes that have it are busy. kNoCapacity. kNotFound: no node could

@@ -16,23 +16,23 @@ constexpr int kRetryTicks = 3;
 
 }  // namespace
 
-CopyKeeper::CopyKeeper(EventLoop& loop, WorkerPool& workers, store::Store& store, BlobShelf& shelf,
-                       std::size_t most_copies, WakeOther wake_other, Metrics& metrics)
-    : loop_(loop),
-      workers_(workers),
-      store_(store),
-      shelf_(shelf),
-      most_copies_(most_copies),
-      wake_other_(std::move(wake_other)),
-      looking_(loop, workers, "copies", kCopyLookTicks, [this] { return Look(); }) {
-  metrics.Gauge("shakenfist_blob_copies_under_way", "Stored blobs that this node copies just now.",
-                under_way_);
-  metrics.Gauge(
+CopyKeeper::CopyKeeper(Options options)
+    : loop_(options.loop),
+      workers_(options.workers),
+      store_(options.store),
+      shelf_(options.shelf),
+      most_copies_(options.most_copies),
+      wake_other_(std::move(options.wake_other)),
+      looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }) {
+  options.metrics.Gauge("shakenfist_blob_copies_under_way",
+                        "Stored blobs that this node copies just now.", under_way_);
+  options.metrics.Gauge(
       "shakenfist_blobs_with_too_few_copies",
       "Stored blobs of the cluster of which fewer nodes have a copy than should and could.",
       too_few_);
-  metrics.Gauge("shakenfist_blobs_out_of_reach",
-                "Stored blobs of the cluster that no node has which answers.", out_of_reach_);
+  options.metrics.Gauge("shakenfist_blobs_out_of_reach",
+                        "Stored blobs of the cluster that no node has which answers.",
+                        out_of_reach_);
 }
 
 void CopyKeeper::Wake() {

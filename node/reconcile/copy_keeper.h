@@ -28,8 +28,17 @@ class CopyKeeper {
   /// Asks another node to plan. The hint may be lost.
   using WakeOther = std::function<void(const NodeId&)>;
 
-  CopyKeeper(EventLoop& loop, WorkerPool& workers, store::Store& store, BlobShelf& shelf,
-             std::size_t most_copies, WakeOther wake_other, Metrics& metrics);
+  struct Options {
+    EventLoop& loop;
+    WorkerPool& workers;
+    store::Store& store;
+    BlobShelf& shelf;
+    std::size_t most_copies = 0;
+    WakeOther wake_other;
+    Metrics& metrics;
+  };
+
+  explicit CopyKeeper(Options options);
 
   /// Blobs, nodes or their files may have changed. Frequent calls are combined. Thread: any.
   void Wake();

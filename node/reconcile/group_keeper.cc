@@ -50,17 +50,16 @@ std::string LastingWait(const Group& group, const std::vector<Instance>& members
 
 }  // namespace
 
-GroupKeeper::GroupKeeper(EventLoop& loop, WorkerPool& workers, store::Store& store,
-                         store::CurrentPicture& rows, Steps steps, Metrics& metrics)
-    : store_(store),
-      rows_(rows),
-      steps_(std::move(steps)),
-      job_(loop, workers, "groups", kGroupTicks, [this] {
+GroupKeeper::GroupKeeper(Options options)
+    : store_(options.store),
+      rows_(options.rows),
+      steps_(std::move(options.steps)),
+      job_(options.loop, options.workers, "groups", kGroupTicks, [this] {
         return [this, soon = Pass()] {
           if (soon) job_.BeginIn(1);
         };
       }) {
-  metrics.Gauge("shakenfist_groups", "Groups, on the node that keeps them.", counts_);
+  options.metrics.Gauge("shakenfist_groups", "Groups, on the node that keeps them.", counts_);
 }
 
 void GroupKeeper::Tick(const std::optional<Tenure>& tenure) {

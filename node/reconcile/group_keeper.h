@@ -39,8 +39,16 @@ class GroupKeeper {
     std::function<std::vector<std::optional<bool>>(const std::vector<net::GuestPort>&)> are_open;
   };
 
-  GroupKeeper(EventLoop& loop, WorkerPool& workers, store::Store& store,
-              store::CurrentPicture& rows, Steps steps, Metrics& metrics);
+  struct Options {
+    EventLoop& loop;
+    WorkerPool& workers;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    Steps steps;
+    Metrics& metrics;
+  };
+
+  explicit GroupKeeper(Options options);
 
   /// Groups or members may have changed. Thread: any.
   void Wake() { job_.Wake(); }

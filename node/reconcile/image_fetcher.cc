@@ -83,20 +83,23 @@ class ImageFetcher::ProgressReport {
   int count_ = 0;
 };
 
-ImageFetcher::ImageFetcher(NodeId self, store::Store& store, images::ImageCache& cache,
-                           BlobShelf& shelf, BlobCopier& copier, Metrics& metrics)
-    : self_(std::move(self)), store_(store), cache_(cache), shelf_(shelf), copier_(copier) {
-  metrics.Counter(
+ImageFetcher::ImageFetcher(Options options)
+    : self_(std::move(options.self)),
+      store_(options.store),
+      cache_(options.cache),
+      shelf_(options.shelf),
+      copier_(options.copier) {
+  options.metrics.Counter(
       "shakenfist_image_requests_total",
       "What asking the source of an image came to; stale: it was away, and the copy "
       "here had to do.",
       "result",
       {{"fetched", fetched_}, {"confirmed", confirmed_}, {"stale", stale_}, {"failed", failed_}});
-  metrics.Counter("shakenfist_image_fetched_bytes_total", "Bytes of images had from their sources.",
-                  fetched_bytes_);
-  metrics.Gauge("shakenfist_image_cache_images", "Images in the cache of this node.",
-                [this] { return static_cast<double>(cache_.Held().size()); });
-  metrics.Gauge("shakenfist_image_cache_bytes", "What their files take up.", [this] {
+  options.metrics.Counter("shakenfist_image_fetched_bytes_total",
+                          "Bytes of images had from their sources.", fetched_bytes_);
+  options.metrics.Gauge("shakenfist_image_cache_images", "Images in the cache of this node.",
+                        [this] { return static_cast<double>(cache_.Held().size()); });
+  options.metrics.Gauge("shakenfist_image_cache_bytes", "What their files take up.", [this] {
     std::uint64_t bytes = 0;
     for (const images::ImageRecord& image : cache_.Held()) bytes += image.file_bytes;
     return static_cast<double>(bytes);

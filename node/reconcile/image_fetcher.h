@@ -24,8 +24,16 @@ namespace sf::reconcile {
 /// Thread: worker.
 class ImageFetcher {
  public:
-  ImageFetcher(NodeId self, store::Store& store, images::ImageCache& cache, BlobShelf& shelf,
-               BlobCopier& copier, Metrics& metrics);
+  struct Options {
+    NodeId self;
+    store::Store& store;
+    images::ImageCache& cache;
+    BlobShelf& shelf;
+    BlobCopier& copier;
+    Metrics& metrics;
+  };
+
+  explicit ImageFetcher(Options options);
 
   /// An Error means that the result could not be recorded, or that the fetch was stopped.
   /// kNotReady: other nodes are fetching it, so try again.

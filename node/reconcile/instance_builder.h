@@ -57,20 +57,30 @@ struct HostSettings {
 /// Thread: worker, one job per instance at a time.
 class InstanceBuilder {
  public:
-  InstanceBuilder(HostSettings settings, store::Store& store, store::CurrentPicture& rows,
-                  images::ImageCache& cache, BlobShelf& shelf, Disposal& disposal,
-                  compute::Hypervisor& hypervisor, Plugs plugs, const Templates& templates,
-                  Metrics& metrics)
-      : settings_(std::move(settings)),
-        store_(store),
-        rows_(rows),
-        cache_(cache),
-        shelf_(shelf),
-        disposal_(disposal),
-        hypervisor_(hypervisor),
-        plugs_(std::move(plugs)),
-        templates_(templates),
-        metrics_(metrics) {}
+  struct Options {
+    HostSettings settings;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    images::ImageCache& cache;
+    BlobShelf& shelf;
+    Disposal& disposal;
+    compute::Hypervisor& hypervisor;
+    Plugs plugs;
+    const Templates& templates;
+    Metrics& metrics;
+  };
+
+  explicit InstanceBuilder(Options options)
+      : settings_(std::move(options.settings)),
+        store_(options.store),
+        rows_(options.rows),
+        cache_(options.cache),
+        shelf_(options.shelf),
+        disposal_(options.disposal),
+        hypervisor_(options.hypervisor),
+        plugs_(std::move(options.plugs)),
+        templates_(options.templates),
+        metrics_(options.metrics) {}
 
   /// In the end, the row is created, in error, or in a state that its owner has caused meanwhile.
   /// An Error means that the result could not be recorded, and the next pass tries again.

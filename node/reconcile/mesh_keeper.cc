@@ -63,35 +63,33 @@ constexpr auto kSoon = 3s;
 
 }  // namespace
 
-MeshKeeper::MeshKeeper(NodeId self, EventLoop& loop, WorkerPool& workers,
-                       store::CurrentPicture& rows, const Templates& templates, ReadCluster cluster,
-                       net::MeshSettings settings, Metrics& metrics)
-    : self_(std::move(self)),
-      loop_(loop),
-      rows_(rows),
-      guard_(settings, templates),
-      nics_(settings.cluster_id, templates),
-      encryption_(self_, settings),
-      cluster_(std::move(cluster)),
-      mesh_(std::move(settings)),
-      job_(loop, workers, "meshes", kMeshTicks,
+MeshKeeper::MeshKeeper(Options options)
+    : self_(std::move(options.self)),
+      loop_(options.loop),
+      rows_(options.rows),
+      guard_(options.settings, options.templates),
+      nics_(options.settings.cluster_id, options.templates),
+      encryption_(self_, options.settings),
+      cluster_(std::move(options.cluster)),
+      mesh_(std::move(options.settings)),
+      job_(options.loop, options.workers, "meshes", kMeshTicks,
            [this] { return [this, pass = Keep()] { OnKept(pass); }; }),
-      filters_job_(loop, workers, "filters", kMeshTicks, [this] {
+      filters_job_(options.loop, options.workers, "filters", kMeshTicks, [this] {
         return [this, restored = RestoreFilters()] {
           if (!restored) job_.Begin();
         };
       }) {
   WatchFilters();
-  metrics.Counter(
+  options.metrics.Counter(
       "shakenfist_mesh_dropped_packets_total",
       "Packets to the mesh port that were dropped, because no node had sent them, or in clear.",
       [this] { return guard_.dropped(); });
-  metrics.Gauge("shakenfist_mesh_encrypted",
-                "1 if this node sends and accepts only encrypted frames.",
-                [this] { return encrypted_.Read()->stage == net::Encryption::kOnly; });
-  metrics.Gauge("shakenfist_mesh_encryption_problem",
-                "1 if WireGuard does not lead to all living nodes.",
-                [this] { return !encrypted_.Read()->problem.empty(); });
+  options.metrics.Gauge("shakenfist_mesh_encrypted",
+                        "1 if this node sends and accepts only encrypted frames.",
+                        [this] { return encrypted_.Read()->stage == net::Encryption::kOnly; });
+  options.metrics.Gauge("shakenfist_mesh_encryption_problem",
+                        "1 if WireGuard does not lead to all living nodes.",
+                        [this] { return !encrypted_.Read()->problem.empty(); });
 }
 
 void MeshKeeper::Describe(NodeRecord& node) {

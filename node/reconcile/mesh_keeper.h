@@ -36,9 +36,18 @@ namespace sf::reconcile {
 /// Thread: loop, but for Wake() and Join(). Invariant: one pass at a time.
 class MeshKeeper {
  public:
-  MeshKeeper(NodeId self, EventLoop& loop, WorkerPool& workers, store::CurrentPicture& rows,
-             const Templates& templates, ReadCluster cluster, net::MeshSettings settings,
-             Metrics& metrics);
+  struct Options {
+    NodeId self;
+    EventLoop& loop;
+    WorkerPool& workers;
+    store::CurrentPicture& rows;
+    const Templates& templates;
+    ReadCluster cluster;
+    net::MeshSettings settings;
+    Metrics& metrics;
+  };
+
+  explicit MeshKeeper(Options options);
 
   /// Networks or NICs may have changed. Thread: any.
   void Wake() { job_.Wake(); }

@@ -51,34 +51,33 @@ std::set<IpAddress> Resolve(const std::string& host) {
 
 }  // namespace
 
-NetworkServices::NetworkServices(EventLoop& loop, WorkerPool& workers, store::CurrentPicture& rows,
-                                 const Templates& templates, ServicesSettings settings,
-                                 Metrics& metrics, store::EventStore& events, OnCapable on_capable)
-    : loop_(loop),
-      workers_(workers),
-      rows_(rows),
-      templates_(templates),
-      events_(events),
-      settings_(std::move(settings)),
-      on_capable_(std::move(on_capable)),
+NetworkServices::NetworkServices(Options options)
+    : loop_(options.loop),
+      workers_(options.workers),
+      rows_(options.rows),
+      templates_(options.templates),
+      events_(options.events),
+      settings_(std::move(options.settings)),
+      on_capable_(std::move(options.on_capable)),
       mesh_(settings_.mesh),
       docker_(settings_.docker_socket, settings_.mesh.cluster_id),
       folder_(settings_.folder),
-      job_(loop, workers, "services", kServicesTicks,
+      job_(options.loop, options.workers, "services", kServicesTicks,
            [this] { return [this, passed = Pass()] { OnPassed(passed); }; }) {
-  metrics.Gauge("shakenfist_network_services_networks", "Networks that this node serves.",
-                networks_served_);
-  metrics.Gauge("shakenfist_network_services_failed_networks",
-                "Networks that this node is to serve and cannot.", networks_failed_);
-  metrics.Gauge("shakenfist_dhcp_hosts", "Guests for whom this node has an address by DHCP.",
-                dhcp_hosts_);
-  metrics.Gauge("shakenfist_published_ports", "Ports of instances that this node makes reachable.",
-                ports_published_);
-  metrics.Counter("shakenfist_dnsmasq_restarts_total",
-                  "Times that a dnsmasq of this node had to be started again.", dnsmasq_restarts_);
-  metrics.Counter("shakenfist_guest_flows_refused_total",
-                  "Packets that would have begun more than GUEST_FLOWS flows of a guest.",
-                  over_cap_);
+  options.metrics.Gauge("shakenfist_network_services_networks", "Networks that this node serves.",
+                        networks_served_);
+  options.metrics.Gauge("shakenfist_network_services_failed_networks",
+                        "Networks that this node is to serve and cannot.", networks_failed_);
+  options.metrics.Gauge("shakenfist_dhcp_hosts",
+                        "Guests for whom this node has an address by DHCP.", dhcp_hosts_);
+  options.metrics.Gauge("shakenfist_published_ports",
+                        "Ports of instances that this node makes reachable.", ports_published_);
+  options.metrics.Counter("shakenfist_dnsmasq_restarts_total",
+                          "Times that a dnsmasq of this node had to be started again.",
+                          dnsmasq_restarts_);
+  options.metrics.Counter("shakenfist_guest_flows_refused_total",
+                          "Packets that would have begun more than GUEST_FLOWS flows of a guest.",
+                          over_cap_);
 }
 
 void NetworkServices::Tick(const Duty& duty) {

@@ -63,9 +63,18 @@ class NetworkServices {
   /// Called on the loop with whether this host could serve: Docker answers and has the image.
   using OnCapable = std::function<void(bool)>;
 
-  NetworkServices(EventLoop& loop, WorkerPool& workers, store::CurrentPicture& rows,
-                  const Templates& templates, ServicesSettings settings, Metrics& metrics,
-                  store::EventStore& events, OnCapable on_capable);
+  struct Options {
+    EventLoop& loop;
+    WorkerPool& workers;
+    store::CurrentPicture& rows;
+    const Templates& templates;
+    ServicesSettings settings;
+    Metrics& metrics;
+    store::EventStore& events;
+    OnCapable on_capable;
+  };
+
+  explicit NetworkServices(Options options);
 
   /// The output of ping(8) for `address`, run inside `network`. kNotReady if this node does not
   /// serve it. Thread: HTTP (blocks, usually for at most three seconds).

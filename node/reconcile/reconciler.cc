@@ -74,38 +74,35 @@ bool TakesLeave(const Action& action, const store::Picture& rows) {
 
 }  // namespace
 
-Reconciler::Reconciler(EventLoop& loop, WorkerPool& workers, store::Store& store,
-                       store::CurrentPicture& rows, compute::Hypervisor& hypervisor,
-                       images::ImageCache& cache, InstanceBuilder& builder, Disposal& disposal,
-                       ImageFetcher& fetcher, SnapshotTaker& snapshot_taker, HostSettings settings,
-                       JobLimits limits, Metrics& metrics, Report report)
-    : loop_(loop),
-      workers_(workers),
-      store_(store),
-      rows_(rows),
-      hypervisor_(hypervisor),
-      cache_(cache),
-      builder_(builder),
-      disposal_(disposal),
-      fetcher_(fetcher),
-      snapshot_taker_(snapshot_taker),
-      settings_(std::move(settings)),
-      limits_(limits),
-      report_(std::move(report)),
-      gathering_(loop, workers, "reconcile", kPeriodTicks,
+Reconciler::Reconciler(Options options)
+    : loop_(options.loop),
+      workers_(options.workers),
+      store_(options.store),
+      rows_(options.rows),
+      hypervisor_(options.hypervisor),
+      cache_(options.cache),
+      builder_(options.builder),
+      disposal_(options.disposal),
+      fetcher_(options.fetcher),
+      snapshot_taker_(options.snapshot_taker),
+      settings_(std::move(options.settings)),
+      limits_(options.limits),
+      report_(std::move(options.report)),
+      gathering_(options.loop, options.workers, "reconcile", kPeriodTicks,
                  [this] { return [this, found = Gather()] { OnGathered(found); }; }) {
-  metrics.Counter(
+  options.metrics.Counter(
       "shakenfist_reconcile_passes_total",
       "Comparisons of what there is with what should be; failed: not all of it could be read.",
       "result", {{"planned", passes_}, {"failed", passes_failed_}});
-  metrics.Histogram("shakenfist_reconcile_pass_seconds", "Time that each of them took.",
-                    passes_took_);
-  metrics.Counter("shakenfist_reconcile_actions_total",
-                  "What was done to close the difference, by how it ended; early and failed are "
-                  "tried again.",
-                  actions_);
-  metrics.Histogram("shakenfist_reconcile_action_seconds", "Time that each action took.",
-                    actions_took_);
+  options.metrics.Histogram("shakenfist_reconcile_pass_seconds", "Time that each of them took.",
+                            passes_took_);
+  options.metrics.Counter(
+      "shakenfist_reconcile_actions_total",
+      "What was done to close the difference, by how it ended; early and failed are "
+      "tried again.",
+      actions_);
+  options.metrics.Histogram("shakenfist_reconcile_action_seconds", "Time that each action took.",
+                            actions_took_);
 }
 
 void Reconciler::Stop() {

@@ -50,10 +50,24 @@ class Reconciler {
   /// Called on the loop with the findings of each pass, to announce them.
   using Report = std::function<void(const Desired& desired, const Actual& actual)>;
 
-  Reconciler(EventLoop& loop, WorkerPool& workers, store::Store& store, store::CurrentPicture& rows,
-             compute::Hypervisor& hypervisor, images::ImageCache& cache, InstanceBuilder& builder,
-             Disposal& disposal, ImageFetcher& fetcher, SnapshotTaker& snapshot_taker,
-             HostSettings settings, JobLimits limits, Metrics& metrics, Report report);
+  struct Options {
+    EventLoop& loop;
+    WorkerPool& workers;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    compute::Hypervisor& hypervisor;
+    images::ImageCache& cache;
+    InstanceBuilder& builder;
+    Disposal& disposal;
+    ImageFetcher& fetcher;
+    SnapshotTaker& snapshot_taker;
+    HostSettings settings;
+    JobLimits limits;
+    Metrics& metrics;
+    Report report;
+  };
+
+  explicit Reconciler(Options options);
 
   /// Something may have changed. Thread: any.
   void Wake() { gathering_.Wake(); }

@@ -31,17 +31,26 @@ namespace sf::reconcile {
 /// Thread: worker, one job per instance at a time.
 class SnapshotTaker {
  public:
-  SnapshotTaker(HostSettings settings, std::uint64_t reserve_bytes, BlobShelf& shelf,
-                store::Store& store, compute::Hypervisor& hypervisor, images::BlobFiles& blobs,
-                const Templates& templates, Metrics& metrics)
-      : settings_(std::move(settings)),
-        reserve_bytes_(reserve_bytes),
-        shelf_(shelf),
-        store_(store),
-        hypervisor_(hypervisor),
-        blobs_(blobs),
-        templates_(templates),
-        metrics_(metrics) {}
+  struct Options {
+    HostSettings settings;
+    std::uint64_t reserve_bytes = 0;
+    BlobShelf& shelf;
+    store::Store& store;
+    compute::Hypervisor& hypervisor;
+    images::BlobFiles& blobs;
+    const Templates& templates;
+    Metrics& metrics;
+  };
+
+  explicit SnapshotTaker(Options options)
+      : settings_(std::move(options.settings)),
+        reserve_bytes_(options.reserve_bytes),
+        shelf_(options.shelf),
+        store_(options.store),
+        hypervisor_(options.hypervisor),
+        blobs_(options.blobs),
+        templates_(options.templates),
+        metrics_(options.metrics) {}
 
   /// In the end, all of them are done or in error. `running`: the state when the plan was made. If
   /// it has changed, nothing is done, and the next plan decides. An Error means that the result

@@ -47,19 +47,28 @@ class LocalInstances {
   /// The addresses that this host has at the moment.
   using OwnAddresses = std::function<std::set<std::string>()>;
 
-  /// `screen_host`: the address of this node at which viewers find the screens.
-  LocalInstances(NodeId self, std::filesystem::path instances_folder, std::string screen_host,
-                 store::Store& store, compute::Hypervisor& hypervisor, images::BlobFiles& blobs,
-                 WorkerPool& workers, Prepare prepare, OwnAddresses own_addresses)
-      : self_(std::move(self)),
-        folder_(std::move(instances_folder)),
-        screen_host_(std::move(screen_host)),
-        store_(store),
-        hypervisor_(hypervisor),
-        blobs_(blobs),
-        workers_(workers),
-        prepare_(std::move(prepare)),
-        own_addresses_(std::move(own_addresses)) {}
+  struct Options {
+    NodeId self;
+    std::filesystem::path instances_folder;
+    std::string screen_host;  ///< the address of this node at which viewers find the screens
+    store::Store& store;
+    compute::Hypervisor& hypervisor;
+    images::BlobFiles& blobs;
+    WorkerPool& workers;
+    Prepare prepare;
+    OwnAddresses own_addresses;
+  };
+
+  explicit LocalInstances(Options options)
+      : self_(std::move(options.self)),
+        folder_(std::move(options.instances_folder)),
+        screen_host_(std::move(options.screen_host)),
+        store_(options.store),
+        hypervisor_(options.hypervisor),
+        blobs_(options.blobs),
+        workers_(options.workers),
+        prepare_(std::move(options.prepare)),
+        own_addresses_(std::move(options.own_addresses)) {}
 
   Result<void> ChangePower(const Instance& instance, const PowerCall& power);
   Result<std::string> ReadConsole(const Instance& instance, std::int64_t length);

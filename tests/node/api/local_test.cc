@@ -13,8 +13,15 @@ TEST_CASE("LocalInstances: the error for a screen on loopback says what to do") 
   WorkerPool workers(1, 1);
   images::BlobFiles blobs("/nowhere");
   const auto own = [] { return std::set<std::string>{"127.0.0.1", "192.0.2.1"}; };
-  LocalInstances local(NodeId("n1"), "/nowhere", "127.0.0.1", store, hypervisor, blobs, workers, {},
-                       own);
+  LocalInstances local({.self = NodeId("n1"),
+                        .instances_folder = "/nowhere",
+                        .screen_host = "127.0.0.1",
+                        .store = store,
+                        .hypervisor = hypervisor,
+                        .blobs = blobs,
+                        .workers = workers,
+                        .prepare = {},
+                        .own_addresses = own});
   const auto refused = local.OpenScreen({}, "192.0.2.9");
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kConflict);
