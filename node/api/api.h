@@ -49,6 +49,7 @@ struct ApiOptions {
   const compute::UsageHistory& usage;
   /// Figures of this node's processes, by name.
   std::function<Result<std::map<std::string, double>>()> processes = {};
+  ReadHealthValues health_values = {};
 };
 
 /// All that a handler can use.
@@ -61,7 +62,7 @@ struct Context : ApiOptions {
   NodeTokens node_tokens{self, keys};
   Forward forward{node_tokens, cluster, authorities, forwards};
   Streams streams{store, self, keys, cluster, local, forward, connect};
-  Health health{metrics};
+  Health health{health_values};
   Slots arriving_uploads{forwards};
   Slots downloads{(forwards + 1) / 2};
   Slots copies{(forwards + 3) / 4};  ///< of blobs, to other nodes

@@ -79,6 +79,11 @@ class Router {
   /// Whether the route of this request takes the body as bytes, in pieces.
   bool StreamsBody(const http::Request& request) const;
 
+  /// Calls since the start, by method, route and status.
+  const ByLabels<Count>& answers() const { return answers_; }
+  /// Their durations, by method and route.
+  const ByLabels<Durations>& took() const { return took_; }
+
  private:
   struct Entry {
     Route route;

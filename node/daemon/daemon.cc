@@ -101,7 +101,7 @@ void Daemon::AddMetrics() {
   core_.store->database.AddMetrics(core_.metrics);
   core_.rows.AddMetrics(core_.metrics);
   core_.metrics.Gauge("shakenfist_database_writable",
-                      "Whether the last heartbeat could be written.", writable_);
+                      "Whether the last heartbeat could be written.", core_.database_writable);
   AddHostMetrics(core_.metrics, core_.config, core_.cluster_id, *core_.accelerator);
 }
 

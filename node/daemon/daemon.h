@@ -75,7 +75,6 @@ class Daemon {
   GuestParts guests_{core_, files_, networks_, std::bind_front(&Daemon::Report, this)};
   ApiParts front_{core_, files_, networks_, guests_, wake_};
 
-  Count writable_ = 1;
   std::atomic<double> ram_ratio_ = 0;  ///< see RamRatio()
   std::atomic<std::int64_t> overhead_mb_ = 0;
   reconcile::LeaseWatch leases_;                ///< of the job that writes heartbeats

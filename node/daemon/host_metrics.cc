@@ -77,6 +77,19 @@ double MemoryField(std::string_view name) {
   return kib * 1024;
 }
 
+double MemoryBytes() { return MemoryField("MemTotal:"); }
+double AvailableMemoryBytes() { return MemoryField("MemAvailable:"); }
+
+double LoadAverage() {
+  double load = 0;
+  ::getloadavg(&load, 1);
+  return load;
+}
+
+double ReserveBytes(const Config& config) {
+  return std::ldexp(static_cast<double>(config.disk_reserve_gib), 30);
+}
+
 void AddProcess(Metrics& metrics) {
   constexpr int kVirtualBytes = 23;
   constexpr int kResidentPages = 24;
@@ -113,16 +126,10 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
                 [config, cluster_id] { return IsBackupDue(config, cluster_id) ? 1 : 0; });
   metrics.Gauge("shakenfist_host_cpus", "Processors of the host.",
                 [] { return std::thread::hardware_concurrency(); });
-  metrics.Gauge("shakenfist_host_load", "Its load average over a minute.", [] {
-    double load = 0;
-    ::getloadavg(&load, 1);
-    return load;
-  });
-  metrics.Gauge("shakenfist_host_memory_bytes", "Memory of the host.",
-                [] { return MemoryField("MemTotal:"); });
+  metrics.Gauge("shakenfist_host_load", "Its load average over a minute.", LoadAverage);
+  metrics.Gauge("shakenfist_host_memory_bytes", "Memory of the host.", MemoryBytes);
   metrics.Gauge("shakenfist_host_memory_available_bytes",
-                "The part of it that programs can still take.",
-                [] { return MemoryField("MemAvailable:"); });
+                "The part of it that programs can still take.", AvailableMemoryBytes);
   AddProcess(metrics);
   metrics.AddSteps();
   const auto disk = [&](const char* name, const char* help, auto figure) {
@@ -135,9 +142,23 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
        &compute::DiskSpace::free_bytes);
   disk("shakenfist_storage_size_bytes", "The disk of STORAGE_PATH, all of it.",
        &compute::DiskSpace::total_bytes);
-  metrics.Gauge(
-      "shakenfist_storage_reserve_bytes", "What is to be left there: DISK_RESERVE.",
-      [bytes = std::ldexp(static_cast<double>(config.disk_reserve_gib), 30)] { return bytes; });
+  metrics.Gauge("shakenfist_storage_reserve_bytes", "What is to be left there: DISK_RESERVE.",
+                [bytes = ReserveBytes(config)] { return bytes; });
+}
+
+api::HealthValues::Host ReadHostValues(const Config& config, const std::string& cluster_id,
+                                       const compute::Accelerator& accelerator) {
+  api::HealthValues::Host host{.cpus = std::thread::hardware_concurrency(),
+                               .load = LoadAverage(),
+                               .memory_bytes = MemoryBytes(),
+                               .memory_available_bytes = AvailableMemoryBytes(),
+                               .storage_reserve_bytes = ReserveBytes(config),
+                               .emulated = accelerator.type() == compute::VirtType::kQemu &&
+                                           config.virt_type != VirtTypeChoice::kQemu,
+                               .backup_missing = IsBackupDue(config, cluster_id)};
+  if (const auto space = compute::ReadDiskSpace(config.storage_path))
+    host.storage_free_bytes = static_cast<double>(space->free_bytes);
+  return host;
 }
 
 }  // namespace sf

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "compute/kvm_probe.h"
+#include "node/api/routes/health.h"
 #include "node/base/metrics.h"
 #include "node/options/config.h"
 
@@ -11,5 +12,9 @@ namespace sf {
 /// space on the disk for instances.
 void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& cluster_id,
                     const compute::Accelerator& accelerator);
+
+/// The values of this host that tell about its health.
+api::HealthValues::Host ReadHostValues(const Config& config, const std::string& cluster_id,
+                                       const compute::Accelerator& accelerator);
 
 }  // namespace sf

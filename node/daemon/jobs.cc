@@ -54,7 +54,7 @@ void Daemon::Heartbeat() {
     done = core_.store->nodes.Register(node);
     log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
   }
-  writable_ = done ? 1 : 0;
+  core_.database_writable = done ? 1 : 0;
   if (!done) log::Warn("no heartbeat error={}", done.error().message);
   core_.loop.Post([this, limit = ToAmounts(node.limit)] { core_.cluster->SetLimit(limit); });
   LookAtRows();

@@ -5,10 +5,36 @@
 #include "node/api/group_members.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/daemon/host_metrics.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
 
 namespace sf {
+namespace {
+
+api::HealthValues ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
+                             const GuestParts& guests, const api::Router& router) {
+  const auto cluster = core.cluster ? *core.cluster->figures() : ClusterFigures();
+  api::HealthValues values{.database = {.up = !core.rows.away(),
+                                        .writable = core.database_writable != 0,
+                                        .hosts = core.store->database.host_count(),
+                                        .replicas = core.store->database.replicas()},
+                           .networks = {.serving = cluster.serving,
+                                        .capable = cluster.role.ready,
+                                        .failed = networks.services.networks_failed(),
+                                        .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
+                                        .mesh_encrypted = networks.meshes.IsEncrypted()},
+                           .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
+                           .calls = api::CountCalls(router.answers(), router.took()),
+                           .passes = guests.reconciler.passes(),
+                           .blobs_out_of_reach = files.copies.out_of_reach(),
+                           .lost_found_entries = files.disposal.entries()};
+  if (const http::TlsServer* const tls = core.certificates->server())
+    values.certificate_expires = tls->expires();
+  return values;
+}
+
+}  // namespace
 
 FileParts::FileParts(Core& core, const api::Wake& wake)
     : blobs(core.config.storage_path / "blobs"),
@@ -153,7 +179,11 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .ping = std::bind_front(&reconcile::NetworkServices::Ping, &networks.services),
            .connect = std::bind_front(&reconcile::NetworkServices::Connect, &networks.services),
            .usage = guests.usage,
-           .processes = [&core] { return compute::MeasureProcesses(core.cluster_id); }}),
+           .processes = [&core] { return compute::MeasureProcesses(core.cluster_id); },
+           .health_values =
+               [this, &core, &files, &networks, &guests] {
+                 return ReadHealth(core, files, networks, guests, api.router);
+               }}),
       groups({.loop = core.loop,
               .workers = core.workers,
               .store = *core.store,

@@ -42,6 +42,7 @@ struct Core : Ground {
   const reconcile::JobLimits limits{.builds = config.builds_in_flight};
   WorkerPool workers{limits.threads(), /*waiting jobs*/ 10'000};
   Published<KeyRing> keys;           ///< in use; written by the job that writes heartbeats
+  Count database_writable = 1;       ///< whether the last heartbeat could be written
   std::unique_ptr<Cluster> cluster;  ///< null until the node joins, which is the last step
 
   const ReadCluster view = [this] {

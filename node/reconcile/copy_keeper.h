@@ -48,6 +48,9 @@ class CopyKeeper {
   /// Begins no new copies, and ends those in progress.
   void Stop();
 
+  /// Stored blobs of the cluster whose nodes are all away.
+  std::uint64_t out_of_reach() const { return out_of_reach_; }  // any
+
  private:
   /// The last failure to copy a blob. It is not retried at once, so that other blobs get their
   /// turn.

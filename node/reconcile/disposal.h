@@ -55,6 +55,9 @@ class Disposal {
 
   Result<void> Age(std::chrono::seconds elapsed) const { return lost_found_.Age(elapsed); }
 
+  /// The number of entries in lost-found.
+  std::uint64_t entries() const { return entries_; }  // any
+
  private:
   void Announce(const images::LostEntry& entry, const std::string& message) const;
 

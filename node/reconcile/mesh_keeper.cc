@@ -86,7 +86,7 @@ MeshKeeper::MeshKeeper(Options options)
       [this] { return guard_.dropped(); });
   options.metrics.Gauge("shakenfist_mesh_encrypted",
                         "1 if this node sends and accepts only encrypted frames.",
-                        [this] { return encrypted_.Read()->stage == net::Encryption::kOnly; });
+                        [this] { return IsEncrypted(); });
   options.metrics.Gauge("shakenfist_mesh_encryption_problem",
                         "1 if WireGuard does not lead to all living nodes.",
                         [this] { return !encrypted_.Read()->problem.empty(); });

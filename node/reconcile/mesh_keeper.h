@@ -79,6 +79,9 @@ class MeshKeeper {
   /// until the next call. Thread: worker.
   Result<void> LetMembersSend(const store::Picture& rows, std::optional<std::chrono::seconds> time);
 
+  /// Whether this node sends and accepts only encrypted frames.
+  bool IsEncrypted() const { return encrypted_.Read()->stage == net::Encryption::kOnly; }  // any
+
  private:
   using Clock = store::CurrentPicture::Clock;
 

@@ -102,6 +102,10 @@ class NetworkServices {
   /// Stops serving, so that two nodes never answer at the same time, and then calls `done`.
   void Stop(std::function<void()> done);
 
+  /// Networks that this node is to serve and cannot.
+  std::uint64_t networks_failed() const { return networks_failed_; }    // any
+  std::uint64_t dnsmasq_restarts() const { return dnsmasq_restarts_; }  // any
+
  private:
   void SayUntil(net::BootTime deadline);
   Result<void> Pass();  // worker

@@ -77,6 +77,9 @@ class Reconciler {
   /// Begins no new jobs, and ends downloads. The pool's Stop() waits for running jobs.
   void Stop();
 
+  /// The passes since the start that made a plan.
+  std::uint64_t passes() const { return passes_; }  // any
+
  private:
   struct Comparison {
     Desired desired;

@@ -3,12 +3,14 @@
 
 #include <fmt/format.h>
 
-#include <ctime>
+#include <algorithm>
+#include <string>
 
 namespace sf::api {
 namespace {
 
 using namespace std::chrono_literals;
+using nlohmann::json;
 
 constexpr Condition kConditions[] = {
     {"NodeDown",
@@ -55,10 +57,6 @@ constexpr Condition kConditions[] = {
     {"ApiSlow", "Look at the load of the node, and at that of the database."},
 };
 
-auto With(const char* label, const char* value) {
-  return [=](const Labels& labels) { return labels.at(label) == value; };
-}
-
 /// Transfers take as long as their bytes do.
 bool IsQuickRoute(const Labels& labels) {
   const std::string& route = labels.at("route");
@@ -70,112 +68,158 @@ bool IsFailure(const Labels& labels) {
   return labels.at("status").starts_with('5') && labels.at("status") != "507";
 }
 
+bool IsOften(std::uint64_t bad_calls, std::uint64_t calls) {
+  return bad_calls > thresholds::kBadCalls &&
+         static_cast<double>(bad_calls) > thresholds::kBadCallShare * static_cast<double>(calls);
+}
+
+/// The problems that show in the present values.
+json ProblemsOf(const HealthValues& is) {
+  constexpr double kGib = 1 << 30;
+  json problems = json::object();
+  if (!is.database.up) {
+    problems["DatabaseAway"] = "the database does not answer";
+  } else if (!is.database.writable) {
+    problems["DatabaseAway"] = "the database takes no changes";
+  }
+  if (is.database.replicas > 0 && is.database.replicas < is.database.hosts) {
+    problems["DatabaseCopyMissing"] = fmt::format("{} of {} copies of the database are connected",
+                                                  is.database.replicas, is.database.hosts);
+  }
+  if (is.networks.failed > 0) {
+    problems["NetworksNotServed"] =
+        fmt::format("networks without DHCP, DNS or NAT: {}", is.networks.failed);
+  }
+  if (is.blobs_out_of_reach > 0) {
+    problems["BlobsOutOfReach"] =
+        fmt::format("uploads or snapshots whose nodes are all away: {}", is.blobs_out_of_reach);
+  }
+  const std::optional<double> free_bytes = is.host.storage_free_bytes;
+  if (free_bytes && *free_bytes < is.host.storage_reserve_bytes) {
+    problems["DiskReserve"] =
+        fmt::format("{:.1f} GB of disk are free, less than DISK_RESERVE", *free_bytes / kGib);
+  }
+  if (is.lost_found_entries > 0) {
+    problems["FilesSetAside"] =
+        fmt::format("disks or files in lost-found: {}", is.lost_found_entries);
+  }
+  if (is.host.emulated) problems["GuestsEmulated"] = "KVM does not work, so guests are emulated";
+  if (is.certificate_expires) {
+    const auto left = *is.certificate_expires - std::chrono::system_clock::now();
+    if (left < 0s) {
+      problems["CertificateExpires"] = "its certificate has expired";
+    } else if (left < thresholds::kCertificateLeft) {
+      problems["CertificateExpires"] =
+          fmt::format("its certificate expires in {} days",
+                      std::chrono::round<std::chrono::days>(left).count());
+    }
+  }
+  return problems;
+}
+
+/// Clients and nodes of other releases read these names, and expect numbers.
+json FiguresOf(const HealthValues& is) {
+  const auto number = [](auto value) { return static_cast<double>(value); };
+  const std::chrono::duration<double> expiry =
+      is.certificate_expires.value_or(std::chrono::system_clock::time_point()).time_since_epoch();
+  const std::optional<double> free_bytes = is.host.storage_free_bytes;
+  return {{"api_certificate_expiry_timestamp_seconds", expiry.count()},
+          {"api_requests_total", number(is.calls.all)},
+          {"backup_missing", number(is.host.backup_missing)},
+          {"blobs_out_of_reach", number(is.blobs_out_of_reach)},
+          {"database_hosts", number(is.database.hosts)},
+          {"database_replicas", number(is.database.replicas)},
+          {"database_up", number(is.database.up)},
+          {"database_writable", number(is.database.writable)},
+          {"dnsmasq_restarts_total", number(is.networks.dnsmasq_restarts)},
+          {"emulated", number(is.host.emulated)},
+          {"failed_calls", number(is.calls.failed)},
+          {"host_cpus", number(is.host.cpus)},
+          {"host_load", is.host.load},
+          {"host_memory_available_bytes", is.host.memory_available_bytes},
+          {"host_memory_bytes", is.host.memory_bytes},
+          {"lost_found_entries", number(is.lost_found_entries)},
+          {"mesh_encrypted", number(is.networks.mesh_encrypted)},
+          {"network_services_capable", number(is.networks.capable)},
+          {"network_services_failed_networks", number(is.networks.failed)},
+          {"network_services_serving", number(is.networks.serving)},
+          {"passes", number(is.passes)},
+          {"quick_calls", number(is.calls.timed - is.calls.slow)},
+          {"storage_free_bytes", free_bytes ? json(*free_bytes) : json()},
+          {"storage_reserve_bytes", is.host.storage_reserve_bytes},
+          {"timed_calls", number(is.calls.timed)}};
+}
+
+/// By how much a total has grown. Another thread may have taken `then` just after `now` was read.
+std::uint64_t Growth(std::uint64_t then, std::uint64_t now) { return now - std::min(then, now); }
+
 }  // namespace
 
 std::span<const Condition> Conditions() { return kConditions; }
 
-Health::Figures Health::Read() const {
-  Figures figures;
-  const auto read = [&](const char* key, const std::string& name, const auto&... how) {
-    figures[key] = metrics_.Sum("shakenfist_" + name, how...).value_or(0);
-  };
-  for (const char* const name : {"database_up",
-                                 "database_writable",
-                                 "database_hosts",
-                                 "database_replicas",
-                                 "network_services_serving",
-                                 "network_services_capable",
-                                 "network_services_failed_networks",
-                                 "dnsmasq_restarts_total",
-                                 "storage_free_bytes",
-                                 "storage_reserve_bytes",
-                                 "blobs_out_of_reach",
-                                 "lost_found_entries",
-                                 "backup_missing",
-                                 "api_certificate_expiry_timestamp_seconds",
-                                 "host_cpus",
-                                 "host_load",
-                                 "host_memory_bytes",
-                                 "host_memory_available_bytes",
-                                 "mesh_encrypted",
-                                 "api_requests_total"}) {
-    read(name, name);
-  }
-  read("emulated", "emulation", With("reason", "no_kvm"));
-  read("passes", "reconcile_passes_total", With("result", "planned"));
-  read("failed_calls", "api_requests_total", IsFailure);
-  read("timed_calls", "api_request_seconds", IsQuickRoute);
-  read("quick_calls", "api_request_seconds", IsQuickRoute, 1.0);
-  return figures;
+CallTotals CountCalls(const ByLabels<Count>& answers, const ByLabels<Durations>& took) {
+  static_assert(std::ranges::count(Durations::kBounds, thresholds::kSlowCallSeconds) == 1);
+  CallTotals calls;
+  answers.ForEach([&calls](const Labels& labels, const Count& count) {
+    calls.all += count;
+    if (IsFailure(labels)) calls.failed += count;
+  });
+  took.ForEach([&calls](const Labels& labels, const Durations& durations) {
+    if (!IsQuickRoute(labels)) return;
+    for (std::size_t i = 0; i <= Durations::kBounds.size(); ++i) {
+      const std::uint64_t count = durations.count(i);
+      calls.timed += count;
+      if (i > 0 && Durations::kBounds[i - 1] >= thresholds::kSlowCallSeconds) calls.slow += count;
+    }
+  });
+  return calls;
 }
 
 void Health::Sample(Clock::time_point now) {
-  Figures figures = Read();
+  const HealthValues values = read_();
   const std::lock_guard lock(mutex_);
-  samples_.emplace_front(now, std::move(figures));
-  while (now - samples_.back().first > 15min) samples_.pop_back();
+  samples_.emplace_front(now, values);
+  while (now - samples_.back().first > thresholds::kRestartWindow) samples_.pop_back();
 }
 
-const Health::Figures* Health::Before(Clock::time_point now, std::chrono::seconds age) const {
-  for (const auto& [time, figures] : samples_) {
-    if (now - time >= age) return &figures;
+const HealthValues* Health::Before(Clock::time_point now, std::chrono::seconds age) const {
+  for (const auto& [time, values] : samples_) {
+    if (now - time >= age) return &values;
   }
   return nullptr;
 }
 
-nlohmann::json Health::Report(Clock::time_point now) const {
-  constexpr double kDay = 86400, kGib = 1 << 30;
-  Figures is = Read();
+HealthValues Health::StartOf(Clock::time_point now, std::chrono::seconds window) const {
+  if (const HealthValues* const then = Before(now, window)) return *then;
+  return samples_.empty() ? HealthValues() : samples_.back().second;
+}
+
+void Health::AddTrends(const HealthValues& is, Clock::time_point now, json& problems) const {
   const std::lock_guard lock(mutex_);
-  const auto growth = [&](const char* figure, std::chrono::seconds time) {
-    const Figures* const then = Before(now, time);
-    return is[figure] - (then != nullptr    ? then->at(figure)
-                         : samples_.empty() ? 0
-                                            : samples_.back().second.at(figure));
-  };
-  auto problems = nlohmann::json::object();
-  const auto note = [&](bool holds, const char* name, std::string text) {
-    if (holds) problems[name] = std::move(text);
-  };
-  const bool settled = Before(now, 30s) != nullptr;  // A node that has just started knows little.
-  note(is["database_writable"] == 0, "DatabaseAway", "the database takes no changes");
-  note(is["database_up"] == 0, "DatabaseAway", "the database does not answer");
-  note(is["database_replicas"] > 0 && is["database_replicas"] < is["database_hosts"],
-       "DatabaseCopyMissing",
-       fmt::format("{} of {} copies of the database are connected", is["database_replicas"],
-                   is["database_hosts"]));
-  note(settled && is["network_services_capable"] == 0, "CannotServeNetworks",
-       "it cannot serve the networks");
-  note(
-      is["network_services_failed_networks"] > 0, "NetworksNotServed",
-      fmt::format("networks without DHCP, DNS or NAT: {}", is["network_services_failed_networks"]));
-  note(growth("dnsmasq_restarts_total", 15min) > 3, "DnsmasqRestarts", "a dnsmasq keeps dying");
-  note(settled && growth("passes", 30s) == 0 && is["database_up"] == 1, "NothingReconciled",
-       "it neither makes nor removes instances");
-  note(is["blobs_out_of_reach"] > 0, "BlobsOutOfReach",
-       fmt::format("uploads or snapshots whose nodes are all away: {}", is["blobs_out_of_reach"]));
-  note(is["storage_free_bytes"] < is["storage_reserve_bytes"], "DiskReserve",
-       fmt::format("{:.1f} GB of disk are free, less than DISK_RESERVE",
-                   is["storage_free_bytes"] / kGib));
-  note(is["lost_found_entries"] > 0, "FilesSetAside",
-       fmt::format("disks or files in lost-found: {}", is["lost_found_entries"]));
-  const Figures* const earlier = Before(now, 2min);
-  note(is["backup_missing"] > 0 && earlier != nullptr && earlier->at("backup_missing") > 0,
-       "BackupMissing", "there is no backup of the database from today");
-  note(is["emulated"] > 0, "GuestsEmulated", "KVM does not work, so guests are emulated");
-  const double expiry = is["api_certificate_expiry_timestamp_seconds"],
-               days = (expiry - static_cast<double>(std::time(nullptr))) / kDay;
-  note(expiry > 0 && days < 14, "CertificateExpires",
-       days < 0 ? "its certificate has expired"
-                : fmt::format("its certificate expires in {:.0f} days", days));
-  const auto is_often = [&](double calls, const char* all) {
-    return calls > 6 && calls > 0.05 * growth(all, 5min);
-  };
-  note(is_often(growth("failed_calls", 5min), "api_requests_total"), "ApiErrors",
-       "more than one call in twenty has failed in five minutes");
-  note(is_often(growth("timed_calls", 5min) - growth("quick_calls", 5min), "timed_calls"),
-       "ApiSlow", "more than one call in twenty takes over a second");
-  return {{"problems", std::move(problems)}, {"figures", is}};
+  // A node that has just started knows too little for these two.
+  if (const HealthValues* const then = Before(now, 30s)) {
+    if (!is.networks.capable) problems["CannotServeNetworks"] = "it cannot serve the networks";
+    if (is.database.up && is.passes == then->passes)
+      problems["NothingReconciled"] = "it neither makes nor removes instances";
+  }
+  const HealthValues* const earlier = Before(now, 2min);
+  if (is.host.backup_missing && earlier != nullptr && earlier->host.backup_missing)
+    problems["BackupMissing"] = "there is no backup of the database from today";
+  const auto restarts = StartOf(now, thresholds::kRestartWindow).networks.dnsmasq_restarts;
+  if (Growth(restarts, is.networks.dnsmasq_restarts) > thresholds::kDnsmasqRestarts)
+    problems["DnsmasqRestarts"] = "a dnsmasq keeps dying";
+  const CallTotals calls = StartOf(now, thresholds::kCallWindow).calls;
+  if (IsOften(Growth(calls.failed, is.calls.failed), Growth(calls.all, is.calls.all)))
+    problems["ApiErrors"] = "more than one call in twenty has failed in five minutes";
+  if (IsOften(Growth(calls.slow, is.calls.slow), Growth(calls.timed, is.calls.timed)))
+    problems["ApiSlow"] = "more than one call in twenty takes over a second";
+}
+
+json Health::Report(Clock::time_point now) const {
+  const HealthValues is = read_();
+  json problems = ProblemsOf(is);
+  AddTrends(is, now, problems);
+  return {{"problems", std::move(problems)}, {"figures", FiguresOf(is)}};
 }
 
 }  // namespace sf::api

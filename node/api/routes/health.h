@@ -2,12 +2,15 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <deque>
-#include <map>
+#include <functional>
 #include <mutex>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <span>
-#include <string>
+#include <string_view>
+#include <utility>
 
 #include "node/base/metrics.h"
 
@@ -21,28 +24,92 @@ struct Condition {
 };
 std::span<const Condition> Conditions();
 
-/// Finds the problems of this node in its metrics. It asks neither the database nor libvirt.
+/// The limits beyond which a value is a problem. A test keeps them equal to those of alerts.yml.
+namespace thresholds {
+inline constexpr std::chrono::minutes kRestartWindow{15};
+inline constexpr std::uint64_t kDnsmasqRestarts = 3;  ///< within kRestartWindow
+inline constexpr std::chrono::minutes kCallWindow{5};
+inline constexpr std::uint64_t kBadCalls = 6;  ///< that fail or are slow, within kCallWindow
+inline constexpr double kBadCallShare = 0.05;
+inline constexpr double kSlowCallSeconds = 1;
+inline constexpr std::chrono::days kCertificateLeft{14};
+inline constexpr int kFullPercent = 90;
+}  // namespace thresholds
+
+/// The calls that the API has answered since the start.
+struct CallTotals {
+  std::uint64_t all = 0;
+  std::uint64_t failed = 0;  ///< by a fault of the node
+  std::uint64_t timed = 0;   ///< all but transfers and pings, which are slow by nature
+  std::uint64_t slow = 0;    ///< of the timed ones
+};
+
+/// Sums up the figures of the router.
+CallTotals CountCalls(const ByLabels<Count>& answers, const ByLabels<Durations>& took);
+
+/// The values by which a node's health is judged. Totals count since the start.
+struct HealthValues {
+  struct Database {
+    bool up = false;
+    bool writable = false;
+    std::uint64_t hosts = 0;
+    std::uint64_t replicas = 0;  ///< that are connected; 0 with one host
+  };
+  struct Networks {
+    bool serving = false;
+    bool capable = false;
+    std::uint64_t failed = 0;  ///< networks that this node is to serve and cannot
+    std::uint64_t dnsmasq_restarts = 0;
+    bool mesh_encrypted = false;
+  };
+  struct Host {
+    unsigned cpus = 0;
+    double load = 0;
+    double memory_bytes = 0;
+    double memory_available_bytes = 0;
+    std::optional<double> storage_free_bytes = {};  ///< unset if the disk cannot be measured
+    double storage_reserve_bytes = 0;
+    bool emulated = false;  ///< because KVM does not work, and not by choice
+    bool backup_missing = false;
+  };
+
+  Database database;
+  Networks networks;
+  Host host;
+  CallTotals calls;
+  std::uint64_t passes = 0;  ///< of the reconciler that made a plan
+  std::uint64_t blobs_out_of_reach = 0;
+  std::uint64_t lost_found_entries = 0;
+  std::optional<std::chrono::system_clock::time_point> certificate_expires = {};  ///< with HTTPS
+};
+
+/// Must wait neither for the database nor for libvirt. Thread: any.
+using ReadHealthValues = std::function<HealthValues()>;
+
+/// Finds the problems of this node.
 ///
 /// Thread: any.
 class Health {
  public:
   using Clock = std::chrono::steady_clock;
-  explicit Health(const Metrics& metrics) : metrics_(metrics) {}
+  explicit Health(ReadHealthValues read) : read_(std::move(read)) {}
 
-  /// Call a few times a minute: some problems show only in how a metric changes.
+  /// Call a few times a minute: some problems show only in how a value changes.
   void Sample(Clock::time_point now = Clock::now());
   /// `problems`, from names of conditions to texts, and `figures`. It names no object of a user.
   nlohmann::json Report(Clock::time_point now = Clock::now()) const;
 
  private:
-  using Figures = std::map<std::string, double>;
-  Figures Read() const;
   /// The newest sample that has this age; null if there is none. Needs mutex_.
-  const Figures* Before(Clock::time_point now, std::chrono::seconds age) const;
+  const HealthValues* Before(Clock::time_point now, std::chrono::seconds age) const;
+  /// The same, or else the oldest sample. Without samples, all totals are 0. Needs mutex_.
+  HealthValues StartOf(Clock::time_point now, std::chrono::seconds window) const;
+  /// Adds the problems that show in how the values have changed.
+  void AddTrends(const HealthValues& is, Clock::time_point now, nlohmann::json& problems) const;
 
-  const Metrics& metrics_;
+  const ReadHealthValues read_;
   mutable std::mutex mutex_;
-  std::deque<std::pair<Clock::time_point, Figures>> samples_;  ///< the newest first
+  std::deque<std::pair<Clock::time_point, HealthValues>> samples_;  ///< the newest first
 };
 
 }  // namespace sf::api

@@ -59,7 +59,7 @@ Result<json> AskHealth(Context& api, const NodeId& node) {
 
 void AddRoomProblem(Problems& problems, std::string_view whose, std::string_view what,
                     std::int64_t used, std::int64_t limit) {
-  if (limit > 0 && used * 10 > limit * 9)
+  if (limit > 0 && used * 100 > limit * thresholds::kFullPercent)
     problems.Add("NearlyFull", fmt::format("{} has used {} of {} {}", whose, used, limit, what));
 }
 

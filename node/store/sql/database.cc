@@ -299,6 +299,8 @@ void Database::SetHosts(const std::vector<DatabaseOptions::Host>& hosts) {
 }
 void Database::Reconnect() { ++pool_->generation; }
 std::size_t Database::host() const { return pool_->host; }
+std::size_t Database::host_count() const { return pool_->hosts.Read()->order.size(); }
+std::uint64_t Database::replicas() const { return pool_->replicas; }
 std::int64_t Database::statements() const {
   return static_cast<std::int64_t>(pool_->counters.statements.count());
 }
@@ -331,7 +333,7 @@ void Database::AddMetrics(Metrics& metrics) const {
   metrics.Gauge("shakenfist_database_host_in_use",
                 "Which host of the database this node reads and writes.", pool.used);
   metrics.Gauge("shakenfist_database_hosts", "Hosts of the database, whether they answer or not.",
-                [&pool] { return static_cast<double>(pool.hosts.Read()->order.size()); });
+                [this] { return static_cast<double>(host_count()); });
   metrics.Gauge("shakenfist_database_replicas",
                 "Hosts that have a copy of the database and are connected; 0 with one host.",
                 pool.replicas);

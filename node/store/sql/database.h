@@ -154,6 +154,10 @@ class Database {
   void ShareWith(std::size_t nodes);
   /// The index of the host in use.
   std::size_t host() const;
+  /// The number of hosts, whether they answer or not.
+  std::size_t host_count() const;
+  /// The number of hosts that have a copy and are connected; 0 with one host.
+  std::uint64_t replicas() const;
 
   /// The number of statements since the start. Benchmarks use it.
   std::int64_t statements() const;

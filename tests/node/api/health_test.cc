@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/api/routes/health.h"
 
+#include <fmt/format.h>
+
 #include <fstream>
+#include <map>
 #include <regex>
 #include <set>
 
@@ -12,48 +15,123 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("Conditions: they are the alerts of alerts.yml") {
+using Catch::Matchers::Contains;
+using Names = std::set<std::string>;
+
+/// The expression of each alert of alerts.yml, by the alert's name.
+std::map<std::string, std::string> ReadAlerts() {
   std::ifstream file(SF_ALERTS);
-  const std::string text(std::istreambuf_iterator<char>(file), {});
-  const std::regex alert(R"(alert: ShakenFist(\w+))");
-  const std::set<std::string> alerts(std::sregex_token_iterator(text.begin(), text.end(), alert, 1),
-                                     {});
-  std::set<std::string> conditions;
-  for (const Condition& condition : Conditions()) conditions.emplace(condition.name);
-  CHECK(conditions == alerts);
+  const std::regex alert(R"(alert: ShakenFist(\w+))"), after_expression(R"(^ *(for|labels):)");
+  std::map<std::string, std::string> alerts;
+  std::string* expression = nullptr;
+  for (std::string line; std::getline(file, line);) {
+    if (std::smatch name; std::regex_search(line, name, alert)) {
+      expression = &alerts[name[1]];
+    } else if (std::regex_search(line, after_expression)) {
+      expression = nullptr;
+    } else if (expression != nullptr) {
+      *expression += line + "\n";
+    }
+  }
+  return alerts;
 }
 
-TEST_CASE("Health: finds problems in how metrics change, and forgets them") {
-  Metrics metrics;
-  const Count one = 1;
-  Count passes = 0, restarts = 0;
-  ByLabels<Count> calls;
-  ByLabels<Durations> took;
-  for (const std::string name : {"database_up", "database_writable", "network_services_capable"})
-    metrics.Gauge("shakenfist_" + name, "", one);
-  metrics.Counter("shakenfist_reconcile_passes_total", "", passes, {{"result", "planned"}});
-  metrics.Counter("shakenfist_dnsmasq_restarts_total", "", restarts);
-  metrics.Counter("shakenfist_api_requests_total", "", calls);
-  metrics.Histogram("shakenfist_api_request_seconds", "", took);
-  Health health(metrics);
-  auto now = Health::Clock::now();
-  const auto problems_after = [&](std::chrono::seconds time) {
-    std::set<std::string> names;
+/// The first group of each match of `pattern`.
+Names Captures(const std::string& text, const char* pattern) {
+  const std::regex regex(pattern);
+  return {std::sregex_token_iterator(text.begin(), text.end(), regex, 1), {}};
+}
+
+/// A node without problems, whose values a test changes.
+struct WatchedNode {
+  HealthValues values;
+  Health health{[this] { return values; }};
+  Health::Clock::time_point now = Health::Clock::now();
+
+  WatchedNode() {
+    values.database = {.up = true, .writable = true, .hosts = 1};
+    values.networks.capable = true;
+    health.Sample(now);
+  }
+  Names ProblemsAfter(std::chrono::seconds time) {
+    Names names;
     const auto report = health.Report(now += time);
     for (const auto& problem : report["problems"].items()) names.insert(problem.key());
     health.Sample(now);
     return names;
-  };
-  CHECK(problems_after(0s).empty());
-  restarts = 4;
-  calls[{{"status", "503"}}] = 10;
-  for (int call = 0; call < 10; ++call) took[{{"route", "/instances"}}].Observe(2s);
-  CHECK(problems_after(40s) ==
-        std::set<std::string>{"ApiErrors", "ApiSlow", "DnsmasqRestarts", "NothingReconciled"});
-  ++passes;
-  calls[{{"status", "507"}}] = 10;
-  for (int call = 0; call < 10; ++call) took[{{"route", "/upload/{uuid}"}}].Observe(2s);
-  CHECK(problems_after(1000s).empty());
+  }
+};
+
+TEST_CASE("Conditions: they are the alerts of alerts.yml") {
+  Names alerts, conditions;
+  for (const auto& [name, expression] : ReadAlerts()) alerts.insert(name);
+  for (const Condition& condition : Conditions()) conditions.emplace(condition.name);
+  CHECK(conditions == alerts);
+}
+
+TEST_CASE("Conditions: they have the thresholds of alerts.yml") {
+  const auto alerts = ReadAlerts();
+  const auto limits = [&](const char* name) { return Captures(alerts.at(name), "[<>] ([0-9.]+)"); };
+  const auto windows = [&](const char* name) { return Captures(alerts.at(name), R"(\[(\w+)\])"); };
+  const auto text = [](auto number) { return fmt::format("{:g}", static_cast<double>(number)); };
+  CHECK(limits("DnsmasqRestarts") == Names{text(thresholds::kDnsmasqRestarts)});
+  CHECK(windows("DnsmasqRestarts") == Names{text(thresholds::kRestartWindow.count()) + "m"});
+  const double per_second = static_cast<double>(thresholds::kBadCalls) /
+                            std::chrono::duration<double>(thresholds::kCallWindow).count();
+  CHECK(limits("ApiErrors") == Names{text(per_second), text(thresholds::kBadCallShare)});
+  CHECK(limits("ApiSlow") == Names{text(thresholds::kSlowCallSeconds)});
+  CHECK_THAT(alerts.at("ApiSlow"),
+             Contains("quantile(" + text(1 - thresholds::kBadCallShare) + ","));
+  for (const char* const name : {"ApiErrors", "ApiSlow"})
+    CHECK(windows(name) == Names{text(thresholds::kCallWindow.count()) + "m"});
+  CHECK(limits("NearlyFull") == Names{text(thresholds::kFullPercent / 100.0)});
+  CHECK_THAT(alerts.at("CertificateExpires"),
+             Contains("< " + text(thresholds::kCertificateLeft.count()) + " * 86400\n"));
+  for (const char* const name :
+       {"NetworksNotServed", "BlobsOutOfReach", "FilesSetAside", "BackupMissing", "GuestsEmulated"})
+    CHECK(limits(name) == Names{"0"});
+}
+
+TEST_CASE("CountCalls: a full cluster is no failure, and a transfer is not slow") {
+  ByLabels<Count> answers;
+  answers[{{"status", "200"}}] = 1;
+  answers[{{"status", "503"}}] = 10;
+  answers[{{"status", "507"}}] = 100;
+  ByLabels<Durations> took;
+  for (const auto time : {1ms, 1000ms, 1001ms, 60'000ms}) {
+    took[{{"route", "/instances"}}].Observe(time);
+    took[{{"route", "/upload/{uuid}"}}].Observe(time);
+  }
+  const CallTotals calls = CountCalls(answers, took);
+  CHECK(calls.all == 111);
+  CHECK(calls.failed == 10);
+  CHECK(calls.timed == 4);
+  CHECK(calls.slow == 2);
+}
+
+TEST_CASE("Health: finds problems in how values change, and forgets them") {
+  WatchedNode node;
+  node.values.networks.dnsmasq_restarts = 3;
+  node.values.calls = {.all = 10, .failed = 6, .timed = 10, .slow = 6};
+  CHECK(node.ProblemsAfter(1s).empty());
+  node.values.networks.dnsmasq_restarts = 4;
+  node.values.calls = {.all = 11, .failed = 7, .timed = 11, .slow = 7};
+  CHECK(node.ProblemsAfter(40s) ==
+        Names{"ApiErrors", "ApiSlow", "DnsmasqRestarts", "NothingReconciled"});
+  ++node.values.passes;
+  CHECK(node.ProblemsAfter(1000s).empty());
+}
+
+TEST_CASE("Health: a value that is unknown is no problem") {
+  WatchedNode node;
+  node.values.host.storage_reserve_bytes = 100;
+  CHECK(node.ProblemsAfter(1s).empty());
+  CHECK(node.health.Report()["figures"]["storage_free_bytes"].is_null());
+  node.values.host.storage_free_bytes = 99;
+  node.values.certificate_expires = std::chrono::system_clock::now() + std::chrono::days(13);
+  CHECK(node.ProblemsAfter(1s) == Names{"CertificateExpires", "DiskReserve"});
+  CHECK(node.health.Report()["problems"]["CertificateExpires"] ==
+        "its certificate expires in 13 days");
 }
 
 }  // namespace
