@@ -9,6 +9,7 @@
 #include "node/store/schema.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -112,10 +113,12 @@ Result<std::string> NodeStore::OlderThan(int step) const {
 Result<void> NodeStore::CheckAllKnow(int step) const {
   const std::string names = TRY(OlderThan(step));
   if (names.empty()) return {};
-  return Fail(Code::kConflict,
-              "these nodes have an older release, which would ignore that: {}. Upgrade them, or "
-              "delete them if they are gone",
-              names);
+  return Because(
+      Reason::kUpgradeNeeded,
+      Fail(Code::kConflict,
+           "these nodes have an older release, which would ignore that: {}. Upgrade them, or "
+           "delete them if they are gone",
+           names));
 }
 
 Result<void> NodeStore::SetState(const NodeId& node, std::string_view state) {

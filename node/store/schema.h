@@ -16,6 +16,10 @@ namespace sf::store {
 /// schema_steps, where they stop no daemon. They must only add what older daemons can ignore.
 inline constexpr int kSchemaVersion = 24;
 
+/// The step that adds instances.replaced_by. Nodes that know it also know lists of tags in an
+/// affinity, disks from sf://artifact, and the side channel sf-agent2.
+inline constexpr int kChangeSchema = 32;
+
 /// The last step that this program knows.
 int NewestStep();
 

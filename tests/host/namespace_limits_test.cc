@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/namespace_limits.h"
 
+#include "node/types/error.h"
 #include "tests/catch.h"
 #include "tests/host/test_networks.h"
 #include "tests/host/test_store.h"
@@ -122,6 +123,7 @@ TEST_CASE("NodeStore: older nodes are named before something is used that they i
   const auto refused = store.nodes.CheckAllKnow(store::kSharingSchema);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kConflict);
+  CHECK(refused.error().reason == Reason::kUpgradeNeeded);
   CHECK_THAT(refused.error().message, Contains("would ignore that: n2."));
   REQUIRE(store.nodes.Beat(NodeId("n2")));
   CHECK(store.nodes.CheckAllKnow(store::kSharingSchema));
