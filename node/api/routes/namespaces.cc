@@ -2,9 +2,11 @@
 // /auth and /auth/namespaces.
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <utility>
 #include "node/api/resources.h"
 #include "node/base/line_end.h"
+#include "node/types/error.h"
 
 namespace sf::api::namespaces {
 namespace {
@@ -12,6 +14,7 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kMaxKey = 1024;
+constexpr std::int64_t kLongestKeySeconds = 10LL * 366 * 24 * 3600;
 
 Result<NamespaceKey> ReadKey(const std::string& name, const std::string& given) {
   const std::string secret = WithoutLineEnd(given);
@@ -34,13 +37,29 @@ std::int64_t Now() {
   return std::chrono::duration_cast<std::chrono::seconds>(now).count();
 }
 
+/// When a key ends, in seconds since the epoch, if `fields` say so.
+Result<std::optional<std::int64_t>> ReadEnd(const Fields& fields) {
+  const auto lifetime = TRY(fields.Integer("expires_in", 1, kLongestKeySeconds));
+  const json* const expiry = fields.Any("expiry");
+  const std::int64_t now = Now();
+  if (expiry == nullptr) return lifetime ? std::optional(now + *lifetime) : std::nullopt;
+  if (lifetime) return WrongField("expiry", "and expires_in are both given; send only one of them");
+  if (!expiry->is_number()) return WrongField("expiry", "is not a number of seconds since 1970");
+  const double end = std::floor(expiry->get<double>());
+  if (end <= static_cast<double>(now))
+    return WrongField("expiry", "is in the past; give a later time, in seconds since 1970");
+  if (end > static_cast<double>(now + kLongestKeySeconds))
+    return WrongField("expiry", "is more than ten years away; give it in seconds since 1970");
+  return std::optional(static_cast<std::int64_t>(end));
+}
+
 /// The rights in `fields`. An absent one stays as `before` has it.
 Result<NamespaceKey> WithRights(NamespaceKey key, const Fields& fields,
                                 const NamespaceKey& before) {
-  constexpr std::int64_t kLongest = 10LL * 366 * 24 * 3600;
+  if (fields.Any("scopes") != nullptr)
+    return WrongField("scopes", "is not supported; use read_only to restrict a key");
   key.read_only = TRY(fields.Flag("read_only", before.read_only));
-  const auto lifetime = TRY(fields.Integer("expires_in", 1, kLongest));
-  key.expires_at = lifetime ? Now() + *lifetime : before.expires_at;
+  key.expires_at = TRY(ReadEnd(fields)).value_or(before.expires_at);
   return key;
 }
 
@@ -97,8 +116,10 @@ Answer Create(Context& api, const Call& call) {
   if (const auto key_name = TRY(fields.NonEmpty("key_name"))) {
     TRY(CheckMayChangeKeys(call.caller));
     key = TRY(ReadKey(*key_name, TRY(fields.Required("key"))));
+    key = TRY(WithRights(*key, fields, {}));
+    if (key->IsLesser()) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
   } else {
-    call.Ignores({"key"}, "without key_name");
+    call.Ignores({"key", "read_only", "expires_in", "expiry"}, "without key_name");
   }
   const auto made = api.store.namespaces.Create(name, key);
   // If the namespace exists, it is returned without a change, as scripts expect.

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What version 0.8 of the Python client sends and expects, beyond version 0.7. No guest is started."""
+
+import hashlib
+import time
+
+from support.cluster import wait_for
+from support.three_nodes import ThreeNodes
+
+KEYS = "/auth/namespaces/team/keys"
+
+
+class NewerClient(ThreeNodes):
+    prefix, port = "newer", 15650
+    hosts = ("h1", "h2")
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.make_team()
+
+    def log_in(self, namespace, key):
+        return self.here.bare("POST", "/auth", {"namespace": namespace, "key": key}).status
+
+    def test_a_key_ends_at_its_expiry(self):
+        expiry = time.time() + 6
+        self.here.call("POST", KEYS, {"key_name": "brief", "key": "brief", "expiry": expiry})
+        self.assertEqual(200, self.log_in("team", "brief"))
+        self.admin.call("POST", "/auth/namespaces",
+                        {"namespace": "brief", "key_name": "k", "key": "first", "expiry": expiry})
+        self.assertEqual(200, self.log_in("brief", "first"))
+        wait_for(lambda: self.log_in("team", "brief") == 401, 15, "the key has ended")
+        self.assertGreaterEqual(time.time(), int(expiry))
+        self.assertEqual(401, self.log_in("brief", "first"))
+
+    def test_a_restriction_that_cannot_be_obeyed_makes_no_key(self):
+        soon = time.time() + 600
+        for fields, field, words in (({"expiry": time.time() - 1}, "expiry", "in the past"),
+                                     ({"expiry": 0}, "expiry", "in the past"),
+                                     ({"expiry": soon * 1000}, "expiry", "ten years"),
+                                     ({"expiry": "tomorrow"}, "expiry", "not a number"),
+                                     ({"expiry": soon, "expires_in": 5}, "expiry", "only one"),
+                                     ({"scopes": ["instance.read"]}, "scopes", "read_only"),
+                                     ({"scopes": []}, "scopes", "read_only")):
+            with self.subTest(fields):
+                refused = self.here.call("POST", KEYS, {"key_name": "no", "key": "no", **fields}, 400)
+                self.assertEqual(field, refused["field"])
+                self.assertIn(words, refused["error"])
+        self.assertNotIn("no", self.here.call("GET", KEYS))
