@@ -282,9 +282,10 @@ json View(const Namespace& space) {
           {"version", space.version}};
 }
 
-json View(const NodeRecord& node, const ClusterView& cluster) {
+json View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows) {
   const MemberView* const member = cluster.Find(node.name);
   return {{"name", node.name.value},
+          {"uuid", NodeUuid(rows.id, node.name)},
           {"ip", node.ip},
           {"fqdn", node.fqdn},
           {"zone", node.zone},
@@ -295,6 +296,7 @@ json View(const NodeRecord& node, const ClusterView& cluster) {
           {"is_hypervisor", true},
           // Names of roles are fixed by the client; those without a meaning here are false.
           {"is_network_node", node.name == cluster.role.holder},
+          {"is_database_node", IsDatabaseNode(node, rows.database_hosts)},
           {"is_etcd_master", false},
           {"is_eventlog_node", false},
           {"is_cluster_maintainer", false},

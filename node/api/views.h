@@ -19,6 +19,7 @@
 #include "node/model/placement.h"
 #include "node/model/snapshot.h"
 #include "node/model/upload.h"
+#include "node/store/cache/picture.h"
 
 namespace sf::api {
 
@@ -40,7 +41,8 @@ nlohmann::json View(const Upload& upload);
 nlohmann::json View(const AgentOperation& operation);
 nlohmann::json View(const Namespace& space);
 /// `gossip` contains what gossip knows about the node, or null.
-nlohmann::json View(const NodeRecord& node, const ClusterView& cluster);
+nlohmann::json View(const NodeRecord& node, const ClusterView& cluster,
+                    const store::ClusterRows& rows);
 nlohmann::json View(const MemberView& member, const ClusterView& cluster);
 nlohmann::json View(const Event& event);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/model/node_record.h"
 
+#include "node/base/text.h"
 #include "node/model/instance.h"
 
 namespace sf {
@@ -15,6 +16,18 @@ Capacity RoomOf(const Instance& instance, std::int64_t overhead_mb) {
   const bool has_disks = !in_error || instance.power_state != "initial";
   if (has_disks) room.disk_gb = DiskTotalGb(instance);
   return room;
+}
+
+std::string NodeUuid(const std::string& cluster_id, const NodeId& node) {
+  std::string hex = HexDigest(cluster_id + " " + node.value, 16);
+  hex[12] = '8';  // The version for UUIDs of one's own making: RFC 9562, section 5.8.
+  hex[16] = '8';  // The variant of that RFC.
+  for (const std::size_t dash : {8U, 13U, 18U, 23U}) hex.insert(dash, 1, '-');
+  return hex;
+}
+
+bool IsDatabaseNode(const NodeRecord& node, const std::string& database_hosts) {
+  return ("," + database_hosts).find("," + node.ip + ":") != std::string::npos;
 }
 
 }  // namespace sf

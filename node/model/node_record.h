@@ -51,4 +51,12 @@ struct NodeRecord {
   std::string mesh_problem = {};  ///< of that encryption
 };
 
+/// A UUID for clients that expect one. It is computed from the arguments, so all nodes give the
+/// same one without storing it.
+std::string NodeUuid(const std::string& cluster_id, const NodeId& node);
+
+/// Whether the node has a copy of the cluster's own database. `database_hosts` is a list of IP:PORT
+/// with commas.
+bool IsDatabaseNode(const NodeRecord& node, const std::string& database_hosts);
+
 }  // namespace sf

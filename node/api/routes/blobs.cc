@@ -21,6 +21,7 @@
 #include "node/base/uuid.h"
 #include "node/http/exchange.h"
 #include "node/http/status.h"
+#include "node/types/error.h"
 
 namespace sf::api::blobs {
 namespace {
@@ -109,6 +110,16 @@ Result<StoredBlob> Resolve(Context& api, const Call& call, bool to_change) {
 
 Answer Show(Context& api, const Call& call) {
   return Json(View(TRY(Resolve(api, call, /*to_change=*/false))));
+}
+
+Answer ShowChecksum(Context& api, const Call& call) {
+  const Blob blob = TRY(Resolve(api, call, /*to_change=*/false)).blob;
+  const std::string& algorithm = call.names.at(1);
+  if (algorithm == "sha256") return Json(blob.sha256);
+  if (algorithm == "sha512") return Json(blob.sha512.empty() ? json() : json(blob.sha512));
+  // Clients may ask for these two, and take null for a checksum that was not computed.
+  if (algorithm == "sha1" || algorithm == "xxh128") return Json(nullptr);
+  return WrongField("algorithm", "is unknown; ask for sha256 or sha512");
 }
 
 Answer FindDigest(Context& api, const Call& call) {
@@ -263,6 +274,7 @@ void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/blobs", List, Access::kAdmin});
   table.push_back({"GET", "/blobs/{uuid}", Show});
   table.push_back({"GET", "/blobs/{uuid}/data", Data});
+  table.push_back({"GET", "/blobs/{uuid}/checksum/{algorithm}", ShowChecksum});
   table.push_back({"GET", "/blob_checksums/sha512/{digest}", FindDigest});
   AddMetadataRoutes(table, "/blobs/{uuid}", store::kBlobMetadata, FindMetadata);
 }

@@ -2,6 +2,7 @@
 // /nodes, /members and /admin/locks, for administrators.
 #include <algorithm>
 #include "node/api/resources.h"
+#include "node/base/uuid.h"
 
 namespace sf::api::nodes {
 namespace {
@@ -30,14 +31,23 @@ Answer List(Context& api, const Call& call) {
   json list = json::array();
   for (NodeRecord node : call.rows.picture->nodes) {
     CorrectState(node, *cluster);
-    list.push_back(View(node, *cluster));
+    list.push_back(View(node, *cluster, call.rows.picture->cluster));
   }
   return FromRows(call, list);
 }
 
+/// The name of the node that has `reference` as its UUID, or else `reference` itself.
+NodeId NameOf(const std::string& reference, const store::Picture& rows) {
+  if (!IsUuid(reference)) return NodeId(reference);
+  for (const NodeRecord& node : rows.nodes) {
+    if (NodeUuid(rows.cluster.id, node.name) == reference) return node.name;
+  }
+  return NodeId(reference);
+}
+
 /// The node in the path, or kNotFound.
 Result<NodeRecord> Find(Context& api, const Call& call) {
-  const NodeId name(call.names.at(0));
+  const NodeId name = NameOf(call.names.at(0), *api.rows.Last());
   if (call.request.method == "GET") {
     const auto& nodes = call.rows.picture->nodes;
     const auto known = std::ranges::find(nodes, name, &NodeRecord::name);
@@ -50,7 +60,7 @@ Answer Show(Context& api, const Call& call) {
   const auto cluster = api.cluster();
   NodeRecord node = TRY(Find(api, call));
   CorrectState(node, *cluster);
-  return FromRows(call, View(node, *cluster));
+  return FromRows(call, View(node, *cluster, call.rows.picture->cluster));
 }
 
 /// For a node that is gone for good. Also deletes its instances. If it does come back, it counts
@@ -67,7 +77,7 @@ Answer Delete(Context& api, const Call& call) {
   // The node is no longer their peer, and networks may have lost their last interface.
   for (const MemberView& other : cluster->members) api.wake(other.name);
   node.state = "deleted";
-  return Json(View(node, *cluster));
+  return Json(View(node, *cluster, api.rows.Last()->cluster));
 }
 
 /// New instances no longer go there. Returns those that are still there.
@@ -81,7 +91,7 @@ Answer Drain(Context& api, const Call& call) {
 
 Answer Undrain(Context& api, const Call& call) {
   TRY(api.store.nodes.SetDrained(TRY(Find(api, call)).name, false));
-  return Json(View(TRY(Find(api, call)), *api.cluster()));
+  return Json(View(TRY(Find(api, call)), *api.cluster(), api.rows.Last()->cluster));
 }
 
 /// This node's view of the cluster. It comes from gossip alone, so it needs no database.

@@ -77,7 +77,7 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
     const auto report = reports[nodes.size()].get();
     const std::string& name = node.name.value;
     CorrectState(node, *cluster);
-    json& view = nodes.emplace_back(View(node, *cluster));
+    json& view = nodes.emplace_back(View(node, *cluster, api.rows.Last()->cluster));
     view["figures"] = report ? report->at("figures") : json::object();
     if (node.state == "missing") {
       problems.Add("NodeSilent", "it is silent", name);

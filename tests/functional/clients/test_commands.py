@@ -24,6 +24,7 @@ CAPABILITIES = {
     "artifact-upload-types": "POST /artifacts/upload/{name}",
     "blob-metadata": "GET /blobs/{uuid}/metadata",
     "blob-search-by-hash": "GET /blob_checksums/sha512/{digest}",
+    "blob-single-checksum": "GET /blobs/{uuid}/checksum/{algorithm}",
     "events-by-type": "GET /instances/{ref}/events",
     "extra-dns-entries": "POST /networks/{ref}/dns",
     "get-instance-namespace": "GET /instances/{ref}",

@@ -3,6 +3,7 @@
 
 import hashlib
 import time
+import uuid
 
 from support.cluster import wait_for
 from support.three_nodes import ThreeNodes
@@ -47,3 +48,28 @@ class NewerClient(ThreeNodes):
                 self.assertEqual(field, refused["field"])
                 self.assertIn(words, refused["error"])
         self.assertNotIn("no", self.here.call("GET", KEYS))
+
+    def upload(self, name, data):
+        upload = self.here.call("POST", "/upload")["uuid"]
+        self.assertEqual(len(data), self.here.request("POST", f"/upload/{upload}", data).json)
+        return self.here.call("POST", f"/artifacts/upload/{name}", {"upload_uuid": upload})
+
+    def test_a_blob_tells_its_checksums_to_its_owner(self):
+        path = f"/blobs/{self.upload('summed', b'some bytes')['blob_uuid']}/checksum"
+        for algorithm in ("sha256", "sha512"):
+            self.assertEqual(hashlib.new(algorithm, b"some bytes").hexdigest(),
+                             self.here.call("GET", f"{path}/{algorithm}"))
+        self.assertIsNone(self.here.call("GET", f"{path}/sha1"))
+        self.assertEqual("algorithm", self.here.call("GET", f"{path}/crc", None, 400)["field"])
+        self.nodes[0].client("strangers", "secret").refused(404, "GET", f"{path}/sha512")
+
+    def test_all_nodes_give_a_node_the_same_uuid_and_find_it_by_that(self):
+        def uuids(node):
+            return {row["uuid"]: row["name"] for row in node.client().call("GET", "/nodes")}
+
+        wait_for(lambda: all(len(uuids(node)) == 2 for node in self.nodes), 15, "both nodes are listed")
+        self.assertEqual(*map(uuids, self.nodes))
+        for text, name in uuids(self.nodes[0]).items():
+            self.assertEqual(text, str(uuid.UUID(text)))
+            row = self.admin.call("GET", f"/nodes/{text}")
+            self.assertEqual((name, False), (row["name"], row["is_database_node"]))

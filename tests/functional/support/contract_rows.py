@@ -393,6 +393,7 @@ ARTIFACTS = [  # section 14
     ok("GET", "/blobs/{given_blob}", None, BLOB, digest="sha512"),
     no(404, "GET", f"/blobs/{UNKNOWN}"),
     ok("GET", "/blobs/{given_blob}/data?offset=0", None, bytes),
+    ok("GET", "/blobs/{given_blob}/checksum/sha512", None, str),
     *metadata("/blobs/{given_blob}"),
     ok("GET", "/blob_checksums/sha512/{digest}", None, BLOB),
     ok("GET", f"/blob_checksums/sha512/{'0' * 128}", None, NULL),

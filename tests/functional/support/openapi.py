@@ -127,6 +127,7 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "/artifacts/{ref}": artifact, "/blobs/{uuid}": blob, "/nodes/{name}": node,
         "/metadata/{key}": "owner", "/versions/{index}": 1, "/ports/{port}": 80,
         "{digest}": "0" * 128,
+        "{algorithm}": "sha512",
         "{address}": "10.0.0.1", "/streams/{ticket}": "x", "/ui/{file}": "app.js", "/ui/lib/{path}": "xterm.js",
         "/upload/{uuid}": owner.call("POST", "/upload")["uuid"],
         "to be published": owner.call("POST", "/upload")["uuid"],

@@ -67,7 +67,8 @@ EVENT = {
 NODE = {
     "name": str, "ip": str, "fqdn": str, "state": str, "lastseen": NUMBER, "version": str,
     "release": str, "is_hypervisor": bool, "is_network_node": bool, "is_etcd_master": bool,
-    "is_eventlog_node": bool, "is_cluster_maintainer": bool, "metadata": dict
+    "is_eventlog_node": bool, "is_cluster_maintainer": bool, "metadata": dict,
+    "uuid": str, "is_database_node": bool
 }
 LOCK = {"pid": int, "node": str, "operation": str}
 
