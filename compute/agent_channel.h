@@ -16,9 +16,6 @@
 
 namespace sf::compute {
 
-/// The virtio-serial port on which the agent in a guest listens.
-inline constexpr char kAgentChannel[] = "sf-agent";
-
 /// A connection to the agent in a guest, at QEMU's end of the virtio-serial port, which accepts one
 /// connection at a time. It can be opened even if no process in the guest has opened the port; data
 /// then waits until one does.

@@ -37,13 +37,16 @@ Result<ImageRef> ParseStored(std::string_view base) {
     if (image.namespace_name.empty() || rest.empty()) {
       return Fail(Code::kInvalid, "disk base '{}': write it as sf://{}/NAMESPACE/NAME", base, word);
     }
-  } else if (word == "snapshot" || word == "blob") {
-    image.kind = word == "snapshot" ? StoredImage::Kind::kSnapshot : StoredImage::Kind::kBlob;
+  } else if (word == "artifact" || word == "snapshot" || word == "blob") {
+    image.kind = word == "artifact"   ? StoredImage::Kind::kArtifact
+                 : word == "snapshot" ? StoredImage::Kind::kSnapshot
+                                      : StoredImage::Kind::kBlob;
     if (rest.empty()) {
       return Fail(Code::kInvalid, "disk base '{}': write it as sf://{}/UUID", base, word);
     }
   } else {
-    return Fail(Code::kInvalid, "disk base '{}': after sf:// comes label, upload, snapshot or blob",
+    return Fail(Code::kInvalid,
+                "disk base '{}': after sf:// comes artifact, label, upload, snapshot or blob",
                 base);
   }
   image.name = rest;

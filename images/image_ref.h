@@ -29,10 +29,10 @@ struct ImageUrl {
 
 /// An image that is stored in the cloud itself.
 struct StoredImage {
-  enum class Kind { kLabel, kUpload, kSnapshot, kBlob };
+  enum class Kind { kLabel, kUpload, kSnapshot, kArtifact, kBlob };
   Kind kind = Kind::kLabel;
   std::string namespace_name;  ///< empty: the caller's (label:NAME), or not needed
-  std::string name;            ///< a name, or the UUID of a snapshot's artifact or of a blob
+  std::string name;            ///< a name, or the UUID of an artifact or of a blob
 };
 
 /// A word such as debian:13, which may be in images.conf.

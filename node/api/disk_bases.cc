@@ -18,13 +18,16 @@ bool MayUse(const Caller& caller, const Artifact& artifact) {
   return artifact.shared || caller.Manages(artifact.name_space);
 }
 
-Result<Artifact> FindSnapshot(store::ArtifactStore& artifacts, const Caller& caller,
-                              const std::string& uuid) {
+/// For sf://artifact/UUID, and for sf://snapshot/UUID, which accepts no other type of artifact.
+Result<Artifact> FindByUuid(store::ArtifactStore& artifacts, const Caller& caller,
+                            const images::StoredImage& image) {
+  const std::string& uuid = image.name;
+  const bool snapshot = image.kind == Kind::kSnapshot;
   auto found =
       IsUuid(uuid) ? TRY(artifacts.List({.uuid = ArtifactId(uuid)})) : std::vector<Artifact>{};
-  if (found.empty() || found[0].type != "snapshot" || found[0].state == "deleted" ||
+  if (found.empty() || (snapshot && found[0].type != "snapshot") || found[0].state == "deleted" ||
       !MayUse(caller, found[0])) {
-    return Fail(Code::kNotFound, "snapshot {:.100} not found", uuid);
+    return Fail(Code::kNotFound, "{} {:.100} not found", snapshot ? "snapshot" : "artifact", uuid);
   }
   return std::move(found.front());
 }
@@ -37,8 +40,8 @@ Result<Blob> FindBase(store::Store& store, const Caller& caller, const images::S
   const std::string url =
       fmt::format("sf://{}/{}/{}", label ? "label" : "upload", space, image.name);
   const Artifact artifact =
-      image.kind == Kind::kSnapshot
-          ? TRY(FindSnapshot(store.artifacts, caller, image.name))
+      image.kind == Kind::kSnapshot || image.kind == Kind::kArtifact
+          ? TRY(FindByUuid(store.artifacts, caller, image))
           : TRY(FindArtifact(store.artifacts, caller, space, label ? "label" : "image", url));
   if (artifact.versions.empty()) {
     return Fail(Code::kNotFound, "a version of {} not found", artifact.source_url);

@@ -12,6 +12,7 @@
 #include "node/api/body.h"
 #include "node/api/network_request.h"
 #include "node/base/text.h"
+#include "node/control/affinity.h"
 
 namespace sf::api {
 namespace {
@@ -196,6 +197,7 @@ Result<void> CheckInstanceMetadata(const std::string& key, const json& value) {
   }
   if (key == "affinity") {
     if (!value.is_object()) return Fail(Code::kInvalid, "metadata affinity is not an object");
+    if (HasTagLists(value)) return CheckTagLists(value);
     for (const auto& [tag, weight] : value.items()) {
       // The sum of such weights cannot overflow.
       const auto whole = ToWholeNumber(weight);

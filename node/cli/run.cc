@@ -20,6 +20,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/ssh.h"
 #include "node/cli/unpack.h"
+#include "node/types/side_channels.h"
 
 namespace sf::cli {
 namespace {
@@ -196,8 +197,9 @@ Result<json> TakeMachine(ApiClient& client, Job& job, bool& by_agent) {
   for (Progress progress(client);; group = TRY(client.Ask("GET", path))) {
     by_agent = !FindGroupKey(group, job);
     const json channels = group.at("instance").value("side_channels", json{"sf-agent"});
-    if (by_agent && (std::count(channels.begin(), channels.end(), "sf-agent") == 0 ||
-                     waiting.elapsed() - agent_was_possible > kAgentDelay)) {
+    if (by_agent &&
+        (!channels.is_array() || !HasAgentChannel(channels.get<std::vector<std::string>>()) ||
+         waiting.elapsed() - agent_was_possible > kAgentDelay)) {
       return Fail(Code::kConflict,
                   "the members of group {0} have none of your SSH keys, and no agent that could "
                   "add one; give them yours: sf group set {0} -i {1}.pub",

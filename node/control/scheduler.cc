@@ -10,7 +10,9 @@
 #include <tuple>
 #include <utility>
 
+#include "node/control/affinity.h"
 #include "node/model/lot.h"
+#include "node/types/error.h"
 
 namespace sf {
 namespace {
@@ -28,6 +30,7 @@ constexpr std::size_t kMaxNodesInError = 10;
 struct Candidate {
   const NodeRecord* node = nullptr;
   const MemberView* member = nullptr;  ///< null: gossip does not know it
+  std::string unmet_affinity;  ///< which requirement it does not meet; empty if it meets all
   std::int64_t affinity = 0;
   std::int64_t members = 0;  ///< of the same group that it has
   std::int64_t images_cached = 0;
@@ -48,7 +51,9 @@ std::string Lacks(std::int64_t wanted, std::int64_t used, std::int64_t limit,
   return fmt::format("has {} {} free", std::max<std::int64_t>(limit - used, 0), noun);
 }
 
-constexpr std::array<Filter, 5> kFilters = {{
+constexpr std::string_view kAffinityFilter = "affinity";
+
+constexpr std::array<Filter, 6> kFilters = {{
     {"state",
      [](const Instance&, const Candidate& candidate) -> std::string {
        if (candidate.node->state == "created") return "";
@@ -62,6 +67,8 @@ constexpr std::array<Filter, 5> kFilters = {{
      [](const Instance&, const Candidate& candidate) -> std::string {
        return candidate.node->drained ? "is drained" : "";
      }},
+    {kAffinityFilter,
+     [](const Instance&, const Candidate& candidate) { return candidate.unmet_affinity; }},
     {"cpus",
      [](const Instance& wanted, const Candidate& candidate) {
        const NodeRecord& node = *candidate.node;
@@ -80,31 +87,18 @@ constexpr std::array<Filter, 5> kFilters = {{
      }},
 }};
 
-std::vector<Candidate> Candidates(const Instance& wanted, const PlacementPicture& picture) {
+std::vector<Candidate> Candidates(const Instance& wanted, const Affinity& affinity,
+                                  const PlacementPicture& picture) {
   std::vector<Candidate> candidates;
   for (const NodeRecord& node : picture.nodes) {
     if (wanted.spec.placed_on && node.name != *wanted.spec.placed_on) continue;
     Candidate& candidate = candidates.emplace_back();
     candidate.node = &node;
     candidate.member = picture.cluster.Find(node.name);
+    candidate.unmet_affinity = affinity.Objection(node.name, picture.neighbours);
     candidate.chance = Lot(node.name, wanted.uuid.value);
   }
   return candidates;
-}
-
-/// For each node, the sum of the weights that `wanted` gives to the tags of its instances.
-std::map<NodeId, std::int64_t> Affinities(const Instance& wanted,
-                                          const std::vector<Neighbour>& neighbours) {
-  std::map<NodeId, std::int64_t> sums;
-  const auto weights = wanted.metadata.find("affinity");
-  if (weights == wanted.metadata.end()) return sums;
-  for (const Neighbour& neighbour : neighbours) {
-    for (const std::string& tag : neighbour.tags) {
-      const auto weight = weights->find(tag);
-      if (weight != weights->end()) sums[neighbour.node] += weight->get<std::int64_t>();
-    }
-  }
-  return sums;
 }
 
 std::vector<std::uint32_t> ImageMarks(const Instance& wanted) {
@@ -175,15 +169,19 @@ struct Filtered {
   json filters = json::array();
   json left_out = json::array();
   std::string objections;
+  std::string_view last_to_object;  ///< the name of a filter
 };
 
-Filtered ApplyFilters(const Instance& wanted, std::vector<Candidate> candidates) {
+Filtered ApplyFilters(const Instance& wanted, const Affinity& affinity,
+                      std::vector<Candidate> candidates) {
   Filtered result;
   std::size_t out = 0;
   for (const Filter& filter : kFilters) {
+    if (filter.name == kAffinityFilter && !affinity.has_requirements()) continue;
     std::erase_if(candidates, [&](const Candidate& candidate) {
       const std::string why = filter.objection(wanted, candidate);
       if (why.empty()) return false;
+      result.last_to_object = filter.name;
       const std::string& name = candidate.node->name.value;
       if (++out <= kMaxNodesInError) {
         result.objections += fmt::format("{}{} {}", out == 1 ? "" : ", ", name, why);
@@ -206,7 +204,8 @@ Filtered ApplyFilters(const Instance& wanted, std::vector<Candidate> candidates)
 }  // namespace
 
 Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture) {
-  std::vector<Candidate> candidates = Candidates(wanted, picture);
+  const Affinity affinity(wanted.metadata);
+  std::vector<Candidate> candidates = Candidates(wanted, affinity, picture);
   if (const auto& node = wanted.spec.placed_on) {
     if (candidates.empty()) return Fail(Code::kNotFound, "node {} not found", *node);
     if (const std::string down = kFilters[0].objection(wanted, candidates[0]); !down.empty()) {
@@ -216,7 +215,13 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
       return Fail(Code::kConflict, "node {} is drained: it takes no new instances", *node);
     }
   }
-  auto [left, filters, left_out, objections] = ApplyFilters(wanted, std::move(candidates));
+  auto [left, filters, left_out, objections, last_to_object] =
+      ApplyFilters(wanted, affinity, std::move(candidates));
+  if (left.empty() && last_to_object == kAffinityFilter) {
+    return InField("metadata.affinity",
+                   Fail(Code::kConflict, "no node meets the requirements of metadata.affinity: {}",
+                        objections));
+  }
   if (left.empty()) {
     return Fail(Code::kNoCapacity,
                 "no node has room for {} cpus, {} MB of memory and {} GB of disk{}{}",
@@ -224,11 +229,11 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
                 objections.empty() ? "" : ": ", objections);
   }
   const auto images = ImageMarks(wanted);
-  const auto affinities = Affinities(wanted, picture.neighbours);
+  const auto scores = affinity.Scores(picture.neighbours);
   for (Candidate& candidate : left) {
     Rate(wanted, images, candidate);
-    const auto affinity = affinities.find(candidate.node->name);
-    if (affinity != affinities.end()) candidate.affinity = affinity->second;
+    const auto score = scores.find(candidate.node->name);
+    if (score != scores.end()) candidate.affinity = score->second;
     const auto members = picture.members.find(candidate.node->name);
     if (members != picture.members.end()) candidate.members = members->second;
   }

@@ -21,13 +21,14 @@ struct PlacementPicture {
   std::map<NodeId, std::int64_t> members = {};  ///< of its group, by node
 };
 
-/// Filters the nodes (up, not drained, room for cpus, memory and disk) and ranks the rest: first by
-/// the owner's affinity, then by how few members of its group they have, then by how much of the
-/// scarcest resource would be left, with a bonus for cached images. The order of equal nodes
-/// depends on the instance's UUID, so that many instances are spread over them. Pure.
+/// Filters the nodes (up, not drained, the requirements of the owner's affinity, room for cpus,
+/// memory and disk) and ranks the rest: first by that affinity, then by how few members of its
+/// group they have, then by how much of the scarcest resource would be left, with a bonus for
+/// cached images. The order of equal nodes depends on the instance's UUID, so that many instances
+/// are spread over them. Pure.
 ///
-/// kNotFound: the node that the owner requires is not up. kConflict: it is drained. kNoCapacity
-/// says what each node lacks.
+/// kNotFound: the node that the owner requires is not up. kConflict: it is drained, or no node
+/// meets the requirements of the affinity. kNoCapacity says what each node lacks.
 Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture);
 
 }  // namespace sf

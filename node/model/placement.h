@@ -24,6 +24,7 @@ struct Placement {
 struct Neighbour {
   NodeId node;
   std::vector<std::string> tags;
+  InstanceId uuid = {};
 };
 
 }  // namespace sf

@@ -7,6 +7,7 @@
 #include "compute/instance_files.h"
 #include "images/image_index.h"
 #include "node/base/log.h"
+#include "node/types/side_channels.h"
 
 namespace sf::reconcile {
 namespace {
@@ -32,14 +33,13 @@ std::vector<AgentGuest> AgentGuests(const Desired& desired, const Actual& actual
                                     const std::filesystem::path& instances_folder) {
   std::vector<AgentGuest> guests;
   for (const Instance& instance : desired.instances) {
-    const auto& channels = instance.spec.side_channels;
     if (instance.state != InstanceState::kCreated ||
-        std::ranges::find(channels, compute::kAgentChannel) == channels.end()) {
+        !HasAgentChannel(instance.spec.side_channels)) {
       continue;
     }
     const compute::InstanceFiles files(instances_folder, instance.uuid);
-    guests.push_back({instance.uuid, files.Channel(compute::kAgentChannel),
-                      PowerOf(instance.uuid, actual), instance.agent});
+    guests.push_back({instance.uuid, files.Channel(kAgentChannel), PowerOf(instance.uuid, actual),
+                      instance.agent});
   }
   return guests;
 }

@@ -19,6 +19,7 @@
 #include "node/base/text.h"
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/nvram.h"
+#include "node/types/side_channels.h"
 
 namespace sf::reconcile {
 namespace {
@@ -353,7 +354,7 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   domain.vdi = {settings_.console_address, static_cast<std::uint16_t>(instance.vdi_port)};
   domain.video_model = spec.video.model;
   domain.video_memory_kib = static_cast<int>(spec.video.memory_kib);
-  for (const std::string& channel : spec.side_channels) {
+  for (const std::string& channel : SerialPorts(spec.side_channels)) {
     domain.side_channels.push_back({channel, files.Channel(channel).string()});
   }
   return domain;

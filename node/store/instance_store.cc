@@ -60,14 +60,14 @@ Where ToWhere(const InstanceFilter& filter) {
 
 Result<std::vector<Neighbour>> InstanceStore::Tagged(const NamespaceId& name_space) const {
   const auto rows = TRY(database_.Query(
-      "SELECT node, metadata FROM instances WHERE namespace = ?"
+      "SELECT node, metadata, uuid FROM instances WHERE namespace = ?"
       " AND state IN ('initial', 'creating', 'created') AND metadata LIKE '%\"tags\"%'",
       name_space));
   std::vector<Neighbour> neighbours;
   for (const Row& row : rows) {
     const json metadata = json::parse(row.Text(1), nullptr, /*allow_exceptions=*/false);
     if (!metadata.is_object()) continue;
-    Neighbour neighbour{NodeId(row.Text(0)), {}};
+    Neighbour neighbour{NodeId(row.Text(0)), {}, InstanceId(row.Text(2))};
     for (const json& tag : metadata.value("tags", json::array())) {
       if (tag.is_string()) neighbour.tags.push_back(tag.get<std::string>());
     }

@@ -56,6 +56,7 @@ TEST_CASE("ImageRef: images that are stored in the cloud are recognised by their
   is("sf://label/team/mine", StoredImage::Kind::kLabel, "team", "mine");
   is("sf://upload/system/debian-12", StoredImage::Kind::kUpload, "system", "debian-12");
   is("sf://snapshot/5b1c6d3e", StoredImage::Kind::kSnapshot, "", "5b1c6d3e");
+  is("sf://artifact/5b1c6d3e", StoredImage::Kind::kArtifact, "", "5b1c6d3e");
   is("sf://blob/5b1c6d3e", StoredImage::Kind::kBlob, "", "5b1c6d3e");
 }
 

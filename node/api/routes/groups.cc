@@ -10,6 +10,8 @@
 #include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/control/upgrade_check.h"
+#include "node/types/side_channels.h"
 
 namespace sf::api::groups {
 namespace {
@@ -56,8 +58,7 @@ Result<void> Check(const Group& group, const json& body) {
   const Instance member = TRY(ParseMember(group, group.wanted));
   const bool chosen =
       Fields(body).Any("ready") != nullptr || Fields(body).Any("instance") != nullptr;
-  if (chosen && group.ready == "agent" &&
-      std::ranges::count(member.spec.side_channels, "sf-agent") == 0) {
+  if (chosen && group.ready == "agent" && !HasAgentChannel(member.spec.side_channels)) {
     return Fail(Code::kInvalid, "ready is agent, but side_channels lacks sf-agent");
   }
   if (chosen && ReadyPort(group.ready) &&
@@ -148,6 +149,7 @@ Answer AnswerChanged(Context& api, const Call& call, const Group& group) {
 Result<void> Admit(Context& api, const Call& call, const Result<Instance>& described) {
   if (!described) return tl::unexpected(described.error());
   WarnOfIgnored(described->spec, call.warnings);
+  TRY(CheckNodesUnderstand(api.store.nodes, *described));
   if (described->spec.spare_disk_gb > 0) return api.store.nodes.CheckAllKnow(store::kLeaseSchema);
   for (std::size_t i = 0; i < described->disks.size(); ++i) {
     if (described->disks[i].url.starts_with("http") &&

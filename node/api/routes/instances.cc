@@ -12,6 +12,7 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/control/scheduler.h"
+#include "node/control/upgrade_check.h"
 
 namespace sf::api::instances {
 namespace {
@@ -32,6 +33,7 @@ Answer CreateNew(Context& api, const Call& call, const std::string& key,
   if (wanted.spec.delete_after_s > 0) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
   if (wanted.leased || wanted.spec.spare_disk_gb > 0)
     TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
+  TRY(CheckNodesUnderstand(api.store.nodes, wanted));
   const Instance instance = TRY(api.store.instances.Create(wanted, placement));
   WakeFor(api, instance);
   return Json(View(instance));
@@ -114,6 +116,7 @@ Answer Rebuild(Context& api, const Call& call) {
   const Instance first_look = TRY(DescribeSuccessor(api, call, old));
   if (old.state != InstanceState::kError) TRY(CheckIsCreated(old));
   TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
+  TRY(CheckNodesUnderstand(api.store.nodes, first_look));
   TRY(CheckImages(api, first_look));
   const Instance wanted = TRY(DescribeSuccessor(api, call, old));  // with the sizes of all images
   // Only its own node can make sure that a guest has stopped before its successor starts.
@@ -269,6 +272,9 @@ Result<Placement> Rank(Context& api, const Instance& wanted, const Instance* lea
   std::vector<Neighbour> neighbours;
   if (wanted.metadata.contains("affinity")) {
     neighbours = TRY(api.store.instances.Tagged(wanted.spec.name_space));
+    if (leaving != nullptr)
+      std::erase_if(neighbours,
+                    [leaving](const Neighbour& one) { return one.uuid == leaving->uuid; });
   }
   std::map<NodeId, std::int64_t> members;
   if (!wanted.member.group.empty()) {

@@ -5,7 +5,9 @@ import hashlib
 import time
 import uuid
 
-from support.cluster import wait_for
+from support import disk_images
+from support.cluster import cluster, wait_for
+from support.image_server import Stall
 from support.three_nodes import ThreeNodes
 
 KEYS = "/auth/namespaces/team/keys"
@@ -19,6 +21,7 @@ class NewerClient(ThreeNodes):
     def setUpClass(cls):
         super().setUpClass()
         cls.make_team()
+        cls.never = cluster().images.offer("/newer/never", Stall(b"never"))
 
     def log_in(self, namespace, key):
         return self.here.bare("POST", "/auth", {"namespace": namespace, "key": key}).status
@@ -73,3 +76,42 @@ class NewerClient(ThreeNodes):
             self.assertEqual(text, str(uuid.UUID(text)))
             row = self.admin.call("GET", f"/nodes/{text}")
             self.assertEqual((name, False), (row["name"], row["is_database_node"]))
+
+    def member(self, **fields):
+        return {"cpus": 1, "memory": 64, "disk": [{"base": self.never, "size": 1}], "network": [], **fields}
+
+    def create(self, name, status=200, **fields):
+        return self.here.call("POST", "/instances", self.member(name=name, **fields), status)
+
+    def test_instances_that_require_it_get_a_node_each(self):
+        self.addCleanup(self.here.call, "DELETE", "/instances", {"confirm": True})
+        wait_for(lambda: len(self.create("plan", dry_run=True)["ranked"]) == 2, 30, "both nodes may be chosen")
+        apart = {"tags": ["web"], "affinity": {"require_without_tag": ["web"]}}
+        nodes = {self.create(name, metadata=apart)["node"] for name in ("web1", "web2")}
+        self.assertEqual({node.name for node in self.nodes}, nodes)
+        self.assertEqual("metadata.affinity", self.create("web3", 409, metadata=apart)["field"])
+        mixed = {"affinity": {"prefer_with_tag": ["web"], "db": 1}}
+        self.assertEqual("metadata.affinity", self.create("web3", 400, metadata=mixed)["field"])
+
+    def test_a_disk_from_an_artifact_has_its_newest_version(self):
+        artifact = self.upload("base", disk_images.qcow2())["uuid"]
+        disk = [{"base": f"sf://artifact/{artifact}"}]
+        self.assertIn("node", self.create("plan", dry_run=True, disk=disk))
+        self.assertEqual(artifact, self.upload("base", disk_images.qcow2("4096G"))["uuid"])
+        self.assertIn("4096 GB of disk", self.create("plan", 507, dry_run=True, disk=disk)["error"])
+        self.nodes[0].client("strangers", "secret").refused(
+            404, "POST", "/instances", self.member(name="plan", dry_run=True, disk=disk))
+
+    def test_what_an_older_node_would_misread_needs_an_upgrade(self):
+        artifact = self.upload("older", disk_images.qcow2())["uuid"]
+        older = self.nodes[1]
+        older.stop()
+        self.bed.sql(self.database, f"UPDATE nodes SET knows_schema = 31 WHERE name = '{older.name}'")
+        for field, fields in (("metadata.affinity", {"metadata": {"affinity": {"prefer_with_tag": ["a"]}}}),
+                              ("disk[0].base", {"disk": [{"base": f"sf://artifact/{artifact}"}]}),
+                              ("side_channels", {"side_channels": ["sf-agent2"]})):
+            with self.subTest(field):
+                group = {"name": "new", "instance": self.member(**fields)}
+                for refused in (self.create("new", 409, **fields), self.here.call("POST", "/groups", group, 409)):
+                    self.assertEqual(("upgrade_needed", field), (refused["reason"], refused["field"]))
+                    self.assertIn(older.name, refused["error"])

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "node/control/affinity.h"
 #include "tests/catch.h"
 
 namespace sf {
@@ -68,6 +69,55 @@ TEST_CASE("Place: the node with most left of its scarcest resource comes first")
   const auto placement = scene.Place();
   CHECK(placement->ranked[0].why == "50 % of its cpus left");
   CHECK(placement->ranked[1].why == "40 % of its memory left");
+}
+
+TEST_CASE("Place: a preference counts 1 for each matching instance") {
+  Scene scene({Node("a"), Node("b"), Node("c"), Node("d")});
+  scene.wanted.metadata = json::parse(
+      R"({"affinity": {"prefer_with_tag": ["db", "cache"], "prefer_without_tag": ["web"]}})");
+  scene.neighbours = {{NodeId("a"), {"web"}},
+                      {NodeId("b"), {"db", "cache"}},
+                      {NodeId("c"), {"db"}},
+                      {NodeId("c"), {"cache"}}};
+  CHECK(scene.Ranked() == Names{"c", "b", "d", "a"});
+  const Placement placement = scene.Place().value();
+  std::vector<int> scores;
+  for (const json& node : placement.reasons["ranked"])
+    scores.push_back(node["affinity"].get<int>());
+  CHECK(scores == std::vector<int>{2, 1, 0, -1});
+}
+
+TEST_CASE("Place: an unmet requirement is a conflict, and a full node that meets it is not") {
+  Scene scene({Node("a"), Node("b"), Node("c")});
+  scene.wanted.metadata = json::parse(
+      R"({"affinity": {"require_with_tag": ["db", "cache"], "require_without_tag": ["web"]}})");
+  scene.neighbours = {{NodeId("a"), {"db"}},
+                      {NodeId("b"), {"db", "cache", "web"}},
+                      {NodeId("c"), {"db"}},
+                      {NodeId("c"), {"cache"}}};
+  CHECK(scene.Ranked() == Names{"c"});
+  scene.nodes[2].used.cpus = 10;
+  CHECK_THAT(scene.Refusal(Code::kNoCapacity), Contains("c has 0 cpus free"));
+  scene.nodes[2].drained = true;
+  CHECK(scene.Refusal(Code::kConflict) ==
+        "no node meets the requirements of metadata.affinity: c is drained, a has no instance with "
+        "the tag cache, b has an instance with the tag web");
+  CHECK(scene.Place().error().field == "metadata.affinity");
+}
+
+TEST_CASE("Affinity: lists have only tags, and are not mixed with weights") {
+  const auto refusal = [](const char* text) {
+    const json affinity = json::parse(text);
+    REQUIRE(HasTagLists(affinity));
+    const auto checked = CheckTagLists(affinity);
+    return checked ? "" : checked.error().message;
+  };
+  CHECK(refusal(R"({"require_with_tag": [], "prefer_without_tag": ["a"]})").empty());
+  CHECK_THAT(refusal(R"({"prefer_with_tag": ["a"], "web": 5})"), Contains("mixes weights"));
+  CHECK_THAT(refusal(R"({"prefer_with_tag": ["a"], "near": []})"), Contains("unknown list near"));
+  for (const char* const text : {R"({"prefer_with_tag": "a"})", R"({"prefer_with_tag": [1]})"})
+    CHECK(refusal(text) == "metadata.affinity.prefer_with_tag is not a list of tags");
+  CHECK_FALSE(HasTagLists(json::parse(R"({"require_with_tag": 5})")));
 }
 
 TEST_CASE("Place: the error says what each node lacks") {

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/upgrade_check.h"
+
+#include <string>
+#include <variant>
+
+#include "images/image_ref.h"
+#include "node/control/affinity.h"
+#include "node/store/schema.h"
+#include "node/types/error.h"
+#include "node/types/side_channels.h"
+
+namespace sf {
+namespace {
+
+bool IsFromArtifactUuid(const DiskSpec& disk) {
+  const auto ref = images::ParseImageRef(disk.base.value_or(""));
+  const auto* const image = ref ? std::get_if<images::StoredImage>(&*ref) : nullptr;
+  return image != nullptr && image->kind == images::StoredImage::Kind::kArtifact;
+}
+
+/// The first field of the request that an older node does not understand; empty if there is none.
+std::string FieldForNewerNodes(const Instance& wanted) {
+  const auto affinity = wanted.metadata.find("affinity");
+  if (affinity != wanted.metadata.end() && HasTagLists(*affinity)) return "metadata.affinity";
+  for (std::size_t i = 0; i < wanted.spec.disks.size(); ++i) {
+    if (IsFromArtifactUuid(wanted.spec.disks[i])) return fmt::format("disk[{}].base", i);
+  }
+  if (SerialPorts(wanted.spec.side_channels) != wanted.spec.side_channels) return "side_channels";
+  return "";
+}
+
+}  // namespace
+
+Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted) {
+  const std::string field = FieldForNewerNodes(wanted);
+  if (field.empty()) return {};
+  auto known = nodes.CheckAllKnow(store::kChangeSchema);
+  if (known || known.error().code != Code::kConflict) return known;
+  return Blame(field, known.error());
+}
+
+}  // namespace sf
