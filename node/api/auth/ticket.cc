@@ -10,7 +10,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kNonceBytes = 8;
+constexpr std::size_t kTicketNonceBytes = 8;
 
 std::int64_t ToSeconds(Ticket::Time time) {
   return std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count();
@@ -35,7 +35,7 @@ std::string Ticket::Seal(const ClusterKeys& keys, Time now) const {
                      {"take", takes_over},
                      {"user", user},
                      {"until", ToSeconds(now + kLifetime)},
-                     {"nonce", RandomHex(kNonceBytes)}});
+                     {"nonce", RandomHex(kTicketNonceBytes)}});
 }
 
 Result<Ticket> Ticket::Open(const ClusterKeys& keys, std::string_view text, Time now) {
