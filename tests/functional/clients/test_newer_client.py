@@ -97,8 +97,8 @@ class NewerClient(ThreeNodes):
         artifact = self.upload("base", disk_images.qcow2())["uuid"]
         disk = [{"base": f"sf://artifact/{artifact}"}]
         self.assertIn("node", self.create("plan", dry_run=True, disk=disk))
-        self.assertEqual(artifact, self.upload("base", disk_images.qcow2("4096G"))["uuid"])
-        self.assertIn("4096 GB of disk", self.create("plan", 507, dry_run=True, disk=disk)["error"])
+        self.assertEqual(artifact, self.upload("base", disk_images.qcow2("2000G"))["uuid"])
+        self.assertIn("2000 GB of disk", self.create("plan", 507, dry_run=True, disk=disk)["error"])
         self.nodes[0].client("strangers", "secret").refused(
             404, "POST", "/instances", self.member(name="plan", dry_run=True, disk=disk))
 
