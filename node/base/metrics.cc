@@ -152,25 +152,6 @@ void Metrics::Histogram(const std::string& name, const std::string& help,
   families_->AddAll(MetricType::Histogram, name, help, durations);
 }
 
-std::optional<double> Metrics::Sum(const std::string& name,
-                                   const std::function<bool(const Labels&)>& fits,
-                                   double seconds) const {
-  const auto family = families_->by_name.find(name);
-  if (family == families_->by_name.end()) return std::nullopt;
-  std::vector<ClientMetric> all;
-  for (const auto& read : family->second.readers) read(all);
-  double sum = 0;
-  for (const ClientMetric& series : all) {
-    Labels labels;
-    for (const auto& label : series.label) labels[label.name] = label.value;
-    if (fits && !fits(labels)) continue;
-    sum += family->second.type == MetricType::Gauge ? series.gauge.value : series.counter.value;
-    for (const auto& bucket : series.histogram.bucket)
-      sum += bucket.upper_bound == seconds ? static_cast<double>(bucket.cumulative_count) : 0;
-  }
-  return sum;
-}
-
 std::string Metrics::Text() const {
   std::vector<prometheus::MetricFamily> families;
   for (const auto& [name, family] : families_->by_name) {

@@ -4,7 +4,6 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,7 +11,6 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -115,12 +113,6 @@ class Metrics {
   }
 
   std::string Text() const;
-
-  /// The sum of those series of `name` whose labels fit. Of a histogram, the number of durations
-  /// up to `seconds`. Nothing if there is no such metric.
-  std::optional<double> Sum(const std::string& name,
-                            const std::function<bool(const Labels&)>& fits = {},
-                            double seconds = INFINITY) const;
 
  private:
   struct Families;
