@@ -8,6 +8,7 @@ sf_library(sf_common
   host_name.cc
   json_text.cc
   netblock.cc
+  option_text.cc
   release.cc
   text.cc
   text_encoding.cc

@@ -30,24 +30,6 @@ constexpr std::string_view kSystemKeyVariable = "SHAKENFIST_SYSTEM_KEY";
 constexpr std::array<std::string_view, 6> kOtherVariables = {"API_URL", "NAMESPACE", "KEY",
                                                              "ASYNC",   "CACERT",    "SYSTEM_KEY"};
 
-/// Removes the quotes around a value, and a comment after it, which begins with a blank and a #.
-Result<std::string> ReadValue(std::string_view text, const std::string& origin,
-                              const std::string& name) {
-  text = Trimmed(text);
-  if (!text.starts_with('"') && !text.starts_with('\'')) {
-    if (text.starts_with('#')) return std::string();
-    const std::size_t comment = std::min(text.find(" #"), text.find("\t#"));
-    return std::string(Trimmed(text.substr(0, comment)));
-  }
-  const std::size_t end = text.find(text[0], 1);
-  const std::string_view rest =
-      end == std::string_view::npos ? text : Trimmed(text.substr(end + 1));
-  if (!rest.empty() && !rest.starts_with('#')) {
-    return Fail(Code::kInvalid, "{}: write the value of {} without quotes", origin, name);
-  }
-  return std::string(text.substr(1, end - 1));
-}
-
 Result<void> ReadLine(std::string_view line, const std::string& origin, Settings& settings) {
   line = Trimmed(line);
   if (line.empty() || line.starts_with('#')) return {};
@@ -61,8 +43,9 @@ Result<void> ReadLine(std::string_view line, const std::string& origin, Settings
     return Fail(Code::kInvalid, "{}: {} is not an option; the nearest is {}", origin,
                 Quotable(typed), NearestOption(name));
   }
-  const std::string value = TRY(ReadValue(line.substr(equals + 1), origin, name));
-  if (const auto [at, added] = settings.try_emplace(name, Setting{value, origin}); !added) {
+  const auto value = OptionValueOf(line.substr(equals + 1));
+  if (!value) return Fail(Code::kInvalid, "{}: write the value of {} without quotes", origin, name);
+  if (const auto [at, added] = settings.try_emplace(name, Setting{*value, origin}); !added) {
     return Fail(Code::kInvalid, "{}: {} was given before, at {}; keep one of them", origin, name,
                 at->second.origin);
   }

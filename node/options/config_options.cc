@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "node/base/number.h"
+#include "node/base/option_text.h"
 #include "node/base/release.h"
 #include "node/base/reserved_netblocks.h"
 #include "node/base/text.h"
@@ -272,7 +273,7 @@ std::vector<ConfigOption> NodeOptions() {
       {"ZONE", "NAME", "The name of the cluster. API tokens carry it as their issuer.", "default",
        Text(&Config::zone, IsName)},
       {"STORAGE_PATH", "FOLDER", "Folder for images, instances and other data of this node.",
-       "/srv/shakenfist", Text(&Config::storage_path, IsAbsolutePath)},
+       std::string(kDefaultStoragePath), Text(&Config::storage_path, IsAbsolutePath)},
       {"TEMPLATE_PATH", "FOLDER",
        "Folder with your copies of the built-in templates, which replace these. Empty: none.", "",
        Text(&Config::template_path, IsAbsolutePathOrEmpty)},

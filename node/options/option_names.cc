@@ -15,14 +15,6 @@ std::string FlagOf(std::string_view name) {
   return flag;
 }
 
-std::string OptionNameOf(std::string_view typed) {
-  std::string name;
-  for (const char c : typed) {
-    name += c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  }
-  return name.starts_with(kVariablePrefix) ? name.substr(kVariablePrefix.size()) : name;
-}
-
 const ConfigOption* FindOption(std::string_view name) {
   for (const ConfigGroup& group : ConfigGroups()) {
     for (const ConfigOption& option : group.options) {
