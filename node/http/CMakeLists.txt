@@ -4,13 +4,16 @@ sf_library(sf_http
   connection.cc
   exchange.cc
   figures.cc
+  gzip.cc
   message.cc
+  range.cc
   request_head.cc
   request_reader.cc
+  response_head.cc
   server.cc
   socket.cc
   source.cc
   tls.cc)
 target_link_libraries(sf_http
   PUBLIC sf_base sf_protocols sf_types
-  PRIVATE PkgConfig::HTTPLIB OpenSSL::SSL OpenSSL::Crypto)
+  PRIVATE PkgConfig::HTTPLIB OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB)

@@ -24,20 +24,13 @@ struct Reply {
 Request ToRequest(RequestHead& head, const std::string& peer,
                   const std::vector<AddressBlock>& proxies);
 
+/// Calls `handler` in the scope of the request, and logs the call. An exception becomes a 500.
+Response Respond(const Request& request, const Handler& handler);
+
 /// Answers `request` with `handler`. `without_body` is for HEAD.
 Reply Answer(const Request& request, bool without_body, bool keep_alive, const Handler& handler);
 
-/// Encodes `response`. An empty `request_id` is replaced by a new one. cpp-httplib writes the
-/// status line and the headers, and drops names and values that would end their line.
+/// Encodes `response`. An empty `request_id` is replaced by a new one.
 Reply ToReply(Response response, const std::string& request_id, bool without_body, bool keep_alive);
-
-/// A part of a body.
-struct ByteRange {
-  std::uint64_t offset = 0;
-  std::uint64_t bytes = 0;  ///< 0: the range is outside of the body
-};
-/// The part that Range asks for, of a body with `size` and the ETag `tag`. None if the whole body
-/// has to be sent: If-Range has another tag, or the header has several ranges or no valid one.
-std::optional<ByteRange> RangeOf(const Request& request, std::uint64_t size, std::string_view tag);
 
 }  // namespace sf::http

@@ -13,7 +13,7 @@
 namespace sf::http {
 
 /// Reads one request after another from a connection: the head, then exactly the bytes of its body,
-/// for any method (clients of this API send JSON with GET and DELETE, which httplib does not read).
+/// for any method (clients of this API send JSON with GET and DELETE).
 /// After an error, the start of the next request is unknown, so the connection must be closed.
 ///
 /// It never waits, except in StreamBody(): a slow client uses no thread.

@@ -61,7 +61,7 @@ class Socket {
 };
 
 /// A non-blocking socket that listens on `address` (numeric, IPv4 or IPv6) and `port`. A port that
-/// is in use is an error: httplib sets SO_REUSEPORT, with which two daemons could share it.
+/// is in use is an error, so that two daemons never share one.
 Result<FileDescriptor> ListenOn(const std::string& address, int port);
 
 /// The port that a listening socket got if 0 was requested.

@@ -75,7 +75,7 @@ DOORS = {
     "cppconn/": ("node/store/sql/connection.",),
     "curl/": ("node/protocols/curl_handle.",),
     "fmt/": EVERYWHERE,
-    "httplib.h": ("node/http/",),
+    "httplib.h": ("node/http/local_server.cc",),
     "jwt/": ("node/api/auth/auth.",),
     "kainjow/": ("templates/render.",),
     "libvirt/": ("compute/libvirt_link.h",),
@@ -93,6 +93,7 @@ DOORS = {
     "tl/": EVERYWHERE,
     "wslay/": ("node/protocols/web_socket.",),
     "uv.h": ("node/base/event_loop.", "gossip/transport"),
+    "zlib.h": ("node/http/gzip.cc",),
 }
 # Tests may include any library except Catch2, which has two versions.
 CATCH = ("tests/catch.h", "tests/unit_main.cc")

@@ -19,7 +19,7 @@
 #include "node/base/file.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
-#include "node/http/exchange.h"
+#include "node/http/range.h"
 #include "node/http/status.h"
 #include "node/types/error.h"
 
