@@ -28,7 +28,6 @@ sf_library(sf_daemon
   daemon/daemon.cc
   daemon/host_metrics.cc
   daemon/jobs.cc
-  daemon/local_api.cc
   daemon/parts.cc
   daemon/settings.cc
   daemon/storage_checks.cc

@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "node/api/auth/local_root.h"
 #include "node/api/body.h"
 #include "node/api/openapi/openapi.h"
 #include "node/api/openapi/unknown_fields.h"
@@ -54,6 +55,14 @@ std::optional<std::vector<std::string>> Match(const std::vector<std::string>& pa
   }
   for (std::size_t i = pattern.size(); i < path.size(); ++i) names.back() += "/" + path[i];
   return names;
+}
+
+/// Who the events of a call name.
+Actor ActorOf(const Caller& caller, const http::Request& request) {
+  if (IsRoot(caller)) return {.part = caller.key_name};
+  const std::string_view address = caller.via.empty() ? std::string_view(request.remote_address)
+                                                      : request.Header("X-Forwarded-For");
+  return {"", caller.name_space.value, caller.key_name, std::string(address.substr(0, 64))};
 }
 
 }  // namespace
@@ -147,10 +156,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
     }
     // The caller is checked before the body is parsed.
     Caller caller = TRY(Admit(route.access, request));
-    const std::string_view address = caller.via.empty() ? std::string_view(request.remote_address)
-                                                        : request.Header("X-Forwarded-For");
-    const ActorScope acting(
-        {"", caller.name_space.value, caller.key_name, std::string(address.substr(0, 64))});
+    const ActorScope acting(ActorOf(caller, request));
     json body = TRY(ParseBody(raw ? std::string_view() : request.body));
     if (route.method == "GET") body = WithQuery(request.query, body);
     Call call{request, std::move(caller), *std::move(names), std::move(body), {}};
@@ -180,6 +186,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
 
 Result<Caller> Router::Admit(Access access, const http::Request& request) const {
   if (access == Access::kPublic) return Caller{};
+  if (request.from_root) return RootOn(node_tokens_.self());
   Caller caller =
       TRY(NodeTokens::IsIn(request)
               ? node_tokens_.Verify(request, std::chrono::system_clock::now())

@@ -23,11 +23,12 @@
 #include "node/cluster/cluster_metrics.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/host_metrics.h"
-#include "node/daemon/local_api.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_checks.h"
+#include "node/http/local_server.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
+#include "node/protocols/local_api.h"
 #include "node/store/cache/picture_text.h"
 
 namespace sf {
@@ -73,6 +74,20 @@ Result<Ground> PrepareGround(const Config& config) {
                 std::move(accelerator),
                 std::move(store),
                 first};
+}
+
+/// Null if the socket cannot be made, as on some file systems. The node works without it. The lock
+/// on STORAGE_PATH ensures that the socket of a running daemon is never replaced.
+std::unique_ptr<http::LocalServer> ServeLocally(const Config& config, const api::Router& router) {
+  auto server =
+      http::LocalServer::Start({.socket = LocalSocketPath(config.storage_path),
+                                .max_body = config.max_body,
+                                .streams_body = std::bind_front(&api::Router::StreamsBody, &router),
+                                .patience = config.api_timeout},
+                               std::bind_front(&api::Router::Handle, &router));
+  if (server) return *std::move(server);
+  log::Warn("sf --local will not work error={}", server.error().message);
+  return nullptr;
 }
 
 }  // namespace
@@ -207,6 +222,7 @@ Result<void> Daemon::Run() {
   TRY(TellLocalCommands());
   core_.certificates->Report(/*fresh=*/true);
   front_.api.context.health.Sample();
+  auto local_server = ServeLocally(core_.config, front_.api.router);
   front_.server.Start();
   Schedule();
   log::Info("ready node={} port={} gossip_port={} virt_type={}", core_.config.node_name,
@@ -220,6 +236,7 @@ Result<void> Daemon::Run() {
   sd_notify(0, "STOPPING=1");
   log::Info("stopping node={}", core_.config.node_name);
   front_.server.Stop();
+  local_server.reset();
   front_.tunnels.Stop(fmt::format("node {} is stopping", core_.config.node_name));
   core_.workers.Stop();
   RememberRows();

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 sf_library(sf_http
   authority.cc
+  begun_stream.cc
   connection.cc
   exchange.cc
   figures.cc
   gzip.cc
+  local_server.cc
   message.cc
   range.cc
   request_head.cc

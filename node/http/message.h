@@ -34,6 +34,7 @@ struct Request {
   std::function<Result<void>(const ByteSink&)> read_body;
   std::string remote_address;  ///< Of the client: see ClientOf().
   std::string request_id;      ///< From X-Request-ID if that is valid, or a new one.
+  bool from_root = false;      ///< It came through the local socket, and needs no key.
 
   /// The first header called `name`, ignoring case; empty if there is none.
   std::string_view Header(std::string_view name) const;

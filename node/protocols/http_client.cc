@@ -13,6 +13,7 @@
 
 #include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
+#include "node/protocols/unix_address.h"
 
 namespace sf {
 namespace {
@@ -193,6 +194,14 @@ struct HttpClient::Implementation : CurlHandle {
     Set(CURLOPT_NOPROGRESS, 0L);
   }
 
+  /// Does nothing if `path` is empty. The result must live until the transfer has ended.
+  Result<UnixAddress> UseUnixSocket(const std::string& path) {
+    auto address = UnixAddress::Of(path);
+    if (!address) return Fail(Code::kUnavailable, "{}", address.error().message);
+    if (!path.empty()) Set(CURLOPT_UNIX_SOCKET_PATH, address->text().c_str());
+    return address;
+  }
+
   Result<HttpHead> Perform(std::string_view method, const std::string& url, Exchange& exchange,
                            const HttpDownload* download) {
     const CURLcode code = curl_easy_perform(curl);
@@ -253,9 +262,7 @@ Result<HttpResponse> HttpClient::Request(const HttpRequest& request) {
     for (const auto option : {CURLOPT_TCP_KEEPALIVE, CURLOPT_TCP_KEEPIDLE, CURLOPT_TCP_KEEPINTVL})
       self.Set(option, 1L);
   }
-  if (!request.unix_socket.empty()) {
-    self.Set(CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
-  }
+  const UnixAddress address = TRY(self.UseUnixSocket(request.unix_socket));
   if (request.method == "HEAD") {
     self.Set(CURLOPT_NOBODY, 1L);
   } else if (!request.body.empty() || request.method == "POST" || request.method == "PUT") {
@@ -309,6 +316,7 @@ Result<HttpHead> HttpClient::Download(const HttpDownload& download, const OnHead
   Implementation& self = *implementation_;
   self.Begin(download.url, download.trust, headers.get(), exchange);
   if (!download.through_proxy) self.Set(CURLOPT_PROXY, "");
+  const UnixAddress address = TRY(self.UseUnixSocket(download.unix_socket));
   if (download.guard) {
     exchange.curl = self.curl;
     exchange.guard = &download.guard;

@@ -69,6 +69,7 @@ using HttpGuard = std::function<Result<void>(const HttpTarget&)>;
 struct HttpDownload {
   std::string url;
   HttpHeaders headers = {};
+  std::string unix_socket = {};  ///< connect there instead of to the URL's host
   HttpTrust trust = {};
   int redirects = 5;
   std::chrono::milliseconds connect_timeout{10'000};

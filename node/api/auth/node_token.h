@@ -38,6 +38,8 @@ class NodeTokens {
 
   NodeTokens(NodeId self, ReadClusterKeys keys) : self_(std::move(self)), keys_(std::move(keys)) {}
 
+  const NodeId& self() const { return self_; }
+
   /// The Authorization header for `request` when it is forwarded to `to` for `caller`.
   std::string Sign(const http::Request& request, const Caller& caller, const NodeId& to,
                    Time now) const;

@@ -10,6 +10,7 @@
 #include <mutex>
 #include <utility>
 
+#include "node/api/auth/local_root.h"
 #include "node/api/body.h"
 #include "node/api/references.h"
 #include "node/api/resources.h"
@@ -28,6 +29,12 @@ constexpr std::string_view kTcp = "tcp/";
 std::string_view ClientOf(const Call& call) {
   const std::string_view forwarded = call.request.Header("X-Forwarded-For");
   return call.caller.via.empty() || forwarded.empty() ? call.request.remote_address : forwarded;
+}
+
+/// The caller's name in events, and for other users of a console.
+std::string UserOf(const Call& call) {
+  if (IsRoot(call.caller)) return call.caller.key_name;
+  return fmt::format("{}/{} from {}", call.caller.name_space, call.caller.key_name, ClientOf(call));
 }
 
 }  // namespace
@@ -189,8 +196,7 @@ Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& ins
   ticket.node = instance.node;
   ticket.instance = instance.uuid;
   ticket.instance_name = instance.spec.name;
-  ticket.user =
-      fmt::format("{}/{} from {}", call.caller.name_space, call.caller.key_name, ClientOf(call));
+  ticket.user = UserOf(call);
   if (to.starts_with(kTcp)) {
     TRY(AddTcpTarget(call, instance, std::string_view(to).substr(kTcp.size()), ticket));
   } else if (to == "console") {

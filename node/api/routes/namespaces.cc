@@ -81,13 +81,8 @@ http::Response TooManyLogIns(const std::string& source) {
   return refused;
 }
 
-Answer LogIn(Context& api, const Call& call) {
-  const Fields fields(call.body);
-  const NamespaceId name_space(TRY(fields.RequiredName("namespace")));
-  const std::string key = TRY(fields.Required("key"));
-  const std::string& source = call.request.remote_address;
-  if (!api.auth.MayTry(name_space, source)) return TooManyLogIns(source);
-  const Auth::Token token = TRY(api.auth.LogIn(name_space, key, source));
+/// The answer to a good login.
+http::Response Welcome(Context& api, const Auth::Token& token) {
   const auto cluster = api.cluster();
   json urls = json::array();
   for (const MemberView& member : cluster->members) {
@@ -98,6 +93,19 @@ Answer LogIn(Context& api, const Call& call) {
                {"idempotency_key", true},
                {"token_type", "Bearer"},
                {"expires_in", token.lifetime.count()}});
+}
+
+Answer LogIn(Context& api, const Call& call) {
+  const Fields fields(call.body);
+  // The local socket needs no token. Its clients log in to learn the nodes.
+  if (call.request.from_root && !TRY(fields.NonEmpty("key"))) {
+    return Welcome(api, {"none", Auth::kTokenLifetime});
+  }
+  const NamespaceId name_space(TRY(fields.RequiredName("namespace")));
+  const std::string key = TRY(fields.Required("key"));
+  const std::string& source = call.request.remote_address;
+  if (!api.auth.MayTry(name_space, source)) return TooManyLogIns(source);
+  return Welcome(api, TRY(api.auth.LogIn(name_space, key, source)));
 }
 
 Answer List(Context& api, const Call& call) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/members.h"
-#include "node/daemon/local_api.h"
+#include "node/protocols/local_api.h"
 
 #include <filesystem>
 #include <fstream>

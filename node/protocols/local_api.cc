@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/daemon/local_api.h"
+#include "node/protocols/local_api.h"
 
+#include <cerrno>
+#include <cstring>
 #include <nlohmann/json.hpp>
 
 #include "node/base/file.h"
+#include "node/protocols/unix_address.h"
 
 namespace sf {
 namespace {
@@ -15,6 +18,29 @@ std::filesystem::path LocalApiPath(const std::filesystem::path& storage) {
 }
 
 }  // namespace
+
+std::filesystem::path LocalSocketPath(const std::filesystem::path& storage) {
+  return storage / "api.sock";
+}
+
+Result<void> CheckLocalSocket(const std::filesystem::path& storage) {
+  const std::string path = LocalSocketPath(storage).string();
+  switch (const int failure = TryUnixSocket(path)) {
+    case 0: return {};
+    case EACCES:
+      return Fail(Code::kUnauthorized, "only root may open {}: run the command with sudo", path);
+    case ENOENT:
+      return Fail(Code::kUnavailable,
+                  "there is no {}: start sf-node, or restart it after an upgrade. If it has another"
+                  " STORAGE_PATH, set SHAKENFIST_STORAGE_PATH",
+                  path);
+    case ECONNREFUSED:
+      return Fail(Code::kUnavailable,
+                  "no node listens on {}: start sf-node, or wait until it has started", path);
+    default:
+      return Fail(Code::kUnavailable, "cannot connect to {}: {}", path, std::strerror(failure));
+  }
+}
 
 Result<void> WriteLocalApi(const std::filesystem::path& storage, const LocalApi& api) {
   const json text = {{"url", api.url}, {"token", api.token}, {"public_key", api.public_key}};
