@@ -17,6 +17,7 @@ sf_library(sf_cli
   lab_file.cc
   lab_plan.cc
   label.cc
+  local.cc
   login.cc
   namespace.cc
   network.cc

@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "node/base/uuid.h"
+#include "node/cli/local.h"
 #include "node/cli/terminal.h"
 #include "node/protocols/http_tunnel.h"
+#include "node/protocols/local_api.h"
 #include "node/protocols/web_socket.h"
 
 namespace sf::cli {
@@ -137,6 +139,7 @@ Result<void> ApiClient::FetchRest(std::string_view path, const HttpClient::Sink&
   HttpDownload download;
   download.url = settings_.url + std::string(path);
   download.headers = {{"Authorization", "Bearer " + token_}};
+  if (!settings_.local.empty()) download.unix_socket = LocalSocketPath(settings_.local).string();
   download.redirects = 0;
   download.max_bytes = std::numeric_limits<std::uint64_t>::max();
   download.through_proxy = MayUseProxy(settings_.url);
@@ -182,6 +185,7 @@ Result<std::unique_ptr<ByteStream>> ApiClient::Open(std::string_view path) {
   request.trust = {.authorities = settings_.authorities, .also_system = true};
   request.timeout = kStreamTimeout;
   request.through_proxy = MayUseProxy(settings_.url);
+  if (!settings_.local.empty()) TRY(AimAtPublicPort(request, path, settings_.local));
   Result<HttpSwitch> answer = SwitchProtocol(request);
   if (!answer) return Fail(Code::kUnavailable, "{}", answer.error().message);
   if (!answer->stream) return Refusal(settings_.url, answer->response);
@@ -300,6 +304,7 @@ Result<HttpResponse> ApiClient::Send(std::string_view method, std::string_view p
     request.headers["Content-Type"] = content.type;
     request.body = content.bytes;
   }
+  if (!settings_.local.empty()) return SendLocally(http_, std::move(request), settings_.local);
   Result<HttpResponse> response = http_.Request(request);
   if (!response) response.error().code = Code::kUnavailable;
   return response;

@@ -124,6 +124,9 @@ std::vector<std::string> Candidates(const Given& given, std::string_view last,
 std::vector<std::string> FlagsOf(const Verb* verb) {
   std::vector<std::string> flags(std::begin(kValueFlags), std::end(kValueFlags));
   flags.insert(flags.end(), std::begin(kSwitches), std::end(kSwitches));
+  // It is none of kSwitches, so a guest's command keeps it: instance execute web1 git config
+  // --local.
+  flags.emplace_back("--local");
   if (verb == nullptr) return flags;
   for (const Parameter& parameter : verb->parameters) {
     if (parameter.IsFlag()) flags.push_back("--" + parameter.Key());

@@ -110,6 +110,17 @@ std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std
   return urls;
 }
 
+/// The authorities whose fingerprint a new user needs. The system's authorities need none.
+Result<std::string> AuthoritiesToPin(ApiClient& client) {
+  const Settings& settings = client.settings();
+  const auto is_https = [](const std::string& url) { return url.starts_with("https:"); };
+  // With --local, only the node knows whether the cluster has authorities of its own.
+  const bool may_have = settings.local.empty() ? !settings.authorities.empty()
+                                               : std::ranges::all_of(client.nodes(), is_https);
+  if (!may_have) return "";
+  return client.Call("GET", "/authority");
+}
+
 Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style) {
   constexpr std::size_t kShownUrls = 3;
   const std::string& name = Text(given, "namespace");
@@ -123,9 +134,7 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style) {
     request["expires_in"] = TRY(Seconds("--expires", Text(given, "expires")));
   if (TextAt(client.Ask("GET", path).value_or(json()), "state") != "created")
     TRY(client.Call("POST", "/auth/namespaces", {{"namespace", name}}));
-  // The system's authorities need no fingerprint.
-  const std::string authorities =
-      client.settings().authorities.empty() ? "" : TRY(client.Call("GET", "/authority"));
+  const std::string authorities = TRY(AuthoritiesToPin(client));
   TRY(client.Call("POST", path + "/keys", request));
   auto urls = AllUrls(client.settings(), client.nodes());
   // A loopback address is of no use on another machine.

@@ -163,6 +163,8 @@ void AddAll(CLI::App& app, CommandLine& line) {
       "Key of the namespace. Other users can see it on the command line: use sf login instead");
   app.add_option("--cacert", line.flags.cacert,
                  "File with certificate authorities (PEM) to trust besides those of the system");
+  app.add_flag("--local", line.flags.local,
+               "As root on a node: ask that node through its socket, without URL and key");
   app.add_option("--async,--async-strategy", line.flags.async,
                  "How long to wait for what was begun: continue (not at all), pause (60 s, the "
                  "default) or block (an hour)");
@@ -287,6 +289,7 @@ int PrintCandidates(const std::vector<std::string>& words) {
     if (words[i] == "--namespace") flags.name_space = words[i + 1];
     if (words[i] == "--key") flags.key = words[i + 1];
     if (words[i] == "--cacert") flags.cacert = words[i + 1];
+    if (words[i] == "--local") flags.local = true;
   }
   for (const std::string& candidate :
        Complete(words, [&](std::string_view path) { return NamesAt(flags, path); })) {

@@ -14,6 +14,8 @@
 #include "node/base/line_end.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
+#include "node/cli/local.h"
+#include "node/protocols/local_api.h"
 
 namespace sf::cli {
 namespace {
@@ -115,10 +117,23 @@ Result<std::chrono::seconds> ParsePatience(const std::string& strategy) {
   return Fail(Code::kInvalid, "--async is none of continue, pause and block: {}", strategy);
 }
 
+Result<Settings> ReadLocalSettings(const Flags& flags, const Environment& environment) {
+  if (!flags.url.empty() || !flags.key.empty()) {
+    return Fail(Code::kInvalid, "--local asks this host's node as root: give no URL and no key");
+  }
+  Settings settings{.url = kLocalSocketUrl, .name_space = "system", .key = ""};
+  settings.patience =
+      TRY(ParsePatience(First(flags.async, Variable(environment, "SHAKENFIST_ASYNC"))));
+  if (flags.name_space != "system") settings.acting = WithoutLineEnd(flags.name_space);
+  settings.local = TRY(FindStorage(environment));
+  return settings;
+}
+
 }  // namespace
 
 Result<Settings> ReadSettings(const Flags& flags, const Environment& environment,
                               const std::vector<std::filesystem::path>& files) {
+  if (flags.local) return ReadLocalSettings(flags, environment);
   if (!flags.name_space.empty() && flags.name_space != "system" && flags.key.empty()) {
     Flags own = flags;
     own.name_space.clear();
@@ -165,6 +180,8 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
     return Fail(Code::kInvalid, "no {}: run sf login URL, or give {}, or set {}{}", what, flag,
                 variable, notes);
   };
+  if (settings.url.empty() && IsOnNode(environment))
+    note("on this node, sudo sf --local needs no settings");
   if (settings.url.empty()) return missing("API URL", "--apiurl", "SHAKENFIST_API_URL");
   if (settings.name_space.empty())
     return missing("namespace", "--namespace", "SHAKENFIST_NAMESPACE");

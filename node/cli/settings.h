@@ -21,7 +21,8 @@ struct Settings {
   std::chrono::seconds patience{};            ///< for operations that were started
   std::chrono::milliseconds timeout{60'000};  ///< of one call: a ping alone takes ten seconds
   std::vector<std::string> others = {};       ///< URLs to try if `url` does not answer
-  std::string acting = {};  ///< the namespace in which an administrator acts; empty: all
+  std::string acting = {};           ///< the namespace in which an administrator acts; empty: all
+  std::filesystem::path local = {};  ///< with --local, the STORAGE_PATH that has the socket
 };
 
 /// Settings from the command line; empty if not given.
@@ -31,6 +32,7 @@ struct Flags {
   std::string key = {};
   std::string cacert = {};  ///< a file
   std::string async = {};
+  bool local = false;
 };
 
 using Environment = std::map<std::string, std::string, std::less<>>;
@@ -38,6 +40,7 @@ using Environment = std::map<std::string, std::string, std::less<>>;
 /// Each setting comes from the first of: flags, environment, `files` in their order. A file for
 /// another URL or namespace than already chosen is ignored completely, so that its key is never
 /// sent to a wrong place. The flag for the namespace makes the key of system act in that one.
+/// With `local`, no URL and no key is used.
 ///
 /// A file that may not be read is also ignored: /etc/sf/shakenfist.json may be only for
 /// administrators. kInvalid: the URL, the namespace or the key is missing, a file is invalid, or
