@@ -3,6 +3,7 @@
 """Runs clang-tidy, shellcheck, flake8 and eslint on the files that were added after release 0.1.0:
 lint.py BUILD. BUILD is a folder with compile_commands.json. Run it at the top of the sources."""
 
+import collections
 import concurrent.futures
 import json
 import os
@@ -31,13 +32,18 @@ def new_files(base):
     return sorted(path for path in set(present) - old if os.path.isfile(path))
 
 
+def clang_tidy(source, checked, build):
+    """Reports only findings in the files `checked`, so that old headers stay out."""
+    line_filter = json.dumps([{"name": path} for path in checked])
+    return ["clang-tidy", "--quiet", "-p", build, "--header-filter=.*", f"--line-filter={line_filter}",
+            "--extra-arg=-w", source]
+
+
 def linter_of(path, build):
     """The command that checks a file; None if there is none for its kind."""
     first_line = pathlib.Path(path).read_bytes().partition(b"\n")[0]
     if path.endswith((".cc", ".h")):
-        # The filter keeps old headers out. A new header is checked as a file of its own.
-        return ["clang-tidy", "--quiet", "-p", build, f"--line-filter={json.dumps([{'name': path}])}",
-                "--extra-arg=-w", path]
+        return clang_tidy(path, [path], build)
     if path.endswith(".py") or re.match(rb"#!.*python", first_line):
         return ["/usr/bin/python3", "-m", "flake8", path]
     if path.endswith(".sh") or re.match(rb"#!.*\b(ba)?sh\b", first_line):
@@ -48,15 +54,36 @@ def linter_of(path, build):
     return None
 
 
-def lint(base, build):
-    """Returns the findings for each file that has a linter: an empty text if there are none."""
-    def findings(command):
-        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-        return f"FAILED: {' '.join(command)}\n{done.stdout}" if done.returncode else ""
+def findings(command):
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    return f"FAILED: {' '.join(command)}\n{done.stdout}" if done.returncode else ""
 
+
+def batches(paths, build):
+    """Yields the C++ files of each folder, and a command that checks them as one source."""
+    folders = collections.defaultdict(list)
+    for path in paths:
+        if path.endswith((".cc", ".h")):
+            folders[os.path.dirname(path)].append(path)
+    for folder, files in sorted(folders.items(), key=lambda item: -len(item[1])):
+        # Clang's analyzer looks into included sources only if the including file has this name.
+        source = pathlib.Path(build, "lint", folder, "UnifiedSource.cc")
+        source.parent.mkdir(parents=True, exist_ok=True)
+        source.write_text("".join(f'#include "{os.path.abspath(path)}"\n' for path in files))
+        yield files, clang_tidy(str(source), files, build)
+
+
+def lint(base, build):
+    """Returns the findings for each file that has a linter: an empty text if there are none.
+
+    Most of clang-tidy's time goes into the headers of libraries, so it first checks a folder's files together.
+    If that fails, if only because two files use one name, it checks each of them alone."""
     commands = {path: command for path in new_files(base) if (command := linter_of(path, build))}
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return dict(zip(commands, pool.map(findings, commands.values())))
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        together = [(files, pool.submit(findings, command)) for files, command in batches(commands, build)]
+        results = {path: "" for files, found in together if not found.result() for path in files}
+        others = {path: command for path, command in commands.items() if path not in results}
+        return results | dict(zip(others, pool.map(findings, others.values())))
 
 
 def main():

@@ -13,6 +13,7 @@ import lint
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MISTAKES = {"a.cc": ("int BadName = 0;\n", "readability-identifier-naming"),
+            "b.cc": ("int Half() {\n  int zero = 0;\n  return 1 / zero;\n}\n", "core.DivideZero"),
             "a.h": ("#pragma once\nstruct bad_name {};\n", "readability-identifier-naming"),
             "a.py": ("import os\n", "F401"),
             "program": ("#!/usr/bin/python3\nprint(unknown)\n", "F821"),
@@ -45,6 +46,11 @@ class Lint(unittest.TestCase):
         self.assertEqual({f"tests/{name}" for name in MISTAKES}, set(found))
         for name, (_, rule) in MISTAKES.items():
             self.assertIn(rule, found[f"tests/{name}"])
+
+        # A batch that missed a kind of mistake would hide it, because its files are then not checked alone.
+        for name in ("a.cc", "b.cc", "a.h"):
+            (_, command), = lint.batches([f"tests/{name}"], ".")
+            self.assertIn(MISTAKES[name][1], lint.findings(command))
 
 
 if __name__ == "__main__":
