@@ -96,8 +96,9 @@ sf_precompile(sf_headers)
 # only once. CMake's own unity build uses absolute paths, so a compiler cache would find nothing in another checkout.
 # A file is compiled alone if some program replaces it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 1 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
-set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi/openapi.cc node/base/release.cc
-  node/base/test_point.cc node/http/local_server.cc node/options/command_line.cc node/store/schema.cc)
+set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi/openapi.cc
+  node/api/openapi/typed_schemas.cc node/base/release.cc node/base/test_point.cc node/http/local_server.cc
+  node/options/command_line.cc node/store/schema.cc)
 function(sf_library name)
   set(alone "")
   set(batch "")

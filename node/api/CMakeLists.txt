@@ -8,10 +8,6 @@ configure_file(openapi/openapi_text.h.in ${CMAKE_CURRENT_BINARY_DIR}/generated/n
 sf_library(sf_api
   api.cc
   body.cc
-  disk_bases.cc
-  group_members.cc
-  instance_request.cc
-  network_request.cc
   resources.cc
   router.cc
   views.cc
@@ -25,12 +21,14 @@ sf_library(sf_api
   forwarding/peer_blobs.cc
   forwarding/streams.cc
   openapi/openapi.cc
+  openapi/typed_schemas.cc
   openapi/unknown_fields.cc
   routes/addresses.cc
   routes/agent_operations.cc
   routes/artifacts.cc
   routes/blobs.cc
   routes/dashboard.cc
+  routes/dry_run.cc
   routes/events.cc
   routes/groups.cc
   routes/health.cc

@@ -8,12 +8,16 @@ namespace sf::api {
 RouteTable AllRoutes() {
   RouteTable table;
   // Uploads come before artifacts, because "upload" is no artifact.
-  for (const auto add :
-       {pages::AddRoutes, namespaces::AddRoutes, instances::AddRoutes, ports::AddRoutes,
-        snapshots::AddRoutes, streams::AddRoutes, usage::AddRoutes, agent_operations::AddRoutes,
-        groups::AddRoutes, networks::AddRoutes, interfaces::AddRoutes, joins::AddRoutes,
-        nodes::AddRoutes, uploads::AddRoutes, labels::AddRoutes, artifacts::AddRoutes,
-        blobs::AddRoutes, events::AddRoutes, status::AddRoutes}) {
+  for (const auto add : {pages::AddRoutes,      namespaces::AddRoutes,
+                         instances::AddRoutes,  ports::AddRoutes,
+                         snapshots::AddRoutes,  streams::AddRoutes,
+                         usage::AddRoutes,      agent_operations::AddRoutes,
+                         groups::AddRoutes,     networks::AddRoutes,
+                         interfaces::AddRoutes, joins::AddRoutes,
+                         nodes::AddRoutes,      uploads::AddRoutes,
+                         labels::AddRoutes,     artifacts::AddRoutes,
+                         blobs::AddRoutes,      dry_run::AddRoutes,
+                         events::AddRoutes,     status::AddRoutes}) {
     add(table);
   }
   return table;

@@ -23,6 +23,7 @@ namespace sf::api {
 struct ApiOptions {
   store::Store& store;
   store::CurrentPicture& rows;
+  control::Context& control;
   LocalInstances& local;
   Metrics& metrics;
   NodeId self;
@@ -32,7 +33,6 @@ struct ApiOptions {
   int login_failures = 30;  ///< see LoginLimit
   ReadClusterKeys keys = {};
   std::ptrdiff_t forwards = 1;  ///< maximum number of calls that wait for other nodes
-  images::ShortNames short_names = {};
   images::ImageCache& images;
   images::BlobFiles& blobs;
   const images::ArrivingFiles& arriving;

@@ -8,32 +8,12 @@
 
 #include "node/api/body.h"
 #include "node/api/rows.h"
-#include "node/base/uuid.h"
+#include "node/control/references.h"
 
 namespace sf::api {
 
-/// The only one of `found`, which are all records for `ref`. kNotFound if there is none. kInvalid:
-/// the name is not unique.
-template <class Record>
-Result<Record> OnlyOne(std::vector<Record> found, std::string_view kind, std::string_view ref) {
-  if (found.empty()) return Fail(Code::kNotFound, "{} {:.255} not found", kind, ref);
-  if (found.size() > 1) {
-    return Fail(Code::kInvalid, "{} {}s are called {:.255}; use a UUID", found.size(), kind, ref);
-  }
-  return std::move(found.front());
-}
-
-/// A filter for the records with the UUID or name `ref`.
-template <class Filter>
-Filter ByReference(const std::string& ref) {
-  Filter filter;
-  if (IsUuid(ref)) {
-    filter.uuid.emplace(ref);
-  } else {
-    filter.name = ref;
-  }
-  return filter;
-}
+using control::ByReference;
+using control::OnlyOne;
 
 /// The caller's records in `table` with the UUID, name or NAMESPACE/NAME {ref}. If the body names a
 /// namespace, only those in it. Never those of others, so that nobody learns of them.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/api/resources.h"
 
+#include "node/types/codec.h"
+
 namespace sf::api {
 
 Result<NamespaceId> ConfirmedNamespace(const Call& call) {
@@ -29,9 +31,16 @@ Result<std::optional<NamespaceId>> ListedNamespace(const Call& call) {
   return Fail(Code::kNotFound, "namespace {:.63} not found", *name);
 }
 
+Answer AnswerWithChange(Context& api, const Call& call,
+                        const std::function<Result<ChangeView>(control::Context&)>& change) {
+  TRY(Fields(call.body).Flag("replace",
+                             false));  // A wrong value is refused even if nothing differs.
+  return Json(ToApi(TRY(RunOrTry(api, call, change))));
+}
+
 void AddMetadataRoutes(RouteTable& table, const std::string& path, store::MetadataTable where,
                        Result<Annotated> (*find)(Context&, const Call&), Access access,
-                       decltype(&CheckMetadata) check) {
+                       decltype(&control::CheckMetadata) check) {
   const auto show = [find](Context& api, const Call& call) -> Answer {
     return FromRows(call, TRY(find(api, call)).metadata);
   };

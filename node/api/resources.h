@@ -3,11 +3,13 @@
 
 #include "node/api/api.h"
 #include "node/api/body.h"
-#include "node/api/instance_request.h"
 #include "node/api/references.h"
 #include "node/api/rows.h"
 #include "node/api/views.h"
+#include "node/control/disk_bases.h"
+#include "node/control/metadata.h"
 #include "node/store/metadata.h"
+#include "node/types/change.h"
 
 namespace sf::api {
 
@@ -25,6 +27,18 @@ Result<NamespaceId> ConfirmedNamespace(const Call& call);
 /// The namespace whose objects a list shows; none: all of them, for administrators.
 Result<std::optional<NamespaceId>> ListedNamespace(const Call& call);
 
+/// Calls `body`. If the call has `dry_run`, all changes of `body` are rolled back.
+template <class T>
+Result<T> RunOrTry(Context& api, const Call& call,
+                   const std::function<Result<T>(control::Context&)>& body) {
+  if (!TRY(Fields(call.body).Flag("dry_run", false))) return body(api.control);
+  return control::Together<T>(api.control, store::Finish::kRollBack, body);
+}
+
+/// Answers a PUT with a whole request, which may have `replace` and `dry_run`.
+Answer AnswerWithChange(Context& api, const Call& call,
+                        const std::function<Result<ChangeView>(control::Context&)>& change);
+
 /// An object with metadata.
 struct Annotated {
   std::string key;  ///< in its table
@@ -35,7 +49,7 @@ struct Annotated {
 void AddMetadataRoutes(RouteTable& table, const std::string& path, store::MetadataTable where,
                        Result<Annotated> (*find)(Context&, const Call&),
                        Access access = Access::kUser,
-                       decltype(&CheckMetadata) check = CheckMetadata);
+                       decltype(&control::CheckMetadata) check = control::CheckMetadata);
 
 namespace agent_operations {
 void AddRoutes(RouteTable& table);
@@ -47,9 +61,11 @@ Answer AnswerWith(Context& api, const Call& call, const ArtifactId& id);
 }  // namespace artifacts
 namespace blobs {
 void AddRoutes(RouteTable& table);
-/// The blob with this UUID, if `caller` may see it.
-Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const std::string& uuid);
 }  // namespace blobs
+namespace dry_run {
+void AddRoutes(RouteTable& table);
+}
+
 namespace events {
 void AddRoutes(RouteTable& table);
 }
@@ -63,16 +79,6 @@ void AddRoutes(RouteTable& table);
 /// that nobody learns of it. kInvalid: the name is not unique.
 Result<Instance> Resolve(Context& api, const Call& call);
 Result<NodeId> Host(Context& api, const Call& call);  ///< of that instance
-/// The instance for the body of a POST /instances, with its images and networks looked up.
-Result<Instance> Describe(Context& api, const nlohmann::json& body, const Caller& caller);
-/// Looks up the networks of its interfaces.
-Result<void> FindNetworks(Context& api, InstanceSpec& spec);
-/// Chooses the nodes for it, as if `leaving` were gone.
-Result<Placement> Rank(Context& api, const Instance& wanted, const Instance* leaving = nullptr);
-/// Its node must build or remove it.
-void WakeFor(Context& api, const Instance& instance);
-/// kNotReady: the instance has no domain that could be read or changed.
-Result<void> CheckIsCreated(const Instance& instance);
 }  // namespace instances
 namespace interfaces {
 void AddRoutes(RouteTable& table);
@@ -88,10 +94,6 @@ void AddRoutes(RouteTable& table);
 }
 namespace networks {
 void AddRoutes(RouteTable& table);
-/// The network `ref`, a UUID or a name, in `name_space`. A network in delete-wait only counts if
-/// no other has the name. `rows` are enough for a UUID. kInvalid: the name is not unique.
-Result<Network> FindNetwork(const store::NetworkStore& networks, const store::Picture& rows,
-                            const NamespaceId& name_space, const std::string& ref);
 /// The field `reach` of a call. kConflict for a list while a node would ignore it.
 Result<Reach> ReadReach(Context& api, const Call& call);
 }  // namespace networks
@@ -105,8 +107,6 @@ void AddRoutes(RouteTable& table);
 }
 namespace ports {
 void AddRoutes(RouteTable& table);
-/// Reads `port` and `to`, which is the same port if it is absent.
-Result<PublishedPort> ReadPublishedPort(const nlohmann::json& body);
 }  // namespace ports
 namespace snapshots {
 void AddRoutes(RouteTable& table);

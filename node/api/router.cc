@@ -166,7 +166,10 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
     if (uses_rows && reads) call.rows = rows_.Read();
     auto answer = handler(call);
     http::Response response = answer ? *std::move(answer) : Refuse(request, answer.error());
-    if (uses_rows && !reads) rows_.NoteChange();  // also after an error: a part may have been done
+    const bool dry_run =
+        fields.contains("dry_run") && Fields(call.body).Flag("dry_run", false) == true;
+    // This also follows an error, because a part may have been done.
+    if (uses_rows && !reads && !dry_run) rows_.NoteChange();
     // The answer of another node has its warnings already.
     const bool warned = std::ranges::any_of(response.headers, [](const auto& header) {
       return http::EqualIgnoringCase(header.first, "Warning") && header.second.starts_with("299");

@@ -12,6 +12,7 @@
 #include "node/api/auth/node_token.h"
 #include "node/base/metrics.h"
 #include "node/base/result.h"
+#include "node/control/context.h"
 #include "node/http/message.h"
 #include "node/store/cache/current_picture.h"
 
@@ -28,10 +29,10 @@ struct Call {
 
   /// Warns of those of `fields` that are set: "key has no effect without key_name".
   void Ignores(std::initializer_list<const char*> fields, std::string_view when) const;
+  control::Request ToRequest() const { return {caller, body, warnings}; }
 };
 
-/// Hints to the reconciler of that node that its rows have changed. Does not wait.
-using Wake = std::function<void(const NodeId&)>;
+using control::Wake;
 
 /// kControl: like kUser, but not for keys that can only read, because this GET changes something,
 /// or lets its caller control an instance.

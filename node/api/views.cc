@@ -4,6 +4,8 @@
 #include <string>
 
 #include "node/base/netblock.h"
+#include "node/types/codec.h"
+#include "node/types/instance_view.h"
 
 namespace sf::api {
 namespace {
@@ -16,7 +18,6 @@ json OrNull(const std::optional<T>& value) {
 }
 
 json OrNull(const std::string& text) { return text.empty() ? json(nullptr) : json(text); }
-json OrNull(double time) { return time == 0 ? json(nullptr) : json(time); }
 json OrNull(int port) { return port == 0 ? json(nullptr) : json(port); }
 
 /// For Capacity and gossip::Amounts, which have the same fields.
@@ -40,19 +41,35 @@ json WitnessView(const gossip::Witness& witness) {
   return view("silent", "UDP, its helpers' and TCP had no answer");
 }
 
-json PortsView(const std::vector<PublishedPort>& ports) {
-  json published = json::array();
-  for (const auto& [port, to] : ports) published.push_back({{"port", port}, {"to", to}});
-  return published;
+/// Records have 0 or an empty text where the API has null.
+template <class T>
+std::optional<T> IfSet(const T& value) {
+  return value == T() ? std::nullopt : std::optional(value);
 }
 
-json DiskView(const InstanceDisk& disk) {
-  return {{"device", disk.device},
-          {"bus", disk.bus},
-          {"type", disk.type},
-          {"size", disk.size_gb},
-          {"blob_uuid", OrNull(disk.blob.value)},
-          {"snapshot_ignores", disk.type == "cdrom"}};
+InterfaceView ToView(const Interface& interface) {
+  return {.uuid = interface.uuid.value,
+          .network_uuid = interface.network.value,
+          .instance_uuid = interface.instance.value,
+          .mac = interface.mac,
+          .ipv4 = IfSet(interface.ipv4),
+          .order = interface.order,
+          .model = interface.model,
+          .floating = IfSet(interface.floating),
+          .open_ports = IfSet(interface.open_ports),
+          .published = interface.published,
+          .state = FromName<InterfaceState>(interface.state).value_or(InterfaceState::kError),
+          .metadata = interface.metadata,
+          .version = interface.version};
+}
+
+DiskView ToView(const InstanceDisk& disk) {
+  return {.device = disk.device,
+          .bus = disk.bus,
+          .type = disk.type,
+          .size_gb = disk.size_gb,
+          .blob_uuid = IfSet(disk.blob.value),
+          .snapshot_ignores = disk.type == "cdrom"};
 }
 
 json VersionView(const ArtifactVersion& version) {
@@ -71,50 +88,35 @@ json VersionView(const ArtifactVersion& version) {
 
 json View(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
-  json disk_specs = json::array();
+  InstanceView view;
+  static_cast<InstanceSettings&>(view) = static_cast<const InstanceSettings&>(spec);
+  view.uuid = instance.uuid.value;
+  view.name = spec.name;
+  view.name_space = spec.name_space.value;
   // As requested: an Ansible task compares them, and recreates the instance if they differ.
-  for (const DiskSpec& disk : spec.disks) disk_specs.push_back(ToJson(disk));
-  json disks = json::array();
-  for (const InstanceDisk& disk : instance.disks) disks.push_back(DiskView(disk));
-  json view = {
-      {"uuid", instance.uuid.value},
-      {"name", spec.name},
-      {"namespace", spec.name_space.value},
-      {"cpus", spec.cpus},
-      {"memory", spec.memory_mb},
-      {"disk_spec", std::move(disk_specs)},
-      {"disks", std::move(disks)},
-      {"interfaces", ViewAll(instance.interfaces)},
-      {"ssh_key", OrNull(spec.ssh_key)},
-      {"user_data", OrNull(spec.user_data)},
-      {"video",
-       {{"model", spec.video.model}, {"memory", spec.video.memory_kib}, {"vdi", spec.video.vdi}}},
-      {"uefi", spec.uefi},
-      {"secure_boot", spec.secure_boot},
-      {"nvram_template", OrNull(spec.nvram_template)},
-      {"machine_type", spec.secure_boot ? "q35" : "pc"},
-      {"configdrive", spec.config_drive ? "openstack-disk" : "none"},
-      {"side_channels", spec.side_channels},
-      // Never null, because waiting clients read its first letters.
-      {"agent_state", instance.agent.state},
-      {"agent_start_time", OrNull(instance.agent.start_time)},
-      {"agent_system_boot_time", OrNull(instance.agent.system_boot_time)},
-      {"node", instance.node.value},
-      {"power_state", instance.power_state},
-      {"state", ToString(instance.state)},
-      {"error_message", OrNull(instance.error_message)},
-      {"delete_at", OrNull(instance.delete_at)},
-      {"lease", instance.leased},
-      {"spare_disk", spec.spare_disk_gb},
-      {"console_port", OrNull(instance.console_port)},
-      {"vdi_port", OrNull(instance.vdi_port)},
-      {"vdi_tls_port", nullptr},
-      {"metadata", instance.metadata},
-      {"version", instance.version},
-  };
-  if (spec.placed_on) view["requested_placement"] = spec.placed_on->value;
-  if (!instance.member.group.empty()) view["group_uuid"] = instance.member.group.value;
-  return view;
+  view.disk_spec = spec.disks;
+  for (const InstanceDisk& disk : instance.disks) view.disks.push_back(ToView(disk));
+  for (const Interface& interface : instance.interfaces)
+    view.interfaces.push_back(ToView(interface));
+  view.machine_type = spec.secure_boot ? "q35" : "pc";
+  view.agent_state = instance.agent.state;
+  view.agent_start_time = IfSet(instance.agent.start_time);
+  view.agent_system_boot_time = IfSet(instance.agent.system_boot_time);
+  view.node = instance.node.value;
+  view.power_state = FromName<PowerState>(instance.power_state).value_or(PowerState::kOff);
+  view.state = instance.state;
+  view.error_message = IfSet(instance.error_message);
+  view.delete_after_s = LifetimeOf(instance);
+  view.delete_at = IfSet(instance.delete_at);
+  view.lease = instance.leased;
+  view.console_port = IfSet(instance.console_port);
+  view.vdi_port = IfSet(instance.vdi_port);
+  view.metadata = instance.metadata;
+  view.version = instance.version;
+  view.requested_placement = IfSet(spec.placed_on.value_or(NodeId()).value);
+  view.group_uuid = IfSet(instance.member.group.value);
+  view.waits_for_node = IfSet(instance.waits_for_node.value);
+  return ToApi(view);
 }
 
 json View(const AgentOperation& operation) {
@@ -129,61 +131,46 @@ json View(const AgentOperation& operation) {
           {"version", operation.version}};
 }
 
-json View(const Placement& placement) {
-  json view = placement.reasons;
-  view["node"] = placement.ranked.front().node.value;
+GroupView ToView(const Group& group) {
+  GroupView view;
+  view.uuid = group.uuid.value;
+  view.name = group.name;
+  view.name_space = group.name_space.value;
+  view.keep = group.keep;
+  view.ready = group.ready;
+  view.surge = group.surge;
+  view.instance = group.wanted;
+  view.instance.erase(kRevision);
+  view.published = group.published;
+  view.problem = IfSet(group.problem);
+  view.metadata = group.metadata;
+  view.version = group.version;
   return view;
 }
 
-json View(const Group& group) {
-  json request = group.wanted;
-  request.erase(kRevision);
-  return {{"uuid", group.uuid.value},
-          {"name", group.name},
-          {"namespace", group.name_space.value},
-          {"keep", group.keep},
-          {"ready", group.ready},
-          {"surge", group.surge},
-          {"instance", std::move(request)},
-          {"published", PortsView(group.published)},
-          {"problem", OrNull(group.problem)},
-          {"metadata", group.metadata},
-          {"version", group.version}};
+NetworkView ToView(const Network& network) {
+  NetworkView view;
+  view.uuid = network.uuid.value;
+  view.name = network.name;
+  view.name_space = network.name_space.value;
+  view.netblock = ToString(network.netblock);
+  view.provide_dhcp = network.provide_dhcp;
+  view.provide_nat = network.provide_nat;
+  view.provide_dns = network.provide_dns;
+  view.reach = ReachView(network.reach);
+  view.reachable = ReachView(network.Reachable());
+  view.any_address = network.any_address;
+  view.floating_gateway = IfSet(network.floating_gateway);
+  view.vxid = network.vni;
+  view.state = network.state;
+  view.metadata = network.metadata;
+  view.version = network.version;
+  return view;
 }
 
-json View(const Network& network) {
-  return {{"uuid", network.uuid.value},
-          {"name", network.name},
-          {"namespace", network.name_space.value},
-          {"netblock", ToString(network.netblock)},
-          {"provide_dhcp", network.provide_dhcp},
-          {"provide_nat", network.provide_nat},
-          {"provide_dns", network.provide_dns},
-          {"reach", ReachView(network.reach)},
-          {"reachable", ReachView(network.Reachable())},
-          {"any_address", network.any_address},
-          {"floating_gateway", OrNull(network.floating_gateway)},
-          {"vxid", network.vni},
-          {"state", ToString(network.state)},
-          {"metadata", network.metadata},
-          {"version", network.version}};
-}
+json View(const Network& network) { return ToApi(ToView(network)); }
 
-json View(const Interface& interface) {
-  return {{"uuid", interface.uuid.value},
-          {"network_uuid", interface.network.value},
-          {"instance_uuid", interface.instance.value},
-          {"macaddr", interface.mac},
-          {"ipv4", OrNull(interface.ipv4)},
-          {"order", interface.order},
-          {"model", interface.model},
-          {"floating", OrNull(interface.floating)},
-          {"open_ports", interface.open_ports.empty() ? json() : json(interface.open_ports)},
-          {"published", PortsView(interface.published)},
-          {"state", interface.state},
-          {"metadata", interface.metadata},
-          {"version", interface.version}};
-}
+json View(const Interface& interface) { return ToApi(ToView(interface)); }
 
 json View(const Artifact& artifact) {
   json blobs = json::object();

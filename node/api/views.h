@@ -16,7 +16,6 @@
 #include "node/model/namespace.h"
 #include "node/model/network.h"
 #include "node/model/node_record.h"
-#include "node/model/placement.h"
 #include "node/model/snapshot.h"
 #include "node/model/upload.h"
 #include "node/store/cache/picture.h"
@@ -26,10 +25,9 @@ namespace sf::api {
 // Records in the format of the API. Pure.
 
 nlohmann::json View(const Instance& instance);
-/// The answer to a dry run.
-nlohmann::json View(const Placement& placement);
 /// Without its members.
-nlohmann::json View(const Group& group);
+GroupView ToView(const Group& group);
+NetworkView ToView(const Network& network);
 nlohmann::json View(const Network& network);
 nlohmann::json View(const Interface& interface);
 nlohmann::json View(const Artifact& artifact);

@@ -2,9 +2,9 @@
 #include "node/daemon/parts.h"
 
 #include "compute/process_usage.h"
-#include "node/api/group_members.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/control/group_members.h"
 #include "node/daemon/host_metrics.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
@@ -154,8 +154,17 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
 
 ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
                    const api::Wake& wake)
-    : api({.store = *core.store,
+    : control{.store = *core.store,
+              .rows = core.rows,
+              .short_names = *images::ReadShortNames(core.templates),  // checked at the start
+              .cluster = core.view,
+              .wake = wake,
+              .fetch_image =
+                  std::bind_front(control::RequestImage, std::ref(*core.store), core.self, wake),
+              .shares_ports = core.config.publish_address.has_value()},
+      api({.store = *core.store,
            .rows = core.rows,
+           .control = control,
            .local = guests.local,
            .metrics = core.metrics,
            .self = core.self,
@@ -165,7 +174,6 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .login_failures = core.config.login_failures,
            .keys = core.read_keys,
            .forwards = static_cast<std::ptrdiff_t>(core.config.api_threads + 1) / 2,
-           .short_names = *images::ReadShortNames(core.templates),  // checked at the start
            .images = files.cache,
            .blobs = files.blobs,
            .arriving = files.arriving,
@@ -188,8 +196,8 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
               .workers = core.workers,
               .store = *core.store,
               .rows = core.rows,
-              .steps = {.make = std::bind_front(api::groups::Make, std::ref(api.context)),
-                        .rehearse = std::bind_front(api::groups::Rehearse, std::ref(api.context)),
+              .steps = {.make = std::bind_front(control::MakeMember, std::ref(control)),
+                        .rehearse = std::bind_front(control::RehearseMember, std::ref(control)),
                         .wake = wake,
                         .redirect = std::bind_front(wake, core.self),
                         .are_open = std::bind_front(&reconcile::NetworkServices::AreOpen,

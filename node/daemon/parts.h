@@ -91,11 +91,12 @@ struct GuestParts {
   api::LocalInstances local;
 };
 
-/// The HTTP server, and the keeper of groups, which makes instances as the API does.
+/// The HTTP server, and the keeper of groups, which both change rows through `control`.
 struct ApiParts {
   ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
            const api::Wake& wake);
 
+  control::Context control;
   api::Api api;
   reconcile::GroupKeeper groups;
   Tunnels tunnels;

@@ -4,6 +4,5 @@ sf_library(sf_model
   group.cc
   instance.cc
   interface.cc
-  network.cc
   node_record.cc)
 target_link_libraries(sf_model PUBLIC sf_base sf_types)

@@ -10,11 +10,9 @@
 
 #include "node/base/id.h"
 #include "node/model/instance.h"
+#include "node/types/group.h"
 
 namespace sf {
-
-/// The largest number of instances in a group.
-inline constexpr std::int64_t kMaxMembers = 500;
 
 /// A field of `Group::wanted` that users do not see. Another value makes all members outdated, also
 /// for older releases.
@@ -28,11 +26,11 @@ struct Group {
   std::int64_t keep = 0;
   /// The request for each member, as for POST /instances, but without a name. See kRevision.
   nlohmann::json wanted = nlohmann::json::object();
-  nlohmann::json previous = {};   ///< the last earlier one that was complete; null: none
-  std::string completed = {};     ///< MarkOf() the last request that was complete
-  std::string ready = "created";  ///< when a member counts: created, agent, or tcp/PORT
-  std::string ready_by = {};      ///< owner, port: the cluster has chosen it, or empty
-  bool surge = false;             ///< whether a change first adds a member
+  nlohmann::json previous = {};           ///< the last earlier one that was complete; null: none
+  std::string completed = {};             ///< MarkOf() the last request that was complete
+  std::string ready = kReadyWhenCreated;  ///< when a member counts: created, agent, or tcp/PORT
+  std::string ready_by = {};              ///< owner, port: the cluster has chosen it, or empty
+  bool surge = false;                     ///< whether a change first adds a member
   std::vector<PublishedPort> published = {};  ///< that lead to all members that are ready
   std::string problem = {};  ///< why a member is missing; empty: none is, or it is on its way
   nlohmann::json metadata = nlohmann::json::object();

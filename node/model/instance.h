@@ -11,58 +11,26 @@
 #include "node/base/id.h"
 #include "node/base/result.h"
 #include "node/model/interface.h"
+#include "node/types/instance.h"
 
 namespace sf {
 
-/// initial -> creating -> created -> delete-wait -> deleted; error from any of the first three. An
-/// instance in error stays until its owner deletes it, or switches it on again. If it is in error
-/// because its node was lost, it returns to its previous state when the node is back.
-enum class InstanceState { kInitial, kCreating, kCreated, kDeleteWait, kDeleted, kError };
-
-std::string_view ToString(InstanceState state);
-Result<InstanceState> ParseInstanceState(std::string_view text);
-
-/// A disk as its owner requested it. An unset field was null in the request, and is null in the
-/// answer: clients compare the two to decide whether an instance has changed.
-struct DiskSpec {
-  std::optional<std::string> base;  ///< URL or reference of the image; unset for a blank disk
-  std::optional<std::string> bus;
-  std::optional<std::int64_t> size_gb;
-  std::optional<std::string> type;
-};
-
-struct VideoSpec {
-  std::string model = "cirrus";
-  std::int64_t memory_kib = 16384;
-  std::string vdi = "spice";
-};
-
-/// The owner's request, as checked by the API.
-struct InstanceSpec {
+/// The owner's request, as checked.
+struct InstanceSpec : InstanceSettings {
   std::string name;
   NamespaceId name_space;
-  std::int64_t cpus = 1;
-  std::int64_t memory_mb = 0;
   std::vector<DiskSpec> disks;
-  std::optional<std::string> ssh_key;
-  std::optional<std::string> user_data;  ///< base64, returned unchanged
-  VideoSpec video;
-  bool uefi = false;
-  bool secure_boot = false;
-  std::optional<std::string> nvram_template;
-  bool config_drive = true;
-  std::vector<std::string> side_channels;
   std::optional<NodeId> placed_on;  ///< only if the owner required it
-  std::int64_t spare_disk_gb =
-      0;  ///< the first disk, if it has no size, is so much larger than its image
-  InstanceId replaces = {};  ///< by a rebuild; its node removes that one first
-  bool new_devices = true;   ///< false if an older release made it: see DomainSpec
+  /// `delete_after` as requested. Older releases did not store it.
+  std::optional<std::int64_t> lifetime_s = {};
+  InstanceId replaces = {};  ///< its predecessor
+  /// Whether the predecessor's disks stay until this instance has started.
+  bool keeps_old_disks = false;
+  bool new_devices = true;  ///< false if an older release made it: see DomainSpec
   std::vector<InterfaceSpec> interfaces = {};  ///< not stored: see Instance::interfaces
+  std::vector<InstancePortCreate> ports = {};  ///< not stored: see InterfaceSpec::published
   std::int64_t delete_after_s = 0;             ///< not stored: see Instance::delete_at
 };
-
-/// Exactly four keys, base, bus, size and type, which are null if unset.
-nlohmann::json ToJson(const DiskSpec& disk);
 
 /// Everything of a spec except its name, namespace and interfaces, as the store keeps it.
 nlohmann::json ToJson(const InstanceSpec& spec);
@@ -122,9 +90,16 @@ struct Instance {
   Membership member = {};
   std::string idempotency_key = {}, body_digest = {};  ///< only for InstanceStore::Create()
   std::int64_t disk_gb = 0;  ///< of all disks, with the sizes of images as far as they are known
+  /// The node that has yet to stop the guest of its predecessor. Until then it is not built.
+  NodeId waits_for_node = {};
+  /// Only for InstanceStore::Create(): the predecessor's disks take so much room on its node.
+  std::int64_t old_disks_gb = 0;
 
   bool was_built() const { return power_state != "initial"; }
 };
+
+/// The `delete_after` of its request. If an older release made it, this follows from its deadline.
+std::int64_t LifetimeOf(const Instance& instance);
 
 /// The space that counts for `disk`, if its image has this size.
 std::int64_t DiskGb(const InstanceDisk& disk, std::uint64_t image_bytes);

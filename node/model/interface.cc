@@ -1,9 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/model/interface.h"
 
+#include <algorithm>
 #include <cctype>
 
 namespace sf {
+
+std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
+                                              const std::vector<InterfaceSpec>& wanted) {
+  std::vector<const Interface*> matches(wanted.size(), nullptr);
+  // An interface that is named by its address or MAC address is matched before any other.
+  for (const bool by_address : {true, false}) {
+    for (std::size_t i = 0; i < wanted.size(); ++i) {
+      const InterfaceSpec& spec = wanted[i];
+      const auto fits = [&](const Interface& nic) {
+        const bool is_named =
+            spec.mac == nic.mac || (spec.with_address && spec.address == nic.ipv4);
+        return nic.network == spec.network && spec.with_address != nic.ipv4.empty() &&
+               (is_named || !by_address) && std::ranges::count(matches, &nic) == 0;
+      };
+      const auto found = std::ranges::find_if(old, fits);
+      if (matches[i] == nullptr && found != old.end()) matches[i] = &*found;
+    }
+  }
+  return matches;
+}
 
 std::string CanonicalMac(std::string_view text) {
   constexpr std::size_t kLength = 17;

@@ -9,11 +9,9 @@
 #include <vector>
 
 #include "node/base/id.h"
+#include "node/types/interface.h"
 
 namespace sf {
-
-/// The maximum for one instance.
-inline constexpr std::size_t kMaxInterfaces = 16;
 
 /// An owner's request for one interface of an instance, as checked by the API.
 struct InterfaceSpec {
@@ -24,18 +22,9 @@ struct InterfaceSpec {
   std::string mac;      ///< empty: any
   std::string model = "virtio";
   bool floating = false;
+  std::optional<std::vector<int>> open_ports = {};  ///< unset: as they are, or else all
+  std::vector<PublishedPort> published = {};        ///< set after the lookup
 };
-
-/// A port of the network's gateway outside, which leads to a port of the guest, for TCP and UDP.
-struct PublishedPort {
-  int port = 0;
-  int to = 0;
-  bool operator==(const PublishedPort&) const = default;
-};
-
-/// The maximum for one interface, of published ports and of those that are open at its floating
-/// address.
-inline constexpr std::size_t kMaxPorts = 32;
 
 /// A NIC of an instance in one network. It is created with its instance or added later, and deleted
 /// with it. An added one is initial until its node has plugged it in, and in error if that failed.
@@ -54,6 +43,11 @@ struct Interface {
   std::vector<PublishedPort> published = {};
   std::vector<int> open_ports = {};  ///< of its floating address; empty: all
 };
+
+/// For each of the `wanted` interfaces of a successor, the one in `old` whose addresses it keeps,
+/// or null. That one is in the same network.
+std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
+                                              const std::vector<InterfaceSpec>& wanted);
 
 /// Converts `text` to the stored form, lower case with colons. Empty if it is not the MAC address
 /// of a single station.

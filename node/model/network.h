@@ -10,19 +10,13 @@
 #include "node/base/id.h"
 #include "node/base/netblock.h"
 #include "node/base/result.h"
+#include "node/types/network.h"
 #include "node/types/reach.h"
 
 namespace sf {
 
 /// The built-in network of the floating addresses. It has no mesh, and cannot be deleted.
 inline const NetworkId kFloatingNetwork{"f10a7176-0000-4000-8000-000000000000"};
-
-/// created -> (delete-wait ->) deleted. A network is created as soon as its row exists: every node
-/// joins its mesh by itself. In delete-wait, it waits until its last interface is deleted.
-enum class NetworkState { kCreated, kDeleteWait, kDeleted };
-
-std::string_view ToString(NetworkState state);
-Result<NetworkState> ParseNetworkState(std::string_view text);
 
 /// The domain of the names of instances. Many systems ask DNS servers only for names with a dot.
 inline constexpr char kGuestDomain[] = "sf.internal";

@@ -70,8 +70,9 @@ Result<void> Disposal::Dispose(const InstanceId& id, Ending ending) {
   }
   if (ending == Ending::kOwnersWish || ending == Ending::kFirstBuildFailed)
     return RemoveAll(folder);
-  const std::string reason =
-      ending == Ending::kNoRow ? kNoRowReason : "its row asked for new disks";
+  std::string reason = kNoRowReason;
+  if (ending == Ending::kBuiltAnew) reason = "its row asked for new disks";
+  if (ending == Ending::kSuccessorFailed) reason = "its successor has not started";
   Announce(TRY(lost_found_.AddInstance(id.value, reason)),
            "set aside in lost-found, because " + reason);
   return {};

@@ -21,7 +21,8 @@ enum class Ending {
   kOwnersWish,        ///< deleted, rebuilt, replaced in its group, or its time is over
   kFirstBuildFailed,  ///< no guest has used them
   kNoRow,
-  kBuiltAnew,  ///< a guest has used them, but the row asks for a first build
+  kSuccessorFailed,  ///< it was replaced by an instance that has not started
+  kBuiltAnew,        ///< a guest has used them, but the row asks for a first build
 };
 
 /// The only way by which disks, uploads and snapshots leave the cluster. They are deleted only at

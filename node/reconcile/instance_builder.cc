@@ -71,7 +71,7 @@ Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
          instance.disks[i].type == "cdrom" ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
   }
   const auto machine = spec.secure_boot ? compute::Machine::kQ35 : compute::Machine::kPc;
-  return compute::AssignDevices(requests, machine, spec.config_drive);
+  return compute::AssignDevices(requests, machine, spec.has_config_drive());
 }
 
 /// Empty for a network without DNS and NAT.
@@ -138,7 +138,7 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   if (!runs) TRY(steps.Run("disks", [&] { return MakeDisks(instance, images); }));
   TRY(steps.Run("nvram", [&] { return MakeNvram(store_, shelf_, instance.spec, files.nvram()); }));
   const auto nics = TRY(steps.Run("mesh", [&] { return JoinMeshes(instance); }));
-  if (instance.spec.config_drive) {
+  if (instance.spec.has_config_drive()) {
     TRY(steps.Run("config_drive", [&] { return WriteConfigDrive(instance, nics); }));
   }
   return Start(instance, nics, steps);
@@ -350,7 +350,8 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   }
   domain.console = {settings_.console_address, static_cast<std::uint16_t>(instance.console_port)};
   domain.console_log = files.console_log().string();
-  domain.vdi_type = spec.video.vdi == "vnc" ? compute::VdiType::kVnc : compute::VdiType::kSpice;
+  domain.vdi_type =
+      spec.video.vdi == ScreenProtocol::kVnc ? compute::VdiType::kVnc : compute::VdiType::kSpice;
   domain.vdi = {settings_.console_address, static_cast<std::uint16_t>(instance.vdi_port)};
   domain.video_model = spec.video.model;
   domain.video_memory_kib = static_cast<int>(spec.video.memory_kib);
@@ -439,7 +440,7 @@ Result<void> InstanceBuilder::Plug(const InstanceId& id) {
   const std::string xml = TRY(compute::DomainXml(domain, templates_));
   TRY(steps.Run("files", [&]() -> Result<void> {
     TRY(WriteWhole(FilesOf(id).domain_xml(), xml, Readable::kByAll, Durability::kOrdinary));
-    return instance.spec.config_drive ? WriteConfigDrive(instance, nics) : Result<void>();
+    return instance.spec.has_config_drive() ? WriteConfigDrive(instance, nics) : Result<void>();
   }));
   for (const Nic& nic : nics) {
     if (nic.interface.state != "initial") continue;
@@ -474,21 +475,27 @@ Result<void> InstanceBuilder::RecordPower(const InstanceId& id) {
 }
 
 Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps) {
-  const bool keep_nvram = ending == Ending::kNoRow || ending == Ending::kBuiltAnew;
+  const bool keep_nvram = ending != Ending::kOwnersWish && ending != Ending::kFirstBuildFailed;
   TRY(steps.Run("libvirt", [&] { return hypervisor_.Remove(id, keep_nvram); }));
   // The folder goes last: the successor of a rebuild waits for that, and has the same NICs.
-  if (ending == Ending::kOwnersWish || ending == Ending::kNoRow)
+  if (ending != Ending::kFirstBuildFailed && ending != Ending::kBuiltAnew)
     TRY(steps.Run("nics", [&] { return plugs_.leave(id); }));
   return steps.Run("files", [&] { return disposal_.Dispose(id, ending); });
 }
 
-Result<void> InstanceBuilder::Remove(const InstanceId& id, bool has_row) {
+Result<void> InstanceBuilder::Retire(const InstanceId& id, const InstanceId& successor) {
+  TRY(hypervisor_.Remove(id, /*keep_nvram=*/true));
+  TRY(plugs_.leave(id));
+  return store_.instances.RecordPredecessorStopped(successor);
+}
+
+Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {
   const auto rows = rows_.Last();
   const auto row = rows->instances.find(id);
   const RequestScope scope(row == rows->instances.end() ? "" : row->second->request);
   Steps steps("remove", metrics_);
-  TRY(RemoveFromHost(id, has_row ? Ending::kOwnersWish : Ending::kNoRow, steps));
-  if (has_row) {
+  TRY(RemoveFromHost(id, ending, steps));
+  if (ending == Ending::kOwnersWish) {
     auto deleted = steps.Run("record", [&] { return store_.instances.Deleted(id); });
     if (!deleted && deleted.error().code != Code::kConflict) return deleted;
   }

@@ -105,7 +105,10 @@ class InstanceBuilder {
   Result<void> Plug(const InstanceId& id);
 
   /// Removes the domain and the files, then ends the row, if there is one in delete-wait.
-  Result<void> Remove(const InstanceId& id, bool has_row);
+  Result<void> Remove(const InstanceId& id, Ending ending);
+
+  /// Removes the domain and the NICs of a replaced instance, and lets its successor be built.
+  Result<void> Retire(const InstanceId& id, const InstanceId& successor);
 
   /// See compute::MemoryKills.
   void ForgetOldKills() { kills_.ForgetOld(); }

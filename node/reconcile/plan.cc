@@ -16,6 +16,42 @@ bool IsHere(const InstanceId& id, const Actual& actual) {
   return actual.domains.contains(id) || actual.folders.contains(id);
 }
 
+/// Whether the disks of its predecessor must stay, because it may still start.
+bool HoldsOldDisks(const Instance& successor) {
+  return successor.spec.keeps_old_disks &&
+         (IsUnderConstruction(successor.state) || successor.lost_from);
+}
+
+/// Two guests must never run with the same addresses.
+bool MayBeBuilt(const Instance& instance, const Actual& actual) {
+  if (!instance.waits_for_node.empty()) return false;
+  const InstanceId& old = instance.spec.replaces;
+  return instance.spec.keeps_old_disks ? !actual.domains.contains(old) : !IsHere(old, actual);
+}
+
+/// For the instances that have something on this host, but no row.
+void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Action>& actions) {
+  std::set<InstanceId> strays = actual.folders;
+  for (const auto& [id, domain] : actual.domains) strays.insert(id);
+  for (const Instance& instance : desired.instances) strays.erase(instance.uuid);
+
+  std::set<InstanceId> left_by_failures;
+  for (const Instance& successor : desired.successors) {
+    const InstanceId& old = successor.spec.replaces;
+    const bool is_awaited =
+        !successor.waits_for_node.empty() && successor.waits_for_node == desired.self;
+    const bool is_held = HoldsOldDisks(successor);
+    if (is_awaited || (is_held && actual.domains.contains(old)))
+      actions.emplace_back(RetireInstance{old, successor.uuid});
+    if (is_awaited || is_held) strays.erase(old);
+    if (successor.spec.keeps_old_disks) left_by_failures.insert(old);
+  }
+  for (const InstanceId& id : strays) {
+    actions.emplace_back(RemoveInstance{
+        .id = id, .has_row = false, .successor_failed = left_by_failures.contains(id)});
+  }
+}
+
 /// For a built instance: its domain should exist, and its row should have the domain's state.
 void PlanBuilt(const Instance& instance, const Actual& actual, std::vector<Action>& actions) {
   const auto found = actual.domains.find(instance.uuid);
@@ -46,9 +82,7 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
       actions.emplace_back(FetchImage{image.url});
     }
   }
-  std::set<InstanceId> known;
   for (const Instance& instance : desired.instances) {
-    known.insert(instance.uuid);
     if (instance.was_built() && instance.state != InstanceState::kDeleteWait &&
         !actual.folders.contains(instance.uuid) && actual.set_aside.contains(instance.uuid)) {
       actions.emplace_back(PutBackDisks{instance.uuid});
@@ -57,7 +91,7 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
     switch (instance.state) {
       case InstanceState::kInitial:
       case InstanceState::kCreating:
-        if (HasItsImages(instance, actual) && !IsHere(instance.spec.replaces, actual))
+        if (HasItsImages(instance, actual) && MayBeBuilt(instance, actual))
           actions.emplace_back(BuildInstance{instance.uuid});
         break;
       case InstanceState::kCreated: PlanBuilt(instance, actual, actions); break;
@@ -76,12 +110,17 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
     const bool running = domain != actual.domains.end() && domain->second.running;
     actions.emplace_back(TakeSnapshots{id, running});
   }
-  std::set<InstanceId> strays = actual.folders;
-  for (const auto& [id, domain] : actual.domains) strays.insert(id);
-  for (const InstanceId& id : strays) {
-    if (!known.contains(id)) actions.emplace_back(RemoveInstance{id, /*has_row=*/false});
-  }
+  PlanStrays(desired, actual, actions);
   return actions;
+}
+
+bool WaitsForAnotherNode(const Desired& desired, const Actual& actual) {
+  return std::ranges::any_of(desired.successors, [&](const Instance& successor) {
+    if (successor.node != desired.self)
+      return HoldsOldDisks(successor) && IsHere(successor.spec.replaces, actual);
+    return IsUnderConstruction(successor.state) && !successor.waits_for_node.empty() &&
+           successor.waits_for_node != desired.self;
+  });
 }
 
 }  // namespace sf::reconcile

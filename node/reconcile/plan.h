@@ -25,6 +25,9 @@ struct Desired {
   std::vector<Instance> instances;  ///< placed here and not deleted, by creation
   std::vector<NeededImage> images;
   std::set<InstanceId> snapshots = {};  ///< instances whose disks to copy
+  /// The instances, on any node, that replace another one and have not started yet.
+  std::vector<Instance> successors = {};
+  NodeId self = {};
 };
 
 /// A domain in libvirt.
@@ -68,8 +71,16 @@ struct PlugInterfaces {
 struct RemoveInstance {
   InstanceId id;
   bool has_row = false;
+  bool successor_failed = false;
   auto operator<=>(const RemoveInstance&) const = default;
 };
+/// Stops the guest of an instance that was replaced, keeps its disks, and lets `successor` start.
+struct RetireInstance {
+  InstanceId id;
+  InstanceId successor;
+  auto operator<=>(const RetireInstance&) const = default;
+};
+
 /// Switches off an instance that still runs although its owner has switched it off: the daemon died
 /// in between.
 struct StopInstance {
@@ -104,14 +115,17 @@ struct TakeSnapshots {
   auto operator<=>(const TakeSnapshots&) const = default;
 };
 
-using Action =
-    std::variant<FetchImage, BuildInstance, StartInstance, PlugInterfaces, RemoveInstance,
-                 StopInstance, RecordPower, TakeBackInstance, PutBackDisks, TakeSnapshots>;
+using Action = std::variant<FetchImage, BuildInstance, StartInstance, PlugInterfaces,
+                            RemoveInstance, RetireInstance, StopInstance, RecordPower,
+                            TakeBackInstance, PutBackDisks, TakeSnapshots>;
 
 /// The actions that turn `actual` into `desired`. Pure, so it can be tested and simulated as a
 /// whole. Computed anew in every pass, so it cannot drift. Every action is idempotent.
 ///
 /// Both arguments must be complete: a row that could not be read would look like a deleted one.
 std::vector<Action> Plan(const Desired& desired, const Actual& actual);
+
+/// Whether a replacement waits for a step of another node, which sends no hint.
+bool WaitsForAnotherNode(const Desired& desired, const Actual& actual);
 
 }  // namespace sf::reconcile

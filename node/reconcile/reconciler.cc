@@ -59,6 +59,11 @@ std::set<std::string> BlobsNeededFor(const Instance& instance) {
   return sources;
 }
 
+Ending EndingOf(const RemoveInstance& remove) {
+  if (remove.has_row) return Ending::kOwnersWish;
+  return remove.successor_failed ? Ending::kSuccessorFailed : Ending::kNoRow;
+}
+
 /// Whether `action` removes an instance that has no row.
 bool IsForStray(const Action& action) {
   const auto* const remove = std::get_if<RemoveInstance>(&action);
@@ -128,6 +133,11 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
   Desired& desired = found.desired;
   desired.instances = store::Records(rows.List({.node = settings_.self}));
   desired.snapshots = rows.tasks.snapshots;
+  desired.self = settings_.self;
+  for (const auto& [id, instance] : rows.instances) {
+    if (!instance->spec.replaces.empty() && !instance->was_built())
+      desired.successors.push_back(*instance);
+  }
   for (const auto& [url, recorded] : rows.tasks.images) desired.images.push_back({url, recorded});
   std::set<std::string> blobs;
   for (const Instance& instance : desired.instances) blobs.merge(BlobsNeededFor(instance));
@@ -140,9 +150,10 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
   std::erase_if(found.actions, [&rows](const Action& action) {
     return IsForStray(action) && rows.instances.contains(std::get<RemoveInstance>(action).id);
   });
-  found.waits = std::erase_if(found.actions, [&rows](const Action& action) {
-                  return TakesLeave(action, rows);
-                }) > 0;
+  found.waits =
+      std::erase_if(found.actions,
+                    [&rows](const Action& action) { return TakesLeave(action, rows); }) > 0 ||
+      WaitsForAnotherNode(desired, actual);
   return found;
 }
 
@@ -214,7 +225,11 @@ void Reconciler::Dispatch(const Action& action) {
                  },
                  [this](const RemoveInstance& remove) {
                    Submit("remove", removals_, limits_.removals, remove.id.value,
-                          [this, remove] { return builder_.Remove(remove.id, remove.has_row); });
+                          [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); });
+                 },
+                 [this](const RetireInstance& retire) {
+                   Submit("retire", removals_, limits_.removals, retire.id.value,
+                          [this, retire] { return builder_.Retire(retire.id, retire.successor); });
                  },
                  [this](const StopInstance& stop) {
                    Submit("stop", removals_, limits_.removals, stop.id.value,

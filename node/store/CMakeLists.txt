@@ -21,6 +21,7 @@ sf_library(sf_store
   group_store.cc
   image_source_store.cc
   instance_create.cc
+  instance_states.cc
   instance_store.cc
   interface_ports.cc
   interface_store.cc
@@ -40,6 +41,7 @@ sf_library(sf_store
   sql/server_gate.cc
   sql/server_settings.cc
   snapshot_store.cc
+  store.cc
   tombstones.cc
   upload_store.cc
   work_store.cc)

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/address_pool.h"
 
+#include "node/store/records.h"
+#include "node/types/error.h"
+
 #include <sstream>
 
 namespace sf::store {
@@ -50,7 +53,8 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
                         " FROM networks WHERE uuid = ? FOR UPDATE",
                         id));
   if (rows.empty()) return Fail(Code::kNotFound, "network {} not found", id);
-  const NetworkState state = TRY(ParseNetworkState(rows[0].Text(1)));
+  NetworkState state = {};
+  TRY(FromText(rows[0].Text(1), state));
   const Netblock netblock = TRY(Netblock::Parse(rows[0].Text(2)));
   LockedNetwork network{.uuid = id,
                         .name_space = NamespaceId(rows[0].Text(0)),
@@ -75,8 +79,9 @@ Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
       session.Execute("INSERT INTO addresses (network_uuid, address, owner_uuid) VALUES (?, ?, ?)",
                       network.uuid, address.value, owner);
   if (!taken && taken.error().code == Code::kConflict) {
-    return Fail(Code::kConflict, "the address {} is in use in network {}", ToString(address),
-                network.uuid);
+    return Because(Reason::kAddressInUse,
+                   Fail(Code::kConflict, "the address {} is in use in network {}",
+                        ToString(address), network.uuid));
   }
   if (!taken) return tl::unexpected(taken.error());
   return ToString(address);

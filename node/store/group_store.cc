@@ -15,6 +15,7 @@
 #include "node/store/network_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -46,9 +47,10 @@ Result<void> CheckNames(Session& session, const Group& group) {
                          group.name_space, group.name + "-%", group.uuid))) {
     const std::int64_t number = MemberNumber(group, row.Text(0));
     if (number == 0 || number > group.keep) continue;
-    return Fail(Code::kConflict,
-                "there is an instance {} already, which would be the name of a member",
-                row.Text(0));
+    return Because(
+        Reason::kNameInUse,
+        Fail(Code::kConflict,
+             "there is an instance {} already, which would be the name of a member", row.Text(0)));
   }
   return {};
 }
@@ -137,7 +139,8 @@ Result<Group> GroupStore::Create(const Group& wanted) {
         wanted.surge ? 1 : 0, GroupText(wanted.wanted), GroupText(wanted.metadata),
         wanted.ready_by);
     if (!inserted && inserted.error().code == Code::kConflict) {
-      return Fail(Code::kConflict, "there is a group {} already", wanted.name);
+      return Because(Reason::kNameInUse,
+                     Fail(Code::kConflict, "there is a group {} already", wanted.name));
     }
     if (!inserted) return tl::unexpected(inserted.error());
     return events_.Add(session, EventOf(wanted.uuid, "group created"));
@@ -199,7 +202,8 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
                   kMaxPorts);
     }
     if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
-      return Fail(Code::kConflict, "port {} is published already", port.port);
+      return Because(Reason::kAddressInUse,
+                     Fail(Code::kConflict, "port {} is published already", port.port));
     }
     group.published.push_back(port);
     TRY(ClaimGroupPorts(session, group, interfaces, in_cluster));

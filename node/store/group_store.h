@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <map>
 #include "node/model/group.h"
 #include "node/store/event_store.h"
 #include "node/store/role_store.h"
@@ -26,6 +27,8 @@ struct RequestEffects {
   std::vector<InstanceId> unchanged = {};  ///< members that are as the new request wants them
   std::vector<int> floated = {};  ///< positions of the interfaces that floated in the old request
   std::optional<std::vector<InterfaceSpec>> interfaces = {};  ///< of the new request, if known
+  /// The metadata that unchanged members got from their request, where the new one differs.
+  std::map<InstanceId, nlohmann::json> former_metadata = {};
 };
 
 /// The reason for GroupStore::End() at a member's deadline.

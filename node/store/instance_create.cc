@@ -7,6 +7,7 @@
 
 #include "node/base/request_scope.h"
 #include "node/store/artifact_store.h"
+#include "node/store/instance_states.h"
 #include "node/store/instance_store.h"
 #include "node/store/interface_store.h"
 #include "node/store/namespace_limits.h"
@@ -43,12 +44,13 @@ Result<void> InsertInstance(Session& session, const Instance& made) {
   TRY(session.Execute(
       "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
-      " lease, created_at, updated_at)"
-      " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
+      " lease, waits_for_node, created_at, updated_at)"
+      " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
       " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
-      RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased));
+      RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
+      made.waits_for_node));
   if (made.idempotency_key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
@@ -86,7 +88,7 @@ Result<void> InsertDisks(Session& session, Instance& made) {
 }  // namespace
 
 Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& placement,
-                                       const First& first, bool dry_run) {
+                                       const First& first) {
   json passed_over = json::array();
   std::string refusals;
   for (const Placement::Choice& choice : placement.ranked) {
@@ -99,7 +101,7 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
     placed.extra["node"] = choice.node.value;
     placed.extra["passed_over"] = passed_over;
     bool refused = false;
-    auto made = CreateOn(instance, first, placed, dry_run, refused);
+    auto made = CreateOn(instance, first, placed, refused);
     if (!refused || wanted.spec.placed_on) return made;
     const std::string& why = made.error().message;
     passed_over.push_back({{"node", choice.node.value}, {"why", why}});
@@ -110,8 +112,7 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
 }
 
 Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& first,
-                                         const Event& placed, bool dry_run, bool& refused) {
-  bool rolled_back = false;
+                                         const Event& placed, bool& refused) {
   auto created = database_.Transaction<Instance>([&](Session& session) -> Result<Instance> {
     Instance made = wanted;
     refused = false;
@@ -130,17 +131,12 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& fi
     TRY(ClaimPorts(session, made));
     refused = false;
     TRY(InsertDisks(session, made));
-    auto& missing = made.spec.interfaces;
-    missing.erase(missing.begin(),
-                  missing.begin() + static_cast<std::ptrdiff_t>(made.interfaces.size()));
     std::ranges::move(TRY(MakeInterfaces(session, made)), std::back_inserter(made.interfaces));
-    rolled_back = dry_run;
-    if (dry_run) return sf::Fail(Code::kInvalid, "a dry run");
+    std::ranges::sort(made.interfaces, {}, &Interface::order);
     TRY(events_.Add(session, placed));
     made.version = 1;
     return made;
   });
-  if (rolled_back) return wanted;
   refused = refused && !created &&
             (created.error().code == Code::kNoCapacity || created.error().code == Code::kNotFound);
   return created;
@@ -148,11 +144,13 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& fi
 
 Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& wanted) const {
   const bool grows = wanted.spec.cpus == 0;  // The instance has its place already.
-  // The node's row is the lock of its capacity and its ports.
-  const auto node =
-      TRY(session.Query("SELECT cpu_limit, memory_limit_mb, disk_limit_gb, drained, overhead_mb"
-                        " FROM nodes WHERE name = ? AND (state = 'created' OR ?) FOR UPDATE",
-                        wanted.node, grows));
+  // The node's row is the lock of its capacity and its ports. A dry run may take seconds, in which
+  // it must not hold up the node's heartbeat.
+  const auto node = TRY(session.Query(
+      fmt::format("SELECT cpu_limit, memory_limit_mb, disk_limit_gb, drained, overhead_mb"
+                  " FROM nodes WHERE name = ? AND (state = 'created' OR ?){}",
+                  database_.rehearses() ? "" : " FOR UPDATE"),
+      wanted.node, grows));
   if (node.empty()) return sf::Fail(Code::kNotFound, "node {} not found", wanted.node);
   if (node[0].Integer(3) != 0 && !grows) {
     return sf::Fail(Code::kNoCapacity, "node {} is drained", wanted.node);
@@ -169,7 +167,8 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
   const Room rooms[] = {
       {"cpus", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
       {"MB of memory", wanted.spec.memory_mb + overhead, used[0].Integer(1), node[0].Integer(1)},
-      {"GB of disk", DiskTotalGb(wanted), used[0].Integer(2), node[0].Integer(2)},
+      {"GB of disk", DiskTotalGb(wanted) + wanted.old_disks_gb, used[0].Integer(2),
+       node[0].Integer(2)},
   };
   for (const Room& room : rooms) {
     if (room.wanted > 0 && room.used + room.wanted > room.limit) {
@@ -212,24 +211,17 @@ Result<int> InstanceStore::NextFreePort(Session& session, const NodeId& node, in
   return NoFreePort(node, ports_);
 }
 
-Result<Instance> InstanceStore::Rebuild(const Instance& old, const Instance& wanted,
-                                        const Placement& placement) {
+Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wanted,
+                                        const Placement& placement, bool waits) {
   return Create(wanted, placement, [&](Session& session, Instance& made) -> Result<void> {
-    const auto same =
-        TRY(session.Query("SELECT 1 FROM instances WHERE uuid = ? AND version = ? FOR UPDATE",
-                          old.uuid, old.version));
-    if (same.empty())
-      return sf::Fail(Code::kNotReady, "instance {} has just changed; try again", old.uuid);
-    TRY(session.Execute(
-        "UPDATE interfaces SET instance_uuid = ?, state = 'created', version = version + 1"
-        " WHERE instance_uuid = ? AND live = 1",
-        made.uuid, old.uuid));
-    made.interfaces =
-        TRY(SelectInterfaces(session, "WHERE f.instance_uuid = ?", {made.uuid.value}));
-    made.spec.interfaces.resize(made.interfaces.size());
+    const bool stays = made.node == old.node;
+    if (waits || (stays && made.spec.keeps_old_disks)) made.waits_for_node = old.node;
+    if (stays && made.spec.keeps_old_disks) made.old_disks_gb = DiskTotalGb(old);
+    TRY(PassInterfaces(session, old.uuid, made));
     TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
     TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
-    return AddTombstone(session, old.uuid.value);
+    // Without a tombstone, the old disks are never deleted, but at most set aside.
+    return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
   });
 }
 
@@ -243,10 +235,7 @@ Result<void> InstanceStore::Revive(const Instance& instance) {
     TRY(CheckLimits(session, spec.name_space, limits,
                     {{"cpus", spec.cpus}, {"memory", spec.memory_mb}}));
     TRY(ClaimCapacity(session, more));
-    TRY(session.Execute(
-        "UPDATE instances SET state = 'created', power_state = 'off', error_message = '',"
-        " version = version + 1 WHERE uuid = ? AND state = 'error' AND lost_from = ''",
-        instance.uuid));
+    TRY(ChangeState(session, instance.uuid, Transition::kRevive));
     return {};
   });
 }
@@ -261,6 +250,7 @@ Result<void> InstanceStore::ClaimDisk(const Instance& instance, std::int64_t dis
     Instance more;
     more.node = instance.node;
     more.spec.cpus = 0;
+    more.spec.memory_mb = 0;
     more.disk_gb = disk_gb - row[0].Integer(0);
     TRY(CheckLimits(session, instance.spec.name_space, limits, {{"disk", more.disk_gb}}));
     TRY(ClaimCapacity(session, more));

@@ -12,6 +12,7 @@
 #include "node/base/request_scope.h"
 #include "node/store/agent_operation_store.h"
 #include "node/store/event_store.h"
+#include "node/store/instance_states.h"
 #include "node/store/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -119,13 +120,10 @@ Result<Instance> InstanceStore::Find(const InstanceId& id) const {
 }
 
 Result<void> InstanceStore::Claim(const InstanceId& id) {
-  const auto changed =
-      TRY(database_.Execute("UPDATE instances SET state = 'creating', version = version + 1,"
-                            " updated_at = UNIX_TIMESTAMP(NOW(6))"
-                            " WHERE uuid = ? AND state IN ('initial', 'creating')",
-                            id));
+  const bool changed = TRY(database_.OnOneConnection<bool>(
+      [&](Session& session) { return ChangeState(session, id, Transition::kClaim); }));
   // Its owner has deleted it, or it has failed.
-  if (changed == 0) return sf::Fail(Code::kConflict, "instance {} is no longer to be built", id);
+  if (!changed) return sf::Fail(Code::kConflict, "instance {} is no longer to be built", id);
   return {};
 }
 
@@ -142,26 +140,18 @@ Result<void> InstanceStore::Built(const Instance& instance,
                           " d.blob_uuid = b.uuid WHERE b.sha256 = ?",
                           instance.uuid, i, sha256_of_disk[i]));
     }
-    const auto changed = TRY(session.Execute(
-        "UPDATE instances SET state = 'created', power_state = 'on', error_message = '',"
-        " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
-        " WHERE uuid = ? AND state = 'creating'",
-        instance.uuid));
-    if (changed == 0) {
+    if (!TRY(ChangeState(session, instance.uuid, Transition::kBuilt))) {
       return sf::Fail(Code::kConflict, "instance {} is no longer being created", instance.uuid);
     }
+    // From now on, the node of its predecessor may delete the old disks.
+    if (instance.spec.keeps_old_disks) TRY(AddTombstone(session, instance.spec.replaces.value));
     return events_.Add(session, event);
   });
 }
 
 Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& message) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const auto changed = TRY(session.Execute(
-        "UPDATE instances SET state = 'error', error_message = ?, version = version + 1,"
-        " updated_at = UNIX_TIMESTAMP(NOW(6))"
-        " WHERE uuid = ? AND state IN ('initial', 'creating', 'created')",
-        Storable(message), id));
-    if (changed == 0) return {};
+    if (!TRY(ChangeState(session, id, Transition::kFail, Storable(message)))) return {};
     return events_.Add(session, {.object_type = "instance",
                                  .object = id.value,
                                  .type = "audit",
@@ -179,19 +169,9 @@ Result<void> InstanceStore::FailWaitingFor(const NodeId& node, const std::string
   return {};
 }
 
-// The member of a group with published ports stays for a while, because clients still use it.
 Result<bool> BeginDeletion(Session& session, EventStore& events, const InstanceId& id,
                            std::string message) {
-  constexpr int kFarewell = 5;
-  const auto changed = TRY(session.Execute(
-      "UPDATE instances SET state = 'delete-wait', version = version + 1,"
-      " updated_at = UNIX_TIMESTAMP(NOW(6)), lost_from = '', lease = 0, request_id = ?,"
-      " delete_at = IF(EXISTS (SELECT 1 FROM instance_groups g"
-      " WHERE g.uuid = group_uuid AND g.published <> '') AND power_state = 'on',"
-      " UNIX_TIMESTAMP(NOW(6)) + ?, 0)"
-      " WHERE uuid = ? AND state NOT IN ('delete-wait', 'deleted')",
-      RequestScope::Id(), kFarewell, id));
-  if (changed == 0) return false;
+  if (!TRY(ChangeState(session, id, Transition::kBeginDeletion, RequestScope::Id()))) return false;
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
   TRY(events.Add(session,
                  {.object_type = "instance", .object = id.value, .message = std::move(message)}));
@@ -243,6 +223,33 @@ Result<void> InstanceStore::DeleteAfter(const InstanceId& id, std::int64_t secon
   });
 }
 
+Result<void> InstanceStore::Lock(const Instance& instance) {
+  const auto same =
+      TRY(database_.Query("SELECT 1 FROM instances WHERE uuid = ? AND version = ? FOR UPDATE",
+                          instance.uuid, instance.version));
+  if (!same.empty()) return {};
+  return sf::Fail(Code::kNotReady, "instance {} has just changed; try again", instance.uuid);
+}
+
+// The stored description may have fields of a newer release, which must stay.
+Result<void> InstanceStore::RecordRequest(const InstanceId& id, const Instance& wanted) {
+  const InstanceSpec& spec = wanted.spec;
+  TRY(database_.Execute(
+      "UPDATE instances SET spec = JSON_SET(spec, '$.delete_after', CAST(? AS SIGNED), "
+      "'$.placed_on',"
+      " NULLIF(?, '')), lease = IF(?, GREATEST(lease, 1), 0), version = version + 1 WHERE uuid = ?",
+      spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, id));
+  return {};
+}
+
+Result<void> InstanceStore::RecordPredecessorStopped(const InstanceId& id) {
+  TRY(
+      database_.Execute("UPDATE instances SET waits_for_node = '', version = version + 1"
+                        " WHERE uuid = ? AND waits_for_node <> ''",
+                        id));
+  return {};
+}
+
 Result<void> InstanceStore::RenewLease(const InstanceId& id) {
   const auto changed =
       TRY(database_.Execute("UPDATE instances SET lease = lease + 1, changed_at = changed_at WHERE "
@@ -264,14 +271,9 @@ Result<bool> InstanceStore::EndLease(const InstanceId& id, std::int64_t lease) {
 
 Result<void> EndInstance(Session& session, EventStore& events, const InstanceId& id,
                          std::string message) {
-  const auto changed = TRY(session.Execute(
-      "UPDATE instances SET state = 'deleted', power_state = 'off', version = version + 1,"
-      // A member with a number above `keep` has no successor, so it leaves its group.
-      " group_uuid = IF(group_uuid <> '' AND CAST(SUBSTRING_INDEX(name, '-', -1) AS SIGNED) <="
-      " (SELECT g.keep FROM instance_groups g WHERE g.uuid = group_uuid), group_uuid, ''),"
-      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND state = 'delete-wait'",
-      id));
-  if (changed == 0) return sf::Fail(Code::kConflict, "instance {} is not being deleted", id);
+  if (!TRY(ChangeState(session, id, Transition::kEnd))) {
+    return sf::Fail(Code::kConflict, "instance {} is not being deleted", id);
+  }
   TRY(session.Execute("DELETE FROM ports WHERE instance_uuid = ?", id));
   TRY(DeleteInterfaces(session, events, id));
   TRY(EndAgentOperations(session, id, "its instance was deleted"));
@@ -314,11 +316,8 @@ Result<void> InstanceStore::RecordPower(const InstanceId& id, const std::string&
                                         bool switched_off) {
   const int off = switched_off ? 1 : 0;
   if (switched_off) {
-    TRY(database_.Execute(
-        "UPDATE instances SET state = 'error', error_message = 'its guest has powered off',"
-        " power_state = 'off', version = version + 1 WHERE uuid = ? AND state = 'created'"
-        " AND group_uuid <> '' AND power_wanted AND NOT shutdown_requested",
-        id));
+    TRY(database_.OnOneConnection<bool>(
+        [&](Session& session) { return ChangeState(session, id, Transition::kGuestPoweredOff); }));
   }
   TRY(database_.Execute(
       "UPDATE instances SET power_state = ?, power_wanted = power_wanted AND NOT ?,"

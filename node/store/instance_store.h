@@ -66,14 +66,19 @@ class InstanceStore {
   /// the node that the request names. Also the errors of MakeInterfaces().
   ///
   /// `first` begins the transaction, and may give the instance interfaces that exist already.
-  /// With `dry_run`, it is rolled back at its end.
   using First = std::function<Result<void>(Session&, Instance& made)>;
   Result<Instance> Create(const Instance& wanted, const Placement& placement,
-                          const First& first = {}, bool dry_run = false);
-  /// The same, but `wanted` gets the interfaces of `old`, which ends. kNotReady if that has
-  /// changed.
-  Result<Instance> Rebuild(const Instance& old, const Instance& wanted, const Placement& placement);
-
+                          const First& first = {});
+  /// The same, but `old` ends, and `wanted` gets those of its interfaces that fit. With `waits`,
+  /// it is not built before the node of `old` has stopped that guest.
+  Result<Instance> Replace(const Instance& old, const Instance& wanted, const Placement& placement,
+                           bool waits);
+  /// Lets the successor with this id be built.
+  Result<void> RecordPredecessorStopped(const InstanceId& id);
+  /// Within Store::Together(), keeps others from changing it. kNotReady if they have done so.
+  Result<void> Lock(const Instance& instance);
+  /// Records the lifetime, the lease and the node that `wanted` asks for.
+  Result<void> RecordRequest(const InstanceId& id, const Instance& wanted);
   /// Claims the space of disks whose images were unknown at Create(). kNoCapacity.
   Result<void> ClaimDisk(const Instance& instance, std::int64_t disk_gb);
 
@@ -137,7 +142,7 @@ class InstanceStore {
  private:
   /// `refused`: only this node cannot take it, so another may.
   Result<Instance> CreateOn(const Instance& wanted, const First& first, const Event& placed,
-                            bool dry_run, bool& refused);
+                            bool& refused);
   Result<void> ClaimCapacity(Session& session, const Instance& wanted) const;
   /// Gives the instance ports for its console and its screen.
   Result<void> ClaimPorts(Session& session, Instance& instance) const;

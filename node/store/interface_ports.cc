@@ -10,6 +10,7 @@
 
 #include "node/store/address_pool.h"
 #include "node/store/interface_store.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -45,7 +46,8 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
   for (const Row& row : rows) {
     for (const PublishedPort& taken : ParsePublished(row.Text(0))) {
       if (std::ranges::count(ports, taken.port, &PublishedPort::port) == 0) continue;
-      return Fail(Code::kConflict, "port {} is published already", taken.port);
+      return Because(Reason::kAddressInUse,
+                     Fail(Code::kConflict, "port {} is published already", taken.port));
     }
   }
   return {};

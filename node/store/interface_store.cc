@@ -13,6 +13,7 @@
 #include "node/store/namespace_limits.h"
 #include "node/store/network_store.h"
 #include "node/store/select.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -40,8 +41,9 @@ Result<void> InsertInterface(Session& session, Interface& interface, const std::
     if (inserted) return {};
     if (inserted.error().code != Code::kConflict) return tl::unexpected(inserted.error());
     if (!mac.empty() || attempt == kMacAttempts) {
-      return Fail(Code::kConflict, "the MAC address {} is in use in network {}", interface.mac,
-                  interface.network);
+      return Because(Reason::kAddressInUse,
+                     Fail(Code::kConflict, "the MAC address {} is in use in network {}",
+                          interface.mac, interface.network));
     }
   }
 }
@@ -65,7 +67,10 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
   made.model = spec.model;
   made.version = 1;
   if (spec.with_address) {
-    made.ipv4 = TRY(TakeAddress(session, network, spec.address, made.uuid.value));
+    const auto taken = TakeAddress(session, network, spec.address, made.uuid.value);
+    if (!taken)
+      return InField(spec.address.empty() ? "" : "address", tl::unexpected(taken.error()));
+    made.ipv4 = *taken;
   }
   if (spec.floating) {
     TRY(CheckFloats(network));
@@ -73,6 +78,13 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
   }
   TRY(InsertInterface(session, made, spec.mac));
   return made;
+}
+
+/// Names the entry of the request's `network` for which an interface could not be made.
+tl::unexpected<Error> InInterface(int order, Error error) {
+  if (error.code == Code::kUnavailable) return tl::unexpected(std::move(error));
+  error.field = fmt::format("network[{}]{}{}", order, error.field.empty() ? "" : ".", error.field);
+  return tl::unexpected(std::move(error));
 }
 
 /// Whether the namespace of `instance` may have another floating address. Call it before a network
@@ -111,8 +123,12 @@ Result<std::vector<Interface>> SelectInterfaces(Session& session, const std::str
 
 // Locks all networks first, and always in the same order, so that concurrent calls do not deadlock.
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance) {
+  std::map<int, const InterfaceSpec*> missing;
+  for (int order = 0; const InterfaceSpec& spec : instance.spec.interfaces)
+    missing[order++] = &spec;
+  for (const Interface& interface : instance.interfaces) missing.erase(interface.order);
   std::set<NetworkId> wanted;
-  for (const InterfaceSpec& spec : instance.spec.interfaces) wanted.insert(spec.network);
+  for (const auto& [order, spec] : missing) wanted.insert(spec->network);
   std::map<NetworkId, LockedNetwork> networks;
   for (const NetworkId& id : wanted) {
     const LockedNetwork network = TRY(LockNetwork(session, id));
@@ -123,9 +139,11 @@ Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& 
     networks.emplace(id, network);
   }
   std::vector<Interface> made;
-  for (const InterfaceSpec& spec : instance.spec.interfaces) {
-    made.push_back(TRY(MakeInterface(session, networks.at(spec.network), spec, instance.uuid,
-                                     static_cast<int>(instance.interfaces.size() + made.size()))));
+  for (const auto& [order, spec] : missing) {
+    auto interface =
+        MakeInterface(session, networks.at(spec->network), *spec, instance.uuid, order);
+    if (!interface) return InInterface(order, std::move(interface).error());
+    made.push_back(*std::move(interface));
   }
   return made;
 }
@@ -149,14 +167,31 @@ Result<Interface> HandOver(Session& session, Interface interface, const Interfac
     TRY(SetFloating(session, id, "", {}));
   }
   const auto changed = session.Execute(
-      "UPDATE interfaces SET instance_uuid = ?, ipv4 = ?, mac = ?, model = ?, state = 'created',"
-      " floats_for_group = FALSE, version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
-      " WHERE uuid = ?",
-      to, interface.ipv4, spec.mac.empty() ? interface.mac : spec.mac, spec.model, id);
+      "UPDATE interfaces SET instance_uuid = ?, position = ?, ipv4 = ?, mac = ?, model = ?,"
+      " state = 'created', floats_for_group = FALSE, version = version + 1,"
+      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+      to, interface.order, interface.ipv4, spec.mac.empty() ? interface.mac : spec.mac, spec.model,
+      id);
   if (changed) return LockInterface(session, id);
   if (changed.error().code != Code::kConflict) return tl::unexpected(changed.error());
-  return Fail(Code::kConflict, "the MAC address {} is in use in network {}", spec.mac,
-              network.uuid);
+  return Because(
+      Reason::kAddressInUse,
+      Fail(Code::kConflict, "the MAC address {} is in use in network {}", spec.mac, network.uuid));
+}
+
+Result<void> PassInterfaces(Session& session, const InstanceId& from, Instance& to) {
+  const auto old =
+      TRY(SelectInterfaces(session, "WHERE f.instance_uuid = ? AND f.live = 1", {from.value}));
+  const auto heirs = MatchInterfaces(old, to.spec.interfaces);
+  for (std::size_t i = 0; i < heirs.size(); ++i) {
+    if (heirs[i] == nullptr) continue;
+    Interface interface = *heirs[i];
+    interface.order = static_cast<int>(i);
+    auto passed = HandOver(session, interface, to.spec.interfaces[i], to.uuid);
+    if (!passed) return InInterface(interface.order, std::move(passed).error());
+    to.interfaces.push_back(*std::move(passed));
+  }
+  return {};
 }
 
 Result<void> DeleteInterfaces(Session& session, EventStore& events, const InstanceId& instance) {
@@ -210,12 +245,12 @@ Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec&
         TRY(session.Query("SELECT namespace, state FROM instances WHERE uuid = ? FOR UPDATE", id));
     if (rows.empty()) return Fail(Code::kNotFound, "instance {} not found", id);
     if (rows[0].Text(1) != "created") {
-      return Fail(Code::kNotReady, "instance {} is {}", id, rows[0].Text(1));
+      return Because(rows[0].Text(1) == "error" ? Reason::kInError : Reason::kNotReady,
+                     Fail(Code::kNotReady, "instance {} is {}", id, rows[0].Text(1)));
     }
     Instance instance;
     instance.uuid = id;
     instance.spec.name_space = NamespaceId(rows[0].Text(0));
-    instance.spec.interfaces = {spec};
     instance.interfaces =
         TRY(SelectInterfaces(session, "WHERE f.instance_uuid = ? AND f.live = 1", {id.value}));
     if (instance.interfaces.size() >= kMaxInterfaces) {
@@ -223,6 +258,7 @@ Result<Interface> InterfaceStore::Add(const InstanceId& id, const InterfaceSpec&
                   kMaxInterfaces);
     }
     if (spec.floating) TRY(CheckAddressLimit(session, id));
+    instance.spec.interfaces.assign(instance.interfaces.size() + 1, spec);
     Interface made = TRY(MakeInterfaces(session, instance)).front();
     // The node uses the MAC address to see whether an interface is plugged in.
     for (const Interface& other : instance.interfaces) {

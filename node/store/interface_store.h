@@ -60,8 +60,8 @@ class InterfaceStore {
   EventStore& events_;
 };
 
-/// Creates the interfaces in the spec of `instance`, with their addresses, after those that it has.
-/// kNotFound if a network is gone or belongs to another namespace, kConflict if it is being
+/// Creates the interfaces in the spec of `instance`, with their addresses, except those that it
+/// has. kNotFound if a network is gone or belongs to another namespace, kConflict if it is being
 /// deleted, kInvalid if an interface needs a floating address in a network without NAT. Also the
 /// errors of TakeAddress().
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance);
@@ -76,9 +76,12 @@ std::vector<PublishedPort> ParsePublished(const std::string& text);
 Result<void> ClaimGroupPorts(Session& session, const Group& group,
                              const std::vector<InterfaceSpec>& interfaces, bool in_cluster = false);
 
-/// Gives the interface of a group's member to its successor `to`, and changes it as `spec` asks.
+/// Gives the interface of an instance to its successor `to`, and changes it as `spec` asks.
 Result<Interface> HandOver(Session& session, Interface interface, const InterfaceSpec& spec,
                            const InstanceId& to);
+
+/// Does that for each interface of `from` that MatchInterfaces() finds in the spec of `to`.
+Result<void> PassInterfaces(Session& session, const InstanceId& from, Instance& to);
 
 /// kNotFound.
 Result<Interface> LockInterface(Session& session, const InterfaceId& id);

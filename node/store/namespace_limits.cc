@@ -7,6 +7,7 @@
 
 #include "node/base/number.h"
 #include "node/store/instance_store.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -102,12 +103,13 @@ Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits
     if (limit == limits.end() || then <= limit->second) continue;
     const std::string users = TRY(ListUsers(session, name, resource));
     // Without an amount, the transaction has already added what was requested.
-    return Fail(Code::kNoCapacity, "namespace {} would exceed its limit for {}: {} allowed, {}{}",
-                name, NounOf(resource), limit->second,
-                amount == 0
-                    ? fmt::format("{} needed", then)
-                    : fmt::format("{} in use, {} more requested", used.at(resource), amount),
-                users.empty() ? "" : fmt::format("; most is used by {}", users));
+    return Because(
+        Reason::kQuotaExceeded,
+        Fail(Code::kNoCapacity, "namespace {} would exceed its limit for {}: {} allowed, {}{}",
+             name, NounOf(resource), limit->second,
+             amount == 0 ? fmt::format("{} needed", then)
+                         : fmt::format("{} in use, {} more requested", used.at(resource), amount),
+             users.empty() ? "" : fmt::format("; most is used by {}", users)));
   }
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 #include "node/store/artifact_store.h"
+#include "node/store/instance_states.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/select.h"
 
@@ -204,11 +205,11 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
     }
     TRY(EndAllTrust(session, name));
     // The remaining instances have failed, and nobody could delete them later.
-    TRY(
-        session.Execute("UPDATE instances SET state = 'delete-wait', lost_from = '',"
-                        " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
-                        " WHERE namespace = ? AND state = 'error'",
-                        name));
+    for (const Row& row : TRY(session.Query(
+             "SELECT uuid FROM instances WHERE namespace = ? AND state = 'error' ORDER BY uuid",
+             name))) {
+      TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kBeginDeletion));
+    }
     for (const Row& row : TRY(session.Query(
              "SELECT uuid FROM artifacts WHERE namespace = ? AND live = 1 ORDER BY uuid", name))) {
       TRY(DeleteArtifact(session, ArtifactId(row.Text(0))));

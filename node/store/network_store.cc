@@ -13,6 +13,7 @@
 #include "node/model/namespace.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/select.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -62,7 +63,8 @@ Result<Netblock> PickNetblock(Session& session, const Network& wanted) {
            " AND (namespace = ? OR uuid = ?) UNION ALL SELECT CONCAT(ip, '/32'), 0 FROM nodes",
            wanted.name, wanted.name_space, kFloatingNetwork))) {
     if (row.Integer(1) != 0)
-      return Fail(Code::kConflict, "there is a network {} already", wanted.name);
+      return Because(Reason::kNameInUse,
+                     Fail(Code::kConflict, "there is a network {} already", wanted.name));
     if (const auto block = Netblock::Parse(row.Text(0))) used.push_back(*block);
   }
   const auto nth = [](int n) {
@@ -168,13 +170,13 @@ Result<Netblock> NetworkStore::EnsureFloating(const Netblock& netblock) {
   });
 }
 
-Result<Network> NetworkStore::Create(const Network& wanted) {
+Result<Network> NetworkStore::Create(const Network& wanted, bool takes_the_place) {
   return database_.Transaction<Network>([&](Session& session) -> Result<Network> {
     Network made = wanted;
     if (made.netblock == Netblock()) made.netblock = TRY(PickNetblock(session, made));
     const Limits limits = TRY(LockNamespace(session, made.name_space));
     TRY(CheckNotFloating(session, made.netblock));
-    TRY(CheckLimits(session, made.name_space, limits, {{"networks", 1}}));
+    TRY(CheckLimits(session, made.name_space, limits, {{"networks", takes_the_place ? 0 : 1}}));
     if (made.provide_nat) {
       made.floating_gateway = TRY(TakeFloatingAddress(session, made.uuid.value));
     }
@@ -240,6 +242,14 @@ Result<void> NetworkStore::Undelete(const NetworkId& id) {
     const LockedNetwork network = TRY(LockNetwork(session, id));
     if (network.state != NetworkState::kDeleteWait) return {};
     return SetState(session, events_, id, NetworkState::kCreated, "network deletion taken back");
+  });
+}
+
+Result<void> NetworkStore::ProvideDns(const NetworkId& id) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockNetwork(session, id));
+    TRY(session.Execute("UPDATE networks SET provide_dns = TRUE WHERE uuid = ?", id));
+    return NoteChange(session, events_, id, "DNS switched on");
   });
 }
 

@@ -45,7 +45,9 @@ class NetworkStore {
   /// Assigns a unique VNI and, for NAT, a floating address. kNotFound if the namespace is gone,
   /// kNoCapacity if all floating addresses are taken. Without a netblock, it picks one, and the
   /// name must be new (kConflict).
-  Result<Network> Create(const Network& wanted);
+  /// If it `takes_the_place` of one that waits for its deletion, the two count as one for the
+  /// quota.
+  Result<Network> Create(const Network& wanted, bool takes_the_place = false);
 
   Result<std::vector<Network>> List(const NetworkFilter& filter) const;  ///< by creation
   Result<Network> Find(const NetworkId& id) const;                       ///< kNotFound
@@ -58,6 +60,8 @@ class NetworkStore {
   /// Cancels the deletion of a network that still waits for its interfaces. Does nothing if the
   /// network is not being deleted. kNotFound if it is deleted.
   Result<void> Undelete(const NetworkId& id);
+
+  Result<void> ProvideDns(const NetworkId& id);
 
   /// A list also switches its DNS on.
   Result<void> SetReach(const NetworkId& id, const Reach& reach);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "node/store/cluster_store.h"
+#include "node/store/instance_states.h"
 #include "node/store/instance_store.h"
 #include "node/store/role_store.h"
 #include "node/store/schema.h"
@@ -179,11 +180,7 @@ Result<std::int64_t> NodeStore::DeclareLost(const NodeId& node, double silence_s
                           " AND state IN ('initial', 'creating', 'created') FOR UPDATE",
                           node));
     for (const Row& row : instances) {
-      TRY(
-          session.Execute("UPDATE instances SET lost_from = state, state = 'error',"
-                          " error_message = ?, version = version + 1,"
-                          " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                          message, row.Text(0)));
+      TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kLose, message));
       TRY(events_.Add(session, {.object_type = "instance",
                                 .object = row.Text(0),
                                 .message = "instance failed: " + message}));
@@ -216,12 +213,9 @@ Result<void> NodeStore::RecordStop(const NodeId& node, double silence_s) {
 
 Result<void> NodeStore::TakeBack(const InstanceId& id) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const auto changed = TRY(session.Execute(
-        "UPDATE instances SET state = lost_from, lost_from = '', error_message = '',"
-        " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
-        " WHERE uuid = ? AND state = 'error' AND lost_from <> ''",
-        id));
-    if (changed == 0) return Fail(Code::kConflict, "instance {} is not lost", id);
+    if (!TRY(ChangeState(session, id, Transition::kTakeBack))) {
+      return Fail(Code::kConflict, "instance {} is not lost", id);
+    }
     return events_.Add(
         session, {.object_type = "instance", .object = id.value, .message = "its node is back"});
   });
@@ -245,13 +239,14 @@ Result<void> NodeStore::Delete(const NodeId& node) {
              "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait'", node))) {
       TRY(AddTombstone(session, row.Text(0)));
     }
-    TRY(
-        session.Execute("UPDATE instances SET state = 'delete-wait', lost_from = ''"
-                        " WHERE node = ? AND state NOT IN ('delete-wait', 'deleted')",
-                        node));
+    TRY(session.Execute(
+        "UPDATE instances SET waits_for_node = '', version = version + 1 WHERE waits_for_node = ?",
+        node));
     const auto instances = TRY(session.Query(
-        "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait' ORDER BY uuid", node));
+        "SELECT uuid FROM instances WHERE node = ? AND state <> 'deleted' ORDER BY uuid FOR UPDATE",
+        node));
     for (const Row& row : instances) {
+      TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kBeginDeletion));
       TRY(EndInstance(session, events_, InstanceId(row.Text(0)),
                       fmt::format("instance deleted with node {}", node)));
     }

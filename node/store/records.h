@@ -22,13 +22,18 @@ namespace sf {
 inline constexpr struct NoColumn {
 } kNoColumn;
 
-inline Result<void> FromText(std::string_view text, InstanceState& state) {
-  state = TRY(ParseInstanceState(text));
+template <HasNames State>
+Result<void> ReadState(std::string_view text, State& state) {
+  const auto known = FromName<State>(text);
+  if (!known) return Fail(Code::kInternal, "no such state: {}", text);
+  state = *known;
   return {};
 }
+inline Result<void> FromText(std::string_view text, InstanceState& state) {
+  return ReadState(text, state);
+}
 inline Result<void> FromText(std::string_view text, NetworkState& state) {
-  state = TRY(ParseNetworkState(text));
-  return {};
+  return ReadState(text, state);
 }
 inline Result<void> FromText(std::string_view text, AgentOperationState& state) {
   state = TRY(ParseAgentOperationState(text));
@@ -114,6 +119,7 @@ void ListFields(Instance& instance, auto field) {
   field("leased", instance.leased, "(i.lease > 0)");
   field("member", instance.member);
   field("disk_gb", instance.disk_gb);
+  field("waits_for_node", instance.waits_for_node);
   field("version", instance.version);
 }
 

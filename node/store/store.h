@@ -24,46 +24,37 @@ namespace sf::store {
 
 /// All stores, with the database that they share.
 struct Store {
-  Store(DatabaseOptions options, const NodeId& self, PortRange ports)
-      : database(std::move(options)),
-        events(database, self),
-        cluster(database),
-        nodes(database, events),
-        role(database),
-        namespaces(database, events),
-        networks(database, events),
-        interfaces(database, events),
-        instances(database, events, ports),
-        groups(database, events),
-        artifacts(database, events),
-        blobs(database),
-        blob_copies(database),
-        snapshots(database, events),
-        agent_operations(database, events),
-        uploads(database),
-        work(database),
-        image_sources(database),
-        join_tokens(database) {}
+  Store(DatabaseOptions options, NodeId node, PortRange range)
+      : self(std::move(node)), ports(range), database(std::move(options)) {}
+  /// The same stores within the open transaction of `session`.
+  Store(const Store& outer, Session& session, Finish finish)
+      : self(outer.self), ports(outer.ports), database(outer.database, session, finish) {}
 
+  /// Calls `body` with stores whose changes all belong to one transaction. It is rolled back if
+  /// `body` fails, or if `finish` says so. After a deadlock, `body` runs again.
+  Result<void> Together(Finish finish, const std::function<Result<void>(Store&)>& body);
+
+  const NodeId self;
+  const PortRange ports;
   Database database;
-  EventStore events;
-  ClusterStore cluster;
-  NodeStore nodes;
-  RoleStore role;
-  NamespaceStore namespaces;
-  NetworkStore networks;
-  InterfaceStore interfaces;
-  InstanceStore instances;
-  GroupStore groups;
-  ArtifactStore artifacts;
-  BlobStore blobs;
-  BlobCopyStore blob_copies;
-  SnapshotStore snapshots;
-  AgentOperationStore agent_operations;
-  UploadStore uploads;
-  WorkStore work;
-  ImageSourceStore image_sources;
-  JoinTokenStore join_tokens;
+  EventStore events{database, self};
+  ClusterStore cluster{database};
+  NodeStore nodes{database, events};
+  RoleStore role{database};
+  NamespaceStore namespaces{database, events};
+  NetworkStore networks{database, events};
+  InterfaceStore interfaces{database, events};
+  InstanceStore instances{database, events, ports};
+  GroupStore groups{database, events};
+  ArtifactStore artifacts{database, events};
+  BlobStore blobs{database};
+  BlobCopyStore blob_copies{database};
+  SnapshotStore snapshots{database, events};
+  AgentOperationStore agent_operations{database, events};
+  UploadStore uploads{database};
+  WorkStore work{database};
+  ImageSourceStore image_sources{database};
+  JoinTokenStore join_tokens{database};
 };
 
 }  // namespace sf::store

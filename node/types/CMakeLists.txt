@@ -2,5 +2,7 @@
 # The requests, answers and errors of the HTTP API. The daemon and sf use them.
 sf_library(sf_types
   error.cc
+  instance.cc
+  json_fields.cc
   reach.cc)
 target_link_libraries(sf_types PUBLIC sf_common)

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Request bodies: parsed, printed, and checked as instances, networks and metadata.
 #include "node/api/body.h"
-#include "node/api/instance_request.h"
-#include "node/api/network_request.h"
 #include "node/base/check.h"
+#include "node/control/instance_request.h"
+#include "node/control/metadata.h"
+#include "node/control/network_request.h"
 #include "tests/fuzz/target.h"
 
 namespace sf::fuzz {
@@ -17,12 +18,12 @@ void Try(std::string_view input) {
   // Every accepted body can be printed, and is the same after parsing it again.
   const Result<json> again = api::ParseBody(body->dump());
   SF_CHECK(again && *again == *body);
-  (void)api::ParseInstanceRequest(*body, {.name_space = NamespaceId("system"), .key_name = {}});
-  (void)api::ParseInstanceRequest(*body, {.name_space = NamespaceId("me"), .key_name = {}});
-  (void)api::ParseNetworkRequest(*body, {.name_space = NamespaceId("me"), .key_name = {}});
+  (void)control::ParseInstanceRequest(*body, {.name_space = NamespaceId("system"), .key_name = {}});
+  (void)control::ParseInstanceRequest(*body, {.name_space = NamespaceId("me"), .key_name = {}});
+  (void)control::ParseNetworkRequest(*body, {.name_space = NamespaceId("me"), .key_name = {}});
   for (const auto& [key, value] : body->items()) {
-    (void)api::CheckInstanceMetadata(key, value);
-    (void)api::CheckMetadata(key, value);
+    (void)control::CheckInstanceMetadata(key, value);
+    (void)control::CheckMetadata(key, value);
   }
 }
 

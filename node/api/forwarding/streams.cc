@@ -15,6 +15,7 @@
 #include "node/api/references.h"
 #include "node/api/resources.h"
 #include "node/base/number.h"
+#include "node/control/instance_create.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/web_socket.h"
 
@@ -189,7 +190,7 @@ Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& ins
   Ticket ticket;
   if (to != "console") call.Ignores({"take"}, "except for the console");
   ticket.takes_over = TRY(fields.Flag("take", false));
-  TRY(instances::CheckIsCreated(instance));
+  TRY(control::CheckIsCreated(instance));
   if (instance.power_state == "off") {
     return Fail(Code::kConflict, "instance {} is off", instance.spec.name);
   }

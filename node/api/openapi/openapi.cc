@@ -2,14 +2,18 @@
 #include "node/api/openapi/openapi.h"
 
 #include <algorithm>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
 #include "node/api/openapi/openapi_text.h"
+#include "node/api/openapi/typed_schemas.h"
 #include "node/base/check.h"
 #include "node/base/text.h"
+#include "node/types/error.h"
 
 namespace sf::api {
 namespace {
@@ -21,8 +25,13 @@ constexpr std::string_view kAnyObject = "…";
 
 /// openapi.json. Its first field explains the format.
 const json& Words() {
-  static const json words = json::parse(kOpenApiText, nullptr, /*allow_exceptions=*/false);
-  SF_CHECK(words.is_object());
+  static const json words = [] {
+    json parsed = json::parse(kOpenApiText, nullptr, /*allow_exceptions=*/false);
+    SF_CHECK(parsed.is_object());
+    AddTypedSchemas(parsed["schemas"]);
+    parsed["schemas"].update(parsed["frozen_schemas"]);
+    return parsed;
+  }();
   return words;
 }
 
@@ -42,6 +51,16 @@ json TypeSchema(std::string_view type) {
   if (type.starts_with('[')) return {{"type", "array"}, {"items", TypeSchema(inner)}};
   if (type.starts_with('{')) {
     return {{"type", "object"}, {"additionalProperties", TypeSchema(inner)}};
+  }
+  if (type.starts_with('=')) {
+    std::istringstream names{std::string(type.substr(1))};
+    return {{"type", "string"},
+            {"enum", std::vector<std::string>(std::istream_iterator<std::string>(names), {})}};
+  }
+  if (const auto at = type.find("<="); at != std::string_view::npos) {
+    json schema = TypeSchema(type.substr(0, at));
+    schema["maximum"] = json::parse(type.substr(at + 2));
+    return schema;
   }
   if (const auto at = type.find(">="); at != std::string_view::npos)
     return {{"type", type.substr(0, at)}, {"minimum", json::parse(type.substr(at + 2))}};
@@ -236,7 +255,9 @@ json Components() {
   }
   json responses = json::object();
   for (const auto& [status, words] : Words()["errors"].items()) {
-    const json example = {{"error", words}, {"status", std::stoi(status)}};
+    const json example = {{"error", words},
+                          {"status", std::stoi(status)},
+                          {"reason", ToString(ReasonOfStatus(std::stoi(status)))}};
     const json content = {{"schema", Reference("schemas", "Error")}, {"example", example}};
     responses[status] = {{"description", words}, {"content", {{"application/json", content}}}};
   }

@@ -5,6 +5,7 @@
 #include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/types/error.h"
 
 namespace sf::api::agent_operations {
 namespace {
@@ -45,8 +46,8 @@ Result<json> Mode(const Call& call) {
 Result<Instance> ReadyInstance(Context& api, const Call& call) {
   Instance instance = TRY(instances::Resolve(api, call));
   if (instance.state == InstanceState::kCreated && instance.agent.ready()) return instance;
-  return Fail(Code::kInvalid, "the agent in instance {} is {}", instance.uuid,
-              instance.agent.state);
+  return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}",
+                                              instance.uuid, instance.agent.state));
 }
 
 Answer Ask(Context& api, const Instance& instance, const json& commands) {
@@ -60,7 +61,7 @@ Answer Put(Context& api, const Call& call) {
   const std::string path = TRY(Argument(call, "path", kMaxPath));
   const std::string uuid = TRY(Fields(call.body).Required("blob_uuid"));
   const json mode = TRY(Mode(call));
-  const Blob blob = TRY(blobs::FindBlob(api.store.blobs, call.caller, uuid)).blob;
+  const Blob blob = TRY(control::FindBlob(api.store.blobs, call.caller, uuid)).blob;
   if (!blob.stored) {
     return Fail(
         Code::kInvalid,

@@ -36,7 +36,7 @@ Answer List(Context& api, const Call& call) {
 
 Answer ListShortNames(Context& api, const Call&) {
   json list = json::array();
-  for (const auto& [name, image] : api.short_names)
+  for (const auto& [name, image] : api.control.short_names)
     list.push_back({{"name", name}, {"url", WithoutQueries(ToString(image))}});
   return Json(list);
 }
@@ -44,7 +44,7 @@ Answer ListShortNames(Context& api, const Call&) {
 Answer Cache(Context& api, const Call& call) {
   const Fields fields(call.body);
   const std::string url = TRY(fields.Required("url"));
-  const auto image = images::ParseImageUrl(url, api.short_names);
+  const auto image = images::ParseImageUrl(url, api.control.short_names);
   if (!image) return Fail(image.error().code, "url: {}", image.error().message);
   const bool shared = TRY(fields.Flag("shared", false));
   if (shared && !call.caller.IsAdmin()) {

@@ -51,14 +51,6 @@ Result<Span> AskedFor(const Call& call, std::uint64_t file_bytes) {
   return Span{offset, std::min(limit, file_bytes - offset)};
 }
 
-store::BlobFilter VisibleTo(const Caller& caller, bool or_shared) {
-  store::BlobFilter filter;
-  if (!caller.IsAdmin()) filter.of = caller.Managed();
-  filter.or_shared = or_shared;
-  filter.reader = caller.name_space;
-  return filter;
-}
-
 /// The file is open, so it can be read to its end even if it is evicted meanwhile.
 http::BodyStream FromFile(std::shared_ptr<const File> file, Span span) {
   return {span.bytes, [file = std::move(file), span](const http::ByteSink& sink) -> Result<void> {
@@ -88,15 +80,6 @@ http::Response Streamed(http::BodyStream stream) {
   return response;
 }
 
-Result<StoredBlob> Find(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
-                        bool or_shared) {
-  store::BlobFilter filter = VisibleTo(caller, or_shared);
-  filter.uuid = BlobId(uuid);
-  auto found = IsUuid(uuid) ? TRY(blobs.List(filter)) : std::vector<StoredBlob>{};
-  if (found.empty()) return Fail(Code::kNotFound, "blob {:.100} not found", uuid);
-  return std::move(found.front());
-}
-
 Answer List(Context& api, const Call& call) {
   store::BlobFilter filter{.reader = call.caller.name_space};
   if (const auto node = TRY(Fields(call.body).NonEmpty("node"))) filter.on = NodeId(*node);
@@ -105,7 +88,8 @@ Answer List(Context& api, const Call& call) {
 
 /// With `to_change`, not a blob that is only shared with the caller.
 Result<StoredBlob> Resolve(Context& api, const Call& call, bool to_change) {
-  return Find(api.store.blobs, call.caller, call.names.at(0), /*or_shared=*/!to_change);
+  return control::FindBlob(api.store.blobs, call.caller, call.names.at(0),
+                           /*or_shared=*/!to_change);
 }
 
 Answer Show(Context& api, const Call& call) {
@@ -131,7 +115,7 @@ Answer FindDigest(Context& api, const Call& call) {
       digest.find_first_not_of("0123456789abcdef") != std::string::npos) {
     return Fail(Code::kInvalid, "a SHA-512 has {} hexadecimal digits", kSha512Digits);
   }
-  store::BlobFilter filter = VisibleTo(call.caller, /*or_shared=*/true);
+  store::BlobFilter filter = control::VisibleBlobs(call.caller, /*or_shared=*/true);
   filter.sha512 = digest;
   const auto found = TRY(api.store.blobs.List(filter));
   return Json(found.empty() || !HasOriginal(found.front()) ? json(nullptr) : View(found.front()));
@@ -264,11 +248,6 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 }
 
 }  // namespace
-
-Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller,
-                            const std::string& uuid) {
-  return Find(blobs, caller, uuid, /*or_shared=*/true);
-}
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/blobs", List, Access::kAdmin});

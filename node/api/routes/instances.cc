@@ -5,48 +5,41 @@
 #include <set>
 #include <utility>
 
-#include "node/api/disk_bases.h"
-#include "node/api/instance_request.h"
-#include "node/api/network_request.h"
 #include "node/api/resources.h"
 #include "node/base/text.h"
-#include "node/base/uuid.h"
-#include "node/control/scheduler.h"
-#include "node/control/upgrade_check.h"
+#include "node/control/instance_change.h"
+#include "node/control/instance_create.h"
+#include "node/control/instance_request.h"
+#include "node/control/networks.h"
+#include "node/store/schema.h"
+#include "node/types/codec.h"
 
 namespace sf::api::instances {
 namespace {
 
 using nlohmann::json;
 
-// Stores the instance and its place, and returns. The reconciler of the chosen node creates it, so
-// this thread never waits for an image to download or a domain to boot.
-Answer CreateNew(Context& api, const Call& call, const std::string& key,
-                 const std::string& digest) {
-  const bool dry_run = TRY(Fields(call.body).Flag("dry_run", false));
-  Instance wanted = TRY(Describe(api, call.body, call.caller));
-  WarnOfIgnored(wanted.spec, call.warnings);
-  wanted.idempotency_key = key;
-  wanted.body_digest = digest;
-  const Placement placement = TRY(Rank(api, wanted));
-  if (dry_run) return Json(View(placement));
-  if (wanted.spec.delete_after_s > 0) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
-  if (wanted.leased || wanted.spec.spare_disk_gb > 0)
-    TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  TRY(CheckNodesUnderstand(api.store.nodes, wanted));
-  const Instance instance = TRY(api.store.instances.Create(wanted, placement));
-  WakeFor(api, instance);
-  return Json(View(instance));
+using control::CheckIsCreated;
+
+Answer CreateNew(Context& api, const Call& call, const control::Repeatable& repeatable) {
+  const auto placed =
+      TRY(RunOrTry<control::PlacedInstance>(api, call, [&](control::Context& context) {
+        return control::CreateInstance(context, call.ToRequest(), repeatable);
+      }));
+  if (!TRY(Fields(call.body).Flag("dry_run", false))) return Json(View(placed.instance));
+  json view = placed.placement.reasons;
+  view["node"] = placed.instance.node.value;
+  return Json(view);
 }
 
 // The key is unique in the database, so a repeated call fails in some way, and finds the first one.
 Answer Create(Context& api, const Call& call) {
   constexpr std::size_t kBytes = 16;
   const std::string header(call.request.Header("Idempotency-Key"));
-  if (header.empty()) return CreateNew(api, call, "", "");
+  if (header.empty()) return CreateNew(api, call, {});
   const std::string key = HexDigest(fmt::format("{} {}", call.caller.name_space, header), kBytes);
   const std::string digest = HexDigest(ToText(call.body), kBytes);
-  Answer made = CreateNew(api, call, key, digest);
+  Answer made = CreateNew(api, call, {key, digest});
   if (made) return made;
   const auto first = TRY(api.store.instances.FindRepeated(key, digest));
   return first && call.caller.Manages(first->spec.name_space) ? Json(View(*first)) : made;
@@ -65,8 +58,7 @@ Answer Show(Context& api, const Call& call) {
 
 Answer Delete(Context& api, const Call& call) {
   Instance instance = TRY(Resolve(api, call));
-  TRY(api.store.instances.RequestDelete(instance.uuid));
-  WakeFor(api, instance);
+  TRY(control::DeleteInstance(api.control, instance));
   // The deletion is stored, even if the database does not answer now.
   instance.state = InstanceState::kDeleteWait;
   return Json(View(api.store.instances.Find(instance.uuid).value_or(instance)));
@@ -74,8 +66,9 @@ Answer Delete(Context& api, const Call& call) {
 
 Answer DeleteAfter(Context& api, const Call& call) {
   const Instance instance = TRY(Resolve(api, call));
-  if (!call.body.contains("delete_after")) return Fail(Code::kInvalid, "delete_after is missing");
-  const std::int64_t seconds = TRY(ReadDeleteAfter(call.body));
+  if (!call.body.contains("delete_after")) return WrongField("delete_after", "is missing");
+  const std::int64_t seconds =
+      TRY(Fields(call.body).Integer("delete_after", 0, kLongestLifetimeS)).value_or(0);
   if (seconds > 0) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
   TRY(api.store.instances.DeleteAfter(instance.uuid, seconds));
   return Json(View(TRY(api.store.instances.Find(instance.uuid))));
@@ -86,54 +79,23 @@ Answer RenewLease(Context& api, const Call& call) {
   return Json(nullptr);
 }
 
-/// `old` with the changes that the call asks for, and without interfaces.
-Result<Instance> DescribeSuccessor(Context& api, const Call& call, const Instance& old) {
-  const Fields fields(call.body);
-  json body = View(old);
-  body["disk"] = body["disk_spec"];
-  body["force"] = fields.Any("memory") == nullptr;
-  if (const auto image = TRY(fields.NonEmpty("image"))) body["disk"][0]["base"] = *image;
-  for (const char* const field : {"cpus", "memory"}) {
-    if (fields.Any(field) != nullptr) body[field] = call.body[field];
-  }
-  // A label without a namespace is the owner's, unless only the caller has one of that name.
-  auto wanted = Describe(api, body, {old.spec.name_space});
-  if (!wanted && wanted.error().code == Code::kNotFound) wanted = Describe(api, body, call.caller);
-  if (!wanted) return wanted;
-  wanted->spec.placed_on = old.spec.placed_on;
-  wanted->spec.replaces = old.uuid;
-  wanted->delete_at = old.delete_at;
-  return wanted;
+Answer Change(Context& api, const Call& call) {
+  const Instance instance = TRY(Resolve(api, call));
+  return AnswerWithChange(api, call, [&](control::Context& context) {
+    return control::ChangeInstance(context, call.ToRequest(), instance);
+  });
 }
 
 Answer Rebuild(Context& api, const Call& call) {
-  const Instance old = TRY(Resolve(api, call));
-  if (!old.member.group.empty()) {
-    return Fail(Code::kConflict,
-                "instance {} is a member of a group: delete it, and the group replaces it",
-                old.spec.name);
-  }
-  const Instance first_look = TRY(DescribeSuccessor(api, call, old));
-  if (old.state != InstanceState::kError) TRY(CheckIsCreated(old));
-  TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  TRY(CheckNodesUnderstand(api.store.nodes, first_look));
-  TRY(CheckImages(api, first_look));
-  const Instance wanted = TRY(DescribeSuccessor(api, call, old));  // with the sizes of all images
-  // Only its own node can make sure that a guest has stopped before its successor starts.
-  const bool may_run = old.lost_from
-                           ? old.power_wanted
-                           : old.was_built() && (old.power_wanted || old.power_state != "off");
-  Instance placed = wanted;
-  if (may_run) placed.spec.placed_on = old.node;
-  auto placement = Rank(api, placed, &old);
-  if (!placement && placement.error().code == Code::kNotFound)
-    placement.error().code = Code::kConflict;
-  if (!placement && may_run && !old.spec.placed_on && !old.lost_from)
-    placement.error().message += "; switch the instance off to rebuild it on another node";
-  const Instance made = TRY(api.store.instances.Rebuild(old, wanted, TRY(std::move(placement))));
-  api.wake(old.node);
-  WakeFor(api, made);
-  return Json(View(made));
+  const Instance instance = TRY(Resolve(api, call));
+  const bool dry_run = TRY(Fields(call.body).Flag("dry_run", false));
+  // An older node would ignore the field, and rebuild the instance.
+  if (dry_run) TRY(api.store.nodes.CheckAllKnow(store::kChangeSchema));
+  const auto rebuilt =
+      TRY(RunOrTry<control::RebuiltInstance>(api, call, [&](control::Context& context) {
+        return control::RebuildInstance(context, call.ToRequest(), instance);
+      }));
+  return Json(dry_run ? ToApi(rebuilt.change) : View(rebuilt.successor));
 }
 
 Answer DeleteAll(Context& api, const Call& call) {
@@ -163,12 +125,22 @@ Answer Interfaces(Context& api, const Call& call) {
 Answer AddInterface(Context& api, const Call& call) {
   const Instance instance = TRY(Resolve(api, call));
   const json* const network = Fields(call.body).Any("network");
-  if (network == nullptr) return Fail(Code::kInvalid, "network is missing");
-  InterfaceSpec spec = TRY(ParseInterfaceSpec(*network, "network"));
-  spec.network = TRY(networks::FindNetwork(api.store.networks, *api.rows.Last(),
-                                           instance.spec.name_space, spec.network_name))
-                     .uuid;
-  const Interface made = TRY(api.store.interfaces.Add(instance.uuid, spec));
+  if (network == nullptr) return WrongField("network", "is missing");
+  InterfaceSpec spec = TRY(
+      control::ToInterfaceSpec(TRY(ReadRequest<InterfaceCreate>(*network, "network")), "network"));
+  spec.network =
+      TRY(control::FindNetwork(api.control, instance.spec.name_space, spec.network_name)).uuid;
+  const auto add = [&](control::Context& within) -> Result<Interface> {
+    const auto added = within.store.interfaces.Add(instance.uuid, spec);
+    if (!added && !added.error().field.empty())
+      return InField("network", tl::unexpected(added.error()));
+    if (!added || !spec.open_ports) return added;
+    TRY(within.store.nodes.CheckAllKnow(store::kSharingSchema));
+    TRY(within.store.interfaces.Float(added->uuid, spec.open_ports));
+    return within.store.interfaces.Find(added->uuid);
+  };
+  const Interface made =
+      TRY(control::Together<Interface>(api.control, store::Finish::kCommit, add));
   api.wake(instance.node);
   api.wake(api.cluster()->role.holder);
   return Json(View(made));
@@ -241,72 +213,14 @@ Result<Instance> Resolve(Context& api, const Call& call) {
   return FindOwn<store::InstanceFilter>(call, api.store.instances, "instance");
 }
 
-Result<Instance> Describe(Context& api, const json& body, const Caller& caller) {
-  Instance wanted = TRY(ParseInstanceRequest(body, caller));
-  TRY(ResolveBases(api.store, api.short_names, caller, wanted));
-  wanted.uuid = InstanceId(MakeUuid());
-  TRY(FindNetworks(api, wanted.spec));
-  return wanted;
-}
-
-Result<void> FindNetworks(Context& api, InstanceSpec& spec) {
-  const auto rows = api.rows.Last();
-  for (InterfaceSpec& nic : spec.interfaces) {
-    nic.network =
-        TRY(networks::FindNetwork(api.store.networks, *rows, spec.name_space, nic.network_name))
-            .uuid;
-  }
-  return {};
-}
-
-Result<Placement> Rank(Context& api, const Instance& wanted, const Instance* leaving) {
-  const auto cluster = api.cluster();
-  const auto recently = std::chrono::steady_clock::now() - store::CurrentPicture::kMaxAge;
-  const auto rows = TRY(api.rows.Since(recently, recently));
-  auto nodes = rows->nodes;
-  for (NodeRecord& node : nodes) {
-    CorrectState(node, *cluster);
-    if (leaving != nullptr && leaving->node == node.name)
-      node.limit += RoomOf(*leaving, node.overhead_mb);
-  }
-  std::vector<Neighbour> neighbours;
-  if (wanted.metadata.contains("affinity")) {
-    neighbours = TRY(api.store.instances.Tagged(wanted.spec.name_space));
-    if (leaving != nullptr)
-      std::erase_if(neighbours,
-                    [leaving](const Neighbour& one) { return one.uuid == leaving->uuid; });
-  }
-  std::map<NodeId, std::int64_t> members;
-  if (!wanted.member.group.empty()) {
-    for (const auto* member : rows->List(store::InstanceFilter{.group = wanted.member.group})) {
-      if (IsThere(*member)) ++members[member->node];
-    }
-  }
-  return Place(wanted, {nodes, *cluster, neighbours, members});
-}
-
-// The node that serves the networks must know the addresses before the guest asks for them. It also
-// keeps the groups.
-void WakeFor(Context& api, const Instance& instance) {
-  api.wake(instance.node);
-  if (!instance.interfaces.empty() || !instance.member.group.empty()) {
-    api.wake(api.cluster()->role.holder);
-  }
-}
-
 Result<NodeId> Host(Context& api, const Call& call) { return TRY(Resolve(api, call)).node; }
-
-Result<void> CheckIsCreated(const Instance& instance) {
-  if (instance.state == InstanceState::kCreated) return {};
-  return Fail(Code::kNotReady, "instance {} is {}{}{}", instance.uuid, ToString(instance.state),
-              instance.error_message.empty() ? "" : ": ", instance.error_message);
-}
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/instances", List});
   table.push_back({"POST", "/instances", Create});
   table.push_back({"DELETE", "/instances", DeleteAll});
   table.push_back({"GET", "/instances/{ref}", Show});
+  table.push_back({"PUT", "/instances/{ref}", Change});
   table.push_back({"DELETE", "/instances/{ref}", Delete});
   table.push_back({"GET", "/instances/{ref}/interfaces", Interfaces});
   table.push_back({"POST", "/instances/{ref}/interfaces", AddInterface});
@@ -322,7 +236,7 @@ void AddRoutes(RouteTable& table) {
     table.push_back({"POST", fmt::format("/instances/{{ref}}/{}", power.name), ChangePower});
   }
   AddMetadataRoutes(table, "/instances/{ref}", store::kInstanceMetadata, FindMetadata,
-                    Access::kUser, CheckInstanceMetadata);
+                    Access::kUser, control::CheckInstanceMetadata);
 }
 
 }  // namespace sf::api::instances

@@ -8,7 +8,6 @@ namespace {
 /// Which ports are to be open at the floating address: an empty list means all, and nothing means
 /// as before.
 Result<std::optional<std::vector<int>>> ReadPorts(const nlohmann::json& body) {
-  constexpr std::int64_t kLastPort = 65535;
   const nlohmann::json* const given = Fields(body).Any("ports");
   if (given == nullptr) return std::optional<std::vector<int>>();
   std::vector<int> ports;

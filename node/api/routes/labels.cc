@@ -3,7 +3,6 @@
 // path is NAME or NAMESPACE/NAME.
 #include <utility>
 #include "images/image_ref.h"
-#include "node/api/disk_bases.h"
 #include "node/api/resources.h"
 
 namespace sf::api::labels {
@@ -36,7 +35,7 @@ Answer Set(Context& api, const Call& call) {
     return Fail(Code::kNotFound, "namespace {:.63} not found", label.name_space);
   }
   const std::string uuid = TRY(Fields(call.body).Required("blob_uuid"));
-  const BlobId blob = TRY(blobs::FindBlob(api.store.blobs, call.caller, uuid)).blob.uuid;
+  const BlobId blob = TRY(control::FindBlob(api.store.blobs, call.caller, uuid)).blob.uuid;
   const Artifact artifact = TRY(api.store.artifacts.Publish({.name_space = label.name_space,
                                                              .type = "label",
                                                              .source_url = label.url,
@@ -47,15 +46,15 @@ Answer Set(Context& api, const Call& call) {
 
 Answer Show(Context& api, const Call& call) {
   const Label label = TRY(ReadLabel(call));
-  const Artifact artifact =
-      TRY(FindArtifact(api.store.artifacts, call.caller, label.name_space, "label", label.url));
+  const Artifact artifact = TRY(control::FindArtifact(api.store.artifacts, call.caller,
+                                                      label.name_space, "label", label.url));
   return artifacts::AnswerWith(api, call, artifact.uuid);
 }
 
 Answer Delete(Context& api, const Call& call) {
   const Label label = TRY(ReadLabel(call));
-  const Artifact found =
-      TRY(FindArtifact(api.store.artifacts, call.caller, label.name_space, "label", label.url));
+  const Artifact found = TRY(control::FindArtifact(api.store.artifacts, call.caller,
+                                                   label.name_space, "label", label.url));
   if (!call.caller.Manages(found.name_space)) {
     return Fail(Code::kNotFound, "label {:.200} not found", label.url);
   }

@@ -91,6 +91,7 @@ http::Response Welcome(Context& api, const Auth::Token& token) {
   return Json({{"access_token", token.text},
                {"nodes", urls},
                {"idempotency_key", true},
+               {"reasons", true},
                {"token_type", "Bearer"},
                {"expires_in", token.lifetime.count()}});
 }

@@ -1,76 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // /networks: a network is a row, and every node joins its mesh by itself.
 #include <algorithm>
-#include <functional>
-#include <iterator>
-#include <regex>
-#include <sstream>
 #include <vector>
 
-#include "node/api/network_request.h"
 #include "node/api/resources.h"
 #include "node/api/routes/addresses.h"
 #include "node/base/json_text.h"
 #include "node/base/uuid.h"
+#include "node/control/network_request.h"
+#include "node/control/networks.h"
+#include "node/types/codec.h"
 
 namespace sf::api::networks {
 namespace {
 
 using nlohmann::json;
 
-/// If any of `found` fits, removes the others.
-template <class Fits>
-void Prefer(std::vector<Network>& found, const Fits& fits) {
-  if (std::ranges::any_of(found, fits)) std::erase_if(found, std::not_fn(fits));
-}
-
-/// The network in `found` for `ref`.
-Result<Network> Choose(std::vector<Network> found, const std::string& ref,
-                       NetworkState preferred = NetworkState::kCreated) {
-  // SQL ignores trailing blanks when it compares names.
-  Prefer(found, [&](const Network& network) { return network.name == ref; });
-  Prefer(found, [&](const Network& network) { return network.state == preferred; });
-  return OnlyOne(std::move(found), "network", ref);
-}
-
-// Every node has a part of the network's mesh. The one that serves it does not wait for the others.
-void WakeAll(Context& api) {
-  const auto view = api.cluster();
-  api.wake(view->role.holder);
-  for (const MemberView& member : view->members) api.wake(member.name);
-}
-
-/// The words of a name as people see them, without odd spaces and invisible characters.
-std::vector<std::string> Appearance(std::string name) {
-  static const std::regex kInvisible("\u00ad|\u200b|\u200c|\u200d|\u200e|\u200f|\u2060|\ufeff");
-  static const std::regex kSpace("\u00a0|\u2002|\u2003|\u2007|\u2009|\u202f|\u3000");
-  if (std::ranges::any_of(name, [](unsigned char c) { return c > 127; })) {
-    name = std::regex_replace(std::regex_replace(name, kInvisible, ""), kSpace, " ");
-  }
-  std::istringstream words(name);
-  return {std::istream_iterator<std::string>(words), {}};
-}
-
 Answer Create(Context& api, const Call& call) {
-  Network wanted = TRY(ParseNetworkRequest(call.body, call.caller));
-  const auto looks = Appearance(wanted.name);
-  const auto rows = api.rows.Read().picture;
-  for (const Network* const other :
-       rows->List(store::NetworkFilter{.name_space = wanted.name_space})) {
-    if (other->state != NetworkState::kCreated || other->name == TextAt(call.body, "name") ||
-        Appearance(other->name) != looks)
-      continue;
-    return Fail(Code::kConflict,
-                "there is a network '{}' already, whose name differs only in spaces or invisible "
-                "characters",
-                other->name);
-  }
-  if (wanted.any_address || !wanted.reach.empty())
-    TRY(api.store.nodes.CheckAllKnow(store::kReachSchema));
-  wanted.uuid = NetworkId(MakeUuid());
-  const Network made = TRY(api.store.networks.Create(wanted));
-  WakeAll(api);
-  return Json(View(made));
+  return Json(View(TRY(control::CreateNetwork(api.control, call.ToRequest()))));
 }
 
 Answer List(Context& api, const Call& call) {
@@ -85,20 +32,20 @@ Answer List(Context& api, const Call& call) {
 /// kInvalid: the name is not unique.
 Result<Network> Resolve(Context& api, const Call& call,
                         NetworkState preferred = NetworkState::kCreated) {
-  return Choose(TRY(FindAllOwn<store::NetworkFilter>(call, api.store.networks)), call.names.at(0),
-                preferred);
+  return control::ChooseNetwork(TRY(FindAllOwn<store::NetworkFilter>(call, api.store.networks)),
+                                call.names.at(0), preferred);
 }
 
 /// The view of `network`. If it is being deleted, also the instances for which it waits.
 Result<json> Describe(Context& api, const Call& call, const Network& network) {
-  json view = View(network);
-  if (network.state != NetworkState::kDeleteWait) return view;
+  if (network.state != NetworkState::kDeleteWait) return View(network);
+  NetworkView view = ToView(network);
   const store::InstanceFilter users{.network = network.uuid};
-  json& names = view["waits_for"] = json::array();
+  auto& names = view.waits_for.emplace();
   for (const Instance& user : TRY(ListRows(call, api.store.instances, users))) {
     names.push_back(user.spec.name);
   }
-  return view;
+  return ToApi(view);
 }
 
 Answer Show(Context& api, const Call& call) {
@@ -108,11 +55,18 @@ Answer Show(Context& api, const Call& call) {
 Answer Delete(Context& api, const Call& call) {
   Network network = TRY(Resolve(api, call));
   TRY(api.store.networks.Delete(network.uuid, /*wait=*/true));
-  WakeAll(api);
+  control::WakeAll(api.control);
   // The deletion is stored, even if the database does not answer now.
   network.state = NetworkState::kDeleteWait;
   network = api.store.networks.Find(network.uuid).value_or(network);
   return Json(Describe(api, call, network).value_or(View(network)));
+}
+
+Answer Change(Context& api, const Call& call) {
+  const Network network = TRY(Resolve(api, call));
+  return AnswerWithChange(api, call, [&](control::Context& context) {
+    return control::ChangeNetwork(context, call.ToRequest(), network);
+  });
 }
 
 Answer Undelete(Context& api, const Call& call) {
@@ -127,7 +81,7 @@ Answer SetReach(Context& api, const Call& call) {
     return Fail(Code::kConflict, "network {} has no NAT, so its guests reach nothing outside",
                 network.uuid);
   TRY(api.store.networks.SetReach(network.uuid, TRY(ReadReach(api, call))));
-  WakeAll(api);
+  control::WakeAll(api.control);
   return Json(View(TRY(api.store.networks.Find(network.uuid))));
 }
 
@@ -145,12 +99,13 @@ Answer DeleteAll(Context& api, const Call& call) {
     }
     (in_use ? unable : deleted).push_back(network.uuid.value);
   }
-  WakeAll(api);
+  control::WakeAll(api.control);
   if (unable.empty()) return Json(deleted);
   // The API requires an object as the error here, because clients read which networks are left.
   constexpr int kForbidden = 403;
-  http::Response refused =
-      Json({{"error", {{"deleted", deleted}, {"unable", unable}}}, {"status", kForbidden}});
+  http::Response refused = Json({{"error", {{"deleted", deleted}, {"unable", unable}}},
+                                 {"status", kForbidden},
+                                 {"reason", ToString(Reason::kForbidden)}});
   refused.status = kForbidden;
   return refused;
 }
@@ -204,14 +159,14 @@ Answer DnsRecords(Context& api, const Call& call) {
 
 Answer SetDnsRecord(Context& api, const Call& call) {
   const NetworkId network = TRY(Resolve(api, call)).uuid;
-  TRY(api.store.networks.SetDnsRecord(network, TRY(ParseDnsRecord(call.body))));
+  TRY(api.store.networks.SetDnsRecord(network, TRY(control::ParseDnsRecord(call.body))));
   api.wake(api.cluster()->role.holder);
   return Json(nullptr);
 }
 
 Answer DeleteDnsRecord(Context& api, const Call& call) {
   const NetworkId network = TRY(Resolve(api, call)).uuid;
-  TRY(api.store.networks.DeleteDnsRecord(network, TRY(ParseDnsName(call.body))));
+  TRY(api.store.networks.DeleteDnsRecord(network, TRY(control::ParseDnsName(call.body))));
   api.wake(api.cluster()->role.holder);
   return Json(nullptr);
 }
@@ -258,23 +213,12 @@ Result<Reach> ReadReach(Context& api, const Call& call) {
   return reach;
 }
 
-Result<Network> FindNetwork(const store::NetworkStore& networks, const store::Picture& rows,
-                            const NamespaceId& name_space, const std::string& ref) {
-  const auto known = rows.networks.find(NetworkId(ref));
-  if (known != rows.networks.end() && known->second->name_space == name_space) {
-    return *known->second;
-  }
-  // A name may just have been given to another network.
-  auto filter = ByReference<store::NetworkFilter>(ref);
-  filter.name_space = name_space;
-  return Choose(TRY(networks.List(filter)), ref);
-}
-
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/networks", List});
   table.push_back({"POST", "/networks", Create});
   table.push_back({"DELETE", "/networks", DeleteAll});
   table.push_back({"GET", "/networks/{ref}", Show});
+  table.push_back({"PUT", "/networks/{ref}", Change});
   table.push_back({"DELETE", "/networks/{ref}", Delete});
   table.push_back({"POST", "/networks/{ref}/undelete", Undelete});
   table.push_back({"PUT", "/networks/{ref}/reach", SetReach});

@@ -4,13 +4,12 @@
 #include <algorithm>
 #include "node/api/resources.h"
 #include "node/base/number.h"
+#include "node/types/codec.h"
 
 namespace sf::api::ports {
 namespace {
 
 using nlohmann::json;
-
-constexpr std::int64_t kLastPort = 65535;
 
 Result<json> ListOf(Context& api, const Call& call, const Instance& instance) {
   json list = json::array();
@@ -56,7 +55,7 @@ Result<Interface> Choose(Context& api, const Call& call, const Instance& instanc
 
 Answer Publish(Context& api, const Call& call) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  const PublishedPort port = TRY(ReadPublishedPort(call.body));
+  const PublishedPort port = TRY(ReadRequest<PortCreate>(call.body)).published();
   const Interface interface = TRY(Choose(api, call, instance));
   TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
   TRY(api.store.interfaces.Publish(interface.uuid, port, api.publish_address.has_value()));
@@ -83,13 +82,6 @@ Answer Unpublish(Context& api, const Call& call) {
 }
 
 }  // namespace
-
-Result<PublishedPort> ReadPublishedPort(const json& body) {
-  const auto port = TRY(Fields(body).Integer("port", 1, kLastPort));
-  if (!port) return Fail(Code::kInvalid, "port is missing");
-  const auto to = TRY(Fields(body).Integer("to", 1, kLastPort)).value_or(*port);
-  return PublishedPort{static_cast<int>(*port), static_cast<int>(to)};
-}
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/instances/{ref}/ports", List});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/snapshot: requests become rows, and the instance's node copies the disks.
 #include "node/api/resources.h"
+#include "node/control/instance_create.h"
 
 namespace sf::api::snapshots {
 namespace {
@@ -27,7 +28,7 @@ std::vector<std::string> Wanted(const Instance& instance, bool all,
 /// when the node is back would be too late.
 Answer Take(Context& api, const Call& call) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  TRY(instances::CheckIsCreated(instance));
+  TRY(control::CheckIsCreated(instance));
   const Fields fields(call.body);
   const bool all = TRY(fields.Flag("all", false));
   const auto device = TRY(fields.NonEmpty("device"));

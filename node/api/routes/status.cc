@@ -8,6 +8,7 @@
 #include "node/api/resources.h"
 #include "node/api/views.h"
 #include "node/protocols/http_client.h"
+#include "node/types/error.h"
 
 namespace sf::api::status {
 namespace {
@@ -179,7 +180,9 @@ Answer ShowHealth(Context& api, const Call&) {
   json report = api.health.Report();
   if (!report["problems"].contains("DatabaseAway")) return Json(report);
   constexpr int kUnavailable = 503;
-  report.update({{"error", report["problems"]["DatabaseAway"]}, {"status", kUnavailable}});
+  report.update({{"error", report["problems"]["DatabaseAway"]},
+                 {"status", kUnavailable},
+                 {"reason", ToString(Reason::kUnavailable)}});
   return http::Response{.status = kUnavailable, .body = ToText(report)};
 }
 

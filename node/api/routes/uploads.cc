@@ -198,7 +198,7 @@ Answer Publish(Context& api, const Call& call) {
   }
   store::Publication wanted = TRY(ReadPublication(api, call, call.names.at(0)));
   if (blob_uuid) {
-    wanted.blob = TRY(blobs::FindBlob(api.store.blobs, call.caller, *blob_uuid)).blob.uuid;
+    wanted.blob = TRY(control::FindBlob(api.store.blobs, call.caller, *blob_uuid)).blob.uuid;
     const Artifact artifact = TRY(api.store.artifacts.Publish(wanted));
     return artifacts::AnswerWith(api, call, artifact.uuid);
   }

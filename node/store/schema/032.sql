@@ -1,3 +1,3 @@
 -- SPDX-License-Identifier: Apache-2.0
--- The instance that takes the place of this one; empty if there is none.
-ALTER TABLE instances ADD COLUMN replaced_by CHAR(36) NOT NULL DEFAULT '';
+-- The node that has yet to stop the instance that this one replaces; empty if there is none.
+ALTER TABLE instances ADD COLUMN waits_for_node VARCHAR(255) NOT NULL DEFAULT '';

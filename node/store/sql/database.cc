@@ -254,6 +254,11 @@ struct Database::Pool {
 };
 
 Database::Database(DatabaseOptions options) : pool_(std::make_unique<Pool>(std::move(options))) {}
+Database::Database(const Database& outer, Session& session, Finish finish)
+    : enclosing_(&session),
+      depth_(outer.depth_ + 1),
+      rehearses_(outer.rehearses_ || finish == Finish::kRollBack) {}
+
 Database::~Database() = default;
 
 void Database::ShareWith(std::size_t nodes) {
@@ -339,7 +344,28 @@ void Database::AddMetrics(Metrics& metrics) const {
                 pool.replicas);
 }
 
+Result<void> Database::CheckEnclosing() const {
+  const Failure failure = Session::Connection::Of(*enclosing_).last_failure;
+  if (failure != Failure::kDeadlock && !IsAway(failure)) return {};
+  return Fail(Code::kUnavailable, "the database has ended the transaction");
+}
+
+// Once the server has ended the enclosing transaction, each further statement would be committed
+// by itself. So none is sent, and the owner of that transaction begins again.
+Result<void> Database::AttemptNested(Mode mode, const std::function<Result<void>(Session&)>& body) {
+  TRY(CheckEnclosing());
+  if (mode == Mode::kSingle) return body(*enclosing_);
+  Session::Connection& connection = Session::Connection::Of(*enclosing_);
+  const std::string savepoint = fmt::format("SAVEPOINT level_{}", depth_);
+  TRY(connection.Script(savepoint));
+  auto done = body(*enclosing_);
+  if (done || !CheckEnclosing()) return done;
+  if (!connection.Script("ROLLBACK TO " + savepoint)) connection.last_failure = Failure::kDeadlock;
+  return done;
+}
+
 Result<void> Database::Attempt(Mode mode, const std::function<Result<void>(Session&)>& body) {
+  if (is_nested()) return AttemptNested(mode, body);
   const Clock::time_point deadline = Clock::now() + pool_->options.patience;
   Session::Connection* connection = pool_->Borrow(deadline);
   if (connection == nullptr) {

@@ -102,6 +102,9 @@ class Session {
   Connection& connection_;
 };
 
+/// How a transaction is meant to end.
+enum class Finish : std::uint8_t { kCommit, kRollBack };
+
 /// MySQL, through a limited pool of connections, all to one of its hosts (see ChooseHost()). They
 /// are opened again when the server is back. If the server is gone, a call is retried for
 /// `patience`, unless it may already have changed something, and then fails with kUnavailable.
@@ -111,6 +114,9 @@ class Session {
 class Database {
  public:
   explicit Database(DatabaseOptions options);
+  /// A database within the open transaction of `session`, which `outer` has begun. Its own
+  /// transactions are savepoints. Only the calls that take SQL or a body may be used.
+  Database(const Database& outer, Session& session, Finish finish);
   ~Database();
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
@@ -139,6 +145,13 @@ class Database {
   Result<T> OnOneConnection(const std::function<Result<T>(Session&)>& body) {
     return WithSession<T>(Mode::kSingle, body);
   }
+
+  /// Whether all changes will be rolled back.
+  bool rehearses() const { return rehearses_; }
+  /// Whether it works within the transaction of another one.
+  bool is_nested() const { return enclosing_ != nullptr; }
+  /// kUnavailable if the server has ended the enclosing transaction, as after a deadlock.
+  Result<void> CheckEnclosing() const;
 
   /// Uses the first host that is ready, in the order of the options. So the daemon returns to an
   /// earlier host that is back, and leaves a silent one before its calls time out. A transaction
@@ -179,8 +192,12 @@ class Database {
     return *std::move(outcome);
   }
   Result<void> Attempt(Mode mode, const std::function<Result<void>(Session&)>& body);
+  Result<void> AttemptNested(Mode mode, const std::function<Result<void>(Session&)>& body);
 
-  std::unique_ptr<Pool> pool_;
+  std::unique_ptr<Pool> pool_;  ///< null if it is nested
+  Session* const enclosing_ = nullptr;
+  const int depth_ = 0;
+  const bool rehearses_ = false;
 };
 
 /// SQL for "`column` is one of `ids`". Appends the IDs to the statement's `values`.

@@ -259,6 +259,8 @@ class Rights(ThreeNodes):
         return {
             ("POST", "/instances"): {"disk": [{"base": self.image, "size": 1}], "network": [],
                                      "memory": 64},
+            ("PUT", "/instances/{ref}"): {"disk": [{"size": 1}], "network": [], "memory": 64, "dry_run": True,
+                                          "replace": True},
             ("POST", "/groups"): {"keep": 0, "instance": {
                 "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
             ("POST", "/groups/{ref}"): {"keep": 0},

@@ -16,7 +16,8 @@ from support.three_nodes import ThreeNodes
 # Routes that are not in this contract.
 OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/admin/cacert", "/join",
           "/groups", "/authority", "/events", "/status", "/livez", "/readyz", "/healthz", "/instances/{ref}/lease",
-          "/instances/{ref}/rebuild", "/networks/{ref}/reach", "/auth/namespaces/{name}/reach")
+          "/instances/{ref}/rebuild", "/dry-run", "/networks/{ref}/reach", "/auth/namespaces/{name}/reach")
+WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 
 class Contract(ThreeNodes):
@@ -40,7 +41,7 @@ class Contract(ThreeNodes):
 
     def test_no_route_is_forgotten(self):
         for route in Description(self.admin.call("GET", "/openapi.json")).routes:
-            if route.path.startswith(OTHERS) or "/agent" in route.path:
+            if route.path.startswith(OTHERS) or "/agent" in route.path or route[:2] in WHOLE_REQUESTS:
                 continue
             if route[:2] == ("DELETE", "/nodes/{name}"):
                 continue  # test_node_lost.py

@@ -118,6 +118,50 @@ class AllSteps(GroupSteps):
         kept = {field: old[field] for field in ("name", "memory", "delete_at", "metadata", "ssh_key")}
         return {("instances", old["uuid"]): None, ("instances", new["uuid"]): {**kept, "cpus": cpus or old["cpus"]}}
 
+    def request_of(self, instance):
+        """The whole request that says what an instance is now."""
+        nics = instance["interfaces"]
+        fields = ("name", "cpus", "memory", "ssh_key", "delete_after", "metadata")
+        return {**{field: instance[field] for field in fields},
+                "disk": instance["disk_spec"], "placed_on": instance.get("requested_placement"),
+                "network": [{"network_uuid": nic["network_uuid"], "model": nic["model"], "float": bool(nic["floating"]),
+                             "address": "" if nic["ipv4"] else None} for nic in nics],
+                "ports": [{**port, "network": nic["network_uuid"]} for nic in nics for port in nic["published"]]}
+
+    @step("PUT /instances/{ref}", cpus=one_of(None, 2, 64), dry_run=st.booleans())
+    def change_instance(self, cpus, dry_run):
+        old = self.pick("instances")
+        request = {**self.request_of(old), "cpus": cpus or old["cpus"]}
+        change = self.call(f"PUT /instances/{old['uuid']}", **request, replace=True, dry_run=dry_run)
+        fields = {one["field"] for one in change["differences"]} - {"state"}
+        promise(fields == ({"cpus"} if request["cpus"] != old["cpus"] else set()), "only its CPUs differ", change)
+        if dry_run or change["verdict"] == "unchanged":
+            return None
+        kept = {field: old[field] for field in ("name", "memory", "delete_at", "metadata", "ssh_key")}
+        return {("instances", old["uuid"]): None, ("instances", change["uuid"]): {**kept, "cpus": request["cpus"]}}
+
+    @step("PUT /networks/{ref}")
+    def confirm_network(self):
+        network = self.pick("networks")
+        settings = ("name", "netblock", "provide_dhcp", "provide_nat", "provide_dns", "reach", "any_address",
+                    "metadata")
+        change = self.call(f"PUT /networks/{network['uuid']}", **{field: network[field] for field in settings},
+                           dns=self.get(f"/networks/{network['uuid']}/dns"))
+        promise(change["verdict"] == "unchanged", "a network is as its own settings say", change)
+
+    @step("PUT /groups/{ref}", keep=one_of(1, 2))
+    def resize_whole_group(self, keep):
+        group = self.pick("groups")
+        whole = {field: group[field] for field in ("name", "surge", "instance", "metadata")}
+        self.call(f"PUT /groups/{group['uuid']}", **whole, keep=keep, ports=group["published"], replace=True)
+        return {("groups", group["uuid"]): {"keep": keep}}
+
+    @step("POST /dry-run")
+    def try_deletions(self):
+        """The promises check that nothing has changed."""
+        steps = [{"kind": kind, "uuid": self.pick(f"{kind}s")["uuid"]} for kind in ("instance", "network")]
+        self.call("POST /dry-run", steps=steps)
+
     @step("POST /instances/{ref}/snapshot", thin=st.booleans())
     def snapshot(self, thin):
         self.call(f"POST /instances/{self.pick('instances')['uuid']}/snapshot", thin=thin)

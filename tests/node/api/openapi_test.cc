@@ -108,6 +108,12 @@ TEST_CASE("OpenAPI: the document is complete, and has everything to which it ref
     CAPTURE(reference);
     CHECK(!Find(document, reference).is_null());
   }
+  // A released `sf apply` finds these by their names.
+  for (const char* const frozen : {"GroupRequest", "InstanceRequest", "NetworkRequest"}) {
+    const std::string reference = std::string("#/components/schemas/") + frozen;
+    CHECK(!Find(document, reference).is_null());
+    references.insert(reference);
+  }
   for (const auto& [name, schema] : document["components"]["schemas"].items()) {
     CAPTURE(name);
     CHECK(references.contains("#/components/schemas/" + name));

@@ -81,7 +81,8 @@ TEST_CASE("SwitchProtocol: a refusal is an answer as of any call") {
   REQUIRE(answer);
   CHECK_FALSE(answer->stream);
   CHECK(answer->response.head.status == 409);
-  CHECK(answer->response.body == R"({"error":"somebody else uses it","status":409})");
+  CHECK(answer->response.body ==
+        R"({"error":"somebody else uses it","reason":"conflict","status":409})");
 }
 
 }  // namespace sf::http

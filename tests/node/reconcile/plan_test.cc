@@ -26,6 +26,37 @@ const ActualDomain kCutOff{"crashed", /*running=*/false, /*off_on_purpose=*/fals
 
 }  // namespace
 
+TEST_CASE("Plan: old disks stay until the successor has started, and the old guest stops first") {
+  const InstanceId old("22222222-2222-4222-8222-222222222222");
+  const NodeId here("n1");
+  Instance successor = InState(InstanceState::kInitial);
+  successor.power_state = "initial";
+  successor.node = GENERATE(NodeId("n1"), NodeId("n2"));
+  successor.spec.replaces = old;
+  successor.spec.keeps_old_disks = true;
+  successor.waits_for_node = here;
+  Actual actual;
+  actual.images = {kUrl};
+  actual.domains[old] = kOn;
+  actual.folders = {old};
+  const auto plan = [&] {
+    Desired desired{.instances = {}, .images = {}, .successors = {successor}, .self = here};
+    if (successor.node == here) desired.instances = {successor};
+    return Plan(desired, actual);
+  };
+  CHECK(plan() == std::vector<Action>{RetireInstance{old, kId}});
+
+  actual.domains.clear();
+  CHECK(plan() == std::vector<Action>{RetireInstance{old, kId}});  // The daemon died in between.
+  successor.waits_for_node = NodeId();
+  CHECK(plan() ==
+        (successor.node == here ? std::vector<Action>{BuildInstance{kId}} : std::vector<Action>()));
+
+  successor.state = InstanceState::kError;
+  CHECK(plan() ==
+        std::vector<Action>{RemoveInstance{.id = old, .has_row = false, .successor_failed = true}});
+}
+
 TEST_CASE("Plan: an empty node without rows needs no actions") { CHECK(Plan({}, {}).empty()); }
 
 TEST_CASE("Plan: a snapshot is taken of a running domain, and also planned for a missing one") {

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/network_request.h"
+#include "node/control/network_request.h"
 
 #include <string>
 
 #include "node/api/views.h"
+#include "node/control/instance_request.h"
 #include "tests/catch.h"
 
-namespace sf::api {
+namespace sf::control {
 namespace {
 
+using api::View;
 using nlohmann::json;
 
 const Caller kTeam{NamespaceId("team"), "key"};
@@ -21,6 +23,14 @@ json ClientBody() {
           {"provide_dhcp", true},
           {"provide_nat", true},
           {"namespace", nullptr}};
+}
+
+/// The interfaces of an instance whose request has these fields.
+Result<std::vector<InterfaceSpec>> ParseInterfaceSpecs(const json& fields) {
+  json body = {
+      {"name", "one"}, {"cpus", 1}, {"memory", 64}, {"disk", json::array({{{"size", 1}}})}};
+  if (fields.is_object()) body.update(fields);
+  return TRY(ParseInstanceRequest(body, kTeam)).spec.interfaces;
 }
 
 /// The specs of one entry of `network` in the body of POST /instances.
@@ -217,7 +227,7 @@ TEST_CASE("View: an instance shows its interfaces") {
   Instance instance;
   instance.interfaces.resize(2);
   instance.interfaces[1].order = 1;
-  CHECK(View(instance)["interfaces"] == ViewAll(instance.interfaces));
+  CHECK(View(instance)["interfaces"] == api::ViewAll(instance.interfaces));
   CHECK(View(instance)["interfaces"].size() == 2);
 }
 
@@ -236,4 +246,4 @@ TEST_CASE("ParseDnsRecord: accepts a host name and an IPv4 address") {
   CHECK(ParseDnsRecord({{"name", "db"}, {"value", "fe80::1"}}).error().code == Code::kInvalid);
 }
 
-}  // namespace sf::api
+}  // namespace sf::control

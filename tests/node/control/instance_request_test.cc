@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/instance_request.h"
+#include "node/control/instance_request.h"
 
 #include <string>
 
 #include "node/api/views.h"
 #include "tests/catch.h"
 
-namespace sf::api {
+namespace sf::control {
 namespace {
 
+using api::View;
 using nlohmann::json;
 
 const Caller kTeam{NamespaceId("team"), "key"};
@@ -106,7 +107,8 @@ TEST_CASE("ParseInstanceRequest: each error names the field") {
       Bad{"/disk/0/base", "file:///etc/passwd", "disk[0].base"},
       Bad{"/disk/0/size", -1, "disk[0].size"}, Bad{"/user_data", "not base64!", "user_data"},
       Bad{"/video", json({{"model", "cirrus"}}), "video.memory is missing"},
-      Bad{"/video", json({{"model", "'/>"}, {"memory", 1}}), "video.model"},
+      Bad{"/video", json({{"model", "'/>"}, {"memory", 1024}}), "video.model"},
+      Bad{"/video", json({{"model", "vga"}, {"memory", 1}}), "video.memory"},
       Bad{"/configdrive", "floppy", "configdrive"},
       Bad{"/metadata", "x", "metadata is not an object"},
       Bad{"/metadata", json({{"k", ""}}), "metadata k has no value"},
@@ -184,4 +186,4 @@ TEST_CASE("ParseInstanceRequest: any text survives the JSON in the database") {
   CHECK(instance->metadata[key] == nasty);
 }
 
-}  // namespace sf::api
+}  // namespace sf::control

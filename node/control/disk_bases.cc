@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/api/disk_bases.h"
+#include "node/control/disk_bases.h"
 
 #include <utility>
 
 #include "images/image_ref.h"
-#include "node/api/api.h"
-#include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/types/error.h"
 
-namespace sf::api {
+namespace sf::control {
 namespace {
 
 using Kind = images::StoredImage::Kind;
@@ -33,7 +32,7 @@ Result<Artifact> FindByUuid(store::ArtifactStore& artifacts, const Caller& calle
 }
 
 Result<Blob> FindBase(store::Store& store, const Caller& caller, const images::StoredImage& image) {
-  if (image.kind == Kind::kBlob) return TRY(blobs::FindBlob(store.blobs, caller, image.name)).blob;
+  if (image.kind == Kind::kBlob) return TRY(FindBlob(store.blobs, caller, image.name)).blob;
   const bool label = image.kind == Kind::kLabel;
   const NamespaceId space(image.namespace_name.empty() ? caller.name_space.value
                                                        : image.namespace_name);
@@ -60,7 +59,7 @@ Result<Blob> FindBaseFor(store::Store& store, const Caller& caller, const Namesp
   for (const NamespaceId& other : {bare ? owner : kSystemNamespace, kSystemNamespace}) {
     image.namespace_name = other.value;
     const auto theirs = FindBase(store, {other}, image);
-    if (theirs && blobs::FindBlob(store.blobs, caller, theirs->uuid.value)) return theirs;
+    if (theirs && FindBlob(store.blobs, caller, theirs->uuid.value)) return theirs;
   }
   return blob;
 }
@@ -84,7 +83,7 @@ Result<void> CheckNvramTemplate(store::Store& store, const Caller& caller,
   if (image.namespace_name.empty()) image.namespace_name = spec.name_space.value;
   const auto blob = FindBase(store, caller, image);
   if (blob) return {};
-  return Fail(blob.error().code, "nvram_template: {}", blob.error().message);
+  return Blame("nvram_template", blob.error());
 }
 
 Result<void> CheckFits(const InstanceDisk& disk, const Blob& image) {
@@ -104,32 +103,77 @@ Result<void> CheckFetched(const InstanceDisk& disk, const Result<Artifact>& imag
   return CheckFits(disk, blob);
 }
 
-Result<void> CheckImage(Context& api, const NamespaceId& owner, const InstanceDisk& disk) {
+bool IsOnLiveNode(const Context& context, const StoredBlob& stored) {
+  const auto view = context.cluster();
+  return std::ranges::any_of(stored.locations, [&view](const BlobLocation& location) {
+    return Answers(*view, location.node);
+  });
+}
+
+Result<void> CheckImage(Context& context, const NamespaceId& owner, const InstanceDisk& disk) {
   if (disk.url.empty()) return {};
   if (!disk.blob.empty()) {
-    const auto view = api.cluster();
-    const auto answers = [&](const BlobLocation& location) {
-      const MemberView* const member = view->Find(location.node);
-      return member != nullptr && member->state <= gossip::MemberState::kSuspect;
-    };
-    for (const StoredBlob& stored : TRY(api.store.blobs.List({.uuid = disk.blob}))) {
+    for (const StoredBlob& stored : TRY(context.store.blobs.List({.uuid = disk.blob}))) {
       TRY(CheckFits(disk, stored.blob));
-      if (stored.blob.stored && std::ranges::none_of(stored.locations, answers))
+      if (stored.blob.stored && !IsOnLiveNode(context, stored))
         return Fail(Code::kConflict, "all nodes that have the image of disk {} are away",
                     disk.device);
     }
     return {};
   }
-  const auto image = FindArtifact(api.store.artifacts, {owner}, owner, "image", disk.url);
-  auto usable = CheckFetched(disk, image);
-  if (usable) return {};
-  const Artifact requested =
-      TRY(api.store.artifacts.Request(owner, disk.url, /*shared=*/false, api.self));
-  if (!image || requested.version != image->version) api.wake(api.self);
+  auto usable =
+      CheckFetched(disk, FindArtifact(context.store.artifacts, {owner}, owner, "image", disk.url));
+  if (!usable) TRY(context.fetch_image(owner, disk.url));
   return usable;
 }
 
+/// The image of a disk of `predecessor` that has this base, if it can still be had.
+Result<std::optional<Blob>> FindFormerImage(Context& context, const Instance& predecessor,
+                                            const DiskSpec& wanted) {
+  for (std::size_t i = 0; i < predecessor.disks.size(); ++i) {
+    const BlobId& blob = predecessor.disks[i].blob;
+    if (blob.empty() || predecessor.spec.disks[i].base != wanted.base) continue;
+    for (const StoredBlob& stored : TRY(context.store.blobs.List({.uuid = blob}))) {
+      if (stored.blob.stored || IsOnLiveNode(context, stored)) return stored.blob;
+    }
+  }
+  return std::nullopt;
+}
+
+/// Nothing for a blank disk, and for a URL, which only the instance's node can follow.
+Result<std::optional<Blob>> FindImage(Context& context, const Caller& caller,
+                                      const InstanceSpec& spec, const DiskSpec& wanted,
+                                      InstanceDisk& disk) {
+  const auto ref = TRY(images::ParseImageRef(wanted.base.value_or("")));
+  if (const auto* const image = std::get_if<images::StoredImage>(&ref)) {
+    return TRY(FindBaseFor(context.store, caller, spec.name_space, *image));
+  }
+  if (std::holds_alternative<images::ShortName>(ref)) {
+    const auto url = images::ParseImageUrl(*wanted.base, context.short_names);
+    if (!url) return Fail(Code::kInvalid, "{}", url.error().message);
+    disk.url = ToString(*url);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared) {
+  store::BlobFilter filter;
+  if (!caller.IsAdmin()) filter.of = caller.Managed();
+  filter.or_shared = or_shared;
+  filter.reader = caller.name_space;
+  return filter;
+}
+
+Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
+                            bool or_shared) {
+  store::BlobFilter filter = VisibleBlobs(caller, or_shared);
+  filter.uuid = BlobId(uuid);
+  auto found = IsUuid(uuid) ? TRY(blobs.List(filter)) : std::vector<StoredBlob>{};
+  if (found.empty()) return Fail(Code::kNotFound, "blob {:.100} not found", uuid);
+  return std::move(found.front());
+}
 
 Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& caller,
                               const NamespaceId& name_space, const std::string& type,
@@ -142,35 +186,35 @@ Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& cal
   return Fail(Code::kNotFound, "{} {:.200} not found", type, source_url);
 }
 
-Result<void> ResolveBases(store::Store& store, const images::ShortNames& names,
-                          const Caller& caller, Instance& wanted) {
+Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted,
+                          const Instance* predecessor) {
+  const InstanceSpec& spec = wanted.spec;
+  wanted.disk_gb = 0;
   for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
-    // It was valid when the request was parsed.
-    const auto ref = TRY(images::ParseImageRef(wanted.spec.disks[i].base.value_or("")));
-    wanted.disk_gb += SpareGb(wanted, i);
-    if (std::holds_alternative<images::ShortName>(ref)) {
-      const auto url = images::ParseImageUrl(*wanted.spec.disks[i].base, names);
-      if (!url) return Fail(Code::kInvalid, "disk[{}].base: {}", i, url.error().message);
-      wanted.disks[i].url = ToString(*url);
+    InstanceDisk& disk = wanted.disks[i];
+    Result<std::optional<Blob>> found = std::optional<Blob>();
+    if (predecessor != nullptr) found = FindFormerImage(context, *predecessor, spec.disks[i]);
+    if (found && !*found) found = FindImage(context, caller, spec, spec.disks[i], disk);
+    if (!found) return Blame(fmt::format("disk[{}].base", i), found.error());
+
+    const std::optional<Blob>& image = *found;
+    if (image) {
+      disk.blob = image->uuid;
+      disk.url = ToString(images::BlobSource(image->uuid.value, image->sha256));
     }
-    const auto* const image = std::get_if<images::StoredImage>(&ref);
-    if (image == nullptr) {
-      wanted.disk_gb += DiskGb(wanted.disks[i],
-                               LastSizeOf(store, caller, wanted.spec.name_space, wanted.disks[i]));
-      continue;
-    }
-    const auto blob = FindBaseFor(store, caller, wanted.spec.name_space, *image);
-    if (!blob) return Fail(blob.error().code, "disk[{}].base: {}", i, blob.error().message);
-    wanted.disk_gb += DiskGb(wanted.disks[i], static_cast<std::uint64_t>(blob->virtual_size));
-    wanted.disks[i].blob = blob->uuid;
-    wanted.disks[i].url = ToString(images::BlobSource(blob->uuid.value, blob->sha256));
+    const std::uint64_t bytes = image ? static_cast<std::uint64_t>(image->virtual_size)
+                                      : LastSizeOf(context.store, caller, spec.name_space, disk);
+    wanted.disk_gb += DiskGb(disk, bytes) + SpareGb(wanted, i);
   }
-  return CheckNvramTemplate(store, caller, wanted.spec);
+  return CheckNvramTemplate(context.store, caller, spec);
 }
 
-Result<void> CheckImages(Context& api, const Instance& wanted) {
-  for (const InstanceDisk& disk : wanted.disks) TRY(CheckImage(api, wanted.spec.name_space, disk));
+Result<void> CheckImages(Context& context, const Instance& wanted) {
+  for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
+    const auto usable = CheckImage(context, wanted.spec.name_space, wanted.disks[i]);
+    if (!usable) return InField(fmt::format("disk[{}].base", i), tl::unexpected(usable.error()));
+  }
   return {};
 }
 
-}  // namespace sf::api
+}  // namespace sf::control

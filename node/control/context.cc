@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/context.h"
+
+#include <set>
+#include "node/control/disk_bases.h"
+#include "node/types/error.h"
+#include "node/types/json_fields.h"
+
+namespace sf::control {
+
+Result<nlohmann::json> InNamespace(nlohmann::json body, const NamespaceId& owner) {
+  if (TRY(Fields(body).ObjectName("namespace")).value_or(owner.value) != owner.value) {
+    return WrongField("namespace", "cannot be changed");
+  }
+  body["namespace"] = owner.value;
+  return body;
+}
+
+// The keeper of groups asks again whenever it is woken, so only a new request wakes the node.
+Result<void> RequestImage(store::Store& store, const NodeId& self, const Wake& wake,
+                          const NamespaceId& owner, const std::string& url) {
+  const auto before = FindArtifact(store.artifacts, {owner}, owner, "image", url);
+  const Artifact requested = TRY(store.artifacts.Request(owner, url, /*shared=*/false, self));
+  if (!before || requested.version != before->version) wake(self);
+  return {};
+}
+
+Result<void> Together(Context& context, store::Finish finish,
+                      const std::function<Result<void>(Context&)>& body) {
+  std::set<NodeId> concerned;
+  std::set<std::pair<NamespaceId, std::string>> images;
+  const auto fetch_later = [&images](const NamespaceId& owner,
+                                     const std::string& url) -> Result<void> {
+    images.emplace(owner, url);
+    return {};
+  };
+  auto done = context.store.Together(finish, [&](store::Store& nested) {
+    Context within{.store = nested,
+                   .rows = context.rows,
+                   .short_names = context.short_names,
+                   .cluster = context.cluster,
+                   .wake = [&concerned](const NodeId& node) { concerned.insert(node); },
+                   .fetch_image = fetch_later,
+                   .shares_ports = context.shares_ports};
+    return body(within);
+  });
+  for (const auto& [owner, url] : images) TRY(context.fetch_image(owner, url));
+  if (done && finish == store::Finish::kCommit) {
+    for (const NodeId& node : concerned) context.wake(node);
+  }
+  return done;
+}
+
+bool Answers(const ClusterView& cluster, const NodeId& node) {
+  const MemberView* const member = cluster.Find(node);
+  return member != nullptr && member->state <= gossip::MemberState::kSuspect;
+}
+
+void WakeHolder(const Context& context) { context.wake(context.cluster()->role.holder); }
+
+void WakeAll(const Context& context) {
+  const auto view = context.cluster();
+  context.wake(view->role.holder);
+  for (const MemberView& member : view->members) context.wake(member.name);
+}
+
+}  // namespace sf::control

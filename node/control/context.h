@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "images/image_ref.h"
+#include "node/cluster/cluster_view.h"
+#include "node/model/caller.h"
+#include "node/store/cache/current_picture.h"
+#include "node/store/store.h"
+
+namespace sf::control {
+
+/// Hints to the reconciler of that node that its rows have changed. Does not wait.
+using Wake = std::function<void(const NodeId&)>;
+
+/// Has this node fetch the image at a URL for a namespace.
+using FetchImage = std::function<Result<void>(const NamespaceId&, const std::string& url)>;
+
+/// All that the functions of this folder use.
+///
+/// Thread: HTTP or worker (blocks).
+struct Context {
+  store::Store& store;
+  store::CurrentPicture& rows;
+  images::ShortNames short_names = {};
+  ReadCluster cluster = {};
+  Wake wake = {};
+  FetchImage fetch_image = {};
+  bool shares_ports = false;  ///< All networks publish their ports at one address.
+};
+
+/// A caller's wish.
+struct Request {
+  const Caller& caller;
+  const nlohmann::json& body;
+  std::vector<std::string>& warnings;  ///< about parts of it that have no effect
+};
+
+/// `body`, a whole request for an object of `owner`, with that namespace. kInvalid if it names
+/// another one.
+Result<nlohmann::json> InNamespace(nlohmann::json body, const NamespaceId& owner);
+
+/// The FetchImage of the node `self`.
+Result<void> RequestImage(store::Store& store, const NodeId& self, const Wake& wake,
+                          const NamespaceId& owner, const std::string& url);
+
+/// Runs `body` with a context whose changes all belong to one transaction. Nodes are woken when
+/// that is committed. Images are fetched afterwards, however it ends.
+///
+/// A dry run is the real call within a transaction that is rolled back. So it checks the same.
+Result<void> Together(Context& context, store::Finish finish,
+                      const std::function<Result<void>(Context&)>& body);
+
+/// The same for a `body` with a result.
+template <class T>
+Result<T> Together(Context& context, store::Finish finish,
+                   const std::function<Result<T>(Context&)>& body) {
+  std::optional<T> result;
+  TRY(Together(context, finish, [&](Context& within) -> Result<void> {
+    result = TRY(body(within));
+    return {};
+  }));
+  return *std::move(result);
+}
+
+/// Whether gossip has no proof that the node is away.
+bool Answers(const ClusterView& cluster, const NodeId& node);
+
+/// Wakes the node that serves the networks and keeps the groups.
+void WakeHolder(const Context& context);
+/// Wakes that one first, and then all others.
+void WakeAll(const Context& context);
+
+}  // namespace sf::control

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "node/control/context.h"
+#include "node/model/instance.h"
+
+namespace sf::control {
+
+/// Finds the images for the disks of `wanted`: those of short names, sf://... and label:NAME. Also
+/// checks its nvram_template. kNotFound names what does not exist or is hidden from `caller`.
+///
+/// A disk that names its image with the same words as in `predecessor` gets the same bytes, as
+/// long as a node has them.
+Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted,
+                          const Instance* predecessor = nullptr);
+
+/// The error that the build of `wanted` would have because of its images, as far as it can be
+/// known. Has this node fetch new images, and is kNotReady until then.
+Result<void> CheckImages(Context& context, const Instance& wanted);
+
+/// The artifact of `type` and `source_url` in `name_space`, if `caller` may see it.
+Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& caller,
+                              const NamespaceId& name_space, const std::string& type,
+                              const std::string& source_url);
+
+/// Selects the blobs of the namespaces that `caller` manages and, with `or_shared`, shared ones.
+store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared);
+/// The blob with this UUID, if it is among those.
+Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
+                            bool or_shared = true);
+
+}  // namespace sf::control

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/dry_run.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "node/control/groups.h"
+#include "node/control/instance_change.h"
+#include "node/control/instance_create.h"
+#include "node/control/networks.h"
+#include "node/types/codec.h"
+#include "node/types/error.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::chrono::seconds kLongestDryRun{4};
+
+/// Also kNotFound for an object of others, so that nobody learns of it.
+template <class Record>
+Result<Record> Owned(const Caller& caller, const DryRunStep& step, Result<Record> found,
+                     const NamespaceId& owner) {
+  if (!found && found.error().code != Code::kNotFound) return found;
+  if (found && caller.Owns(owner)) return found;
+  return Fail(Code::kNotFound, "{} {:.36} not found", ToString(step.kind), step.uuid.value_or(""));
+}
+
+Result<ChangeView> TryNetworkStep(Context& context, const Request& request,
+                                  const DryRunStep& step) {
+  if (!step.uuid) {
+    TRY(CreateNetwork(context, request));
+    return ChangeView{.verdict = ChangeVerdict::kCreate};
+  }
+  const auto found = context.store.networks.Find(NetworkId(*step.uuid));
+  const Network network =
+      TRY(Owned(request.caller, step, found, found ? found->name_space : NamespaceId()));
+  if (!step.request.is_null()) return ChangeNetwork(context, request, network);
+  TRY(context.store.networks.Delete(network.uuid, /*wait=*/true));
+  return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid};
+}
+
+Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
+                                   const DryRunStep& step) {
+  if (!step.uuid) {
+    TRY(CreateInstance(context, request));
+    return ChangeView{.verdict = ChangeVerdict::kCreate};
+  }
+  const auto found = context.store.instances.Find(InstanceId(*step.uuid));
+  const Instance instance =
+      TRY(Owned(request.caller, step, found, found ? found->spec.name_space : NamespaceId()));
+  if (!step.request.is_null()) return ChangeInstance(context, request, instance);
+  TRY(DeleteInstance(context, instance));
+  TRY(context.store.instances.Deleted(instance.uuid));
+  return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
+}
+
+Result<ChangeView> TryGroupStep(Context& context, const Request& request, const DryRunStep& step) {
+  if (!step.uuid) {
+    TRY(CreateGroup(context, request));
+    return ChangeView{.verdict = ChangeVerdict::kCreate};
+  }
+  const auto found = context.store.groups.Find(GroupId(*step.uuid));
+  const Group group =
+      TRY(Owned(request.caller, step, found, found ? found->name_space : NamespaceId()));
+  if (!step.request.is_null()) return ChangeGroup(context, request, group);
+  for (const Instance& member : TRY(DeleteGroup(context, group)))
+    TRY(context.store.instances.Deleted(member.uuid));
+  return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
+}
+
+/// Each of the functions that it calls changes all or nothing.
+Result<ChangeView> TryStep(Context& context, const Caller& caller, const DryRunStep& step) {
+  if (!step.request.is_object() && !(step.request.is_null() && step.uuid))
+    return Fail(Code::kInvalid, "request is not an object");
+  json body = step.request;
+  body["replace"] = true;
+  std::vector<std::string> warnings;  // The real calls will give them.
+  const Request request{caller, body, warnings};
+  if (step.kind == ObjectKind::kNetwork) return TryNetworkStep(context, request, step);
+  return step.kind == ObjectKind::kInstance ? TryInstanceStep(context, request, step)
+                                            : TryGroupStep(context, request, step);
+}
+
+bool MayWorkLater(const DryRunStep& step, const Error& error) {
+  return step.kind != ObjectKind::kNetwork &&
+         (error.code == Code::kNoCapacity || error.reason == Reason::kAddressInUse);
+}
+
+/// Unpublishes the ports that the step takes from its object, and returns them. The step has been
+/// tried before, so the object is the caller's.
+Result<std::vector<int>> GiveUpPorts(Context& context, const DryRunStep& step) {
+  std::vector<int> given_up;
+  if (!step.uuid) return given_up;
+  const auto wanted = TRY(ReadAnswer<std::vector<PortCreate>>(
+      Fields(step.request).Any("ports") != nullptr ? step.request["ports"] : json::array()));
+  const auto stays = [&wanted](const PublishedPort& port) {
+    return std::ranges::count(wanted, port.port, &PortCreate::port) > 0;
+  };
+  if (step.kind == ObjectKind::kGroup) {
+    const Group group = TRY(context.store.groups.Find(GroupId(*step.uuid)));
+    for (const PublishedPort& port : group.published) {
+      if (stays(port)) continue;
+      TRY(context.store.groups.Unpublish(group.uuid, port.port));
+      given_up.push_back(port.port);
+    }
+    return given_up;
+  }
+  for (const Interface& nic :
+       TRY(context.store.interfaces.List({.instance = InstanceId(*step.uuid)}))) {
+    for (const PublishedPort& port : nic.published) {
+      if (stays(port)) continue;
+      TRY(context.store.interfaces.Unpublish(nic.uuid, port.port));
+      given_up.push_back(port.port);
+    }
+  }
+  return given_up;
+}
+
+tl::unexpected<Error> InStep(std::size_t number, Error error) {
+  error.field =
+      fmt::format("steps[{}]{}{}", number, error.field.empty() ? "" : ".request.", error.field);
+  return tl::unexpected(std::move(error));
+}
+
+Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& caller,
+                                           const std::vector<DryRunStep>& steps) {
+  const auto deadline = std::chrono::steady_clock::now() + kLongestDryRun;
+  std::vector<StepOutcome> outcomes;
+  std::map<std::size_t, Error> put_off;
+  std::set<std::size_t> due;
+  std::map<std::size_t, std::vector<int>> given_up;
+  for (std::size_t i = 0; i < steps.size(); ++i) due.insert(i);
+  while (!due.empty() || (put_off.size() > 1 && given_up.empty())) {
+    if (due.empty()) {
+      // These steps may wait for each other, because their objects exchange ports.
+      for (const auto& waiting : std::exchange(put_off, {})) {
+        given_up[waiting.first] = TRY(GiveUpPorts(context, steps[waiting.first]));
+        due.insert(waiting.first);
+      }
+    }
+    if (std::chrono::steady_clock::now() > deadline) {
+      return InField("steps",
+                     Fail(Code::kTooLarge, "these steps take longer than {} s; send fewer at once",
+                          kLongestDryRun.count()));
+    }
+    const std::size_t number = due.extract(due.begin()).value();
+    auto change = TryStep(context, caller, steps[number]);
+    if (!change && !MayWorkLater(steps[number], change.error()))
+      return InStep(number, change.error());
+    if (!change) {
+      put_off[number] = change.error();
+      continue;
+    }
+    if (change->verdict != ChangeVerdict::kUnchanged && change->verdict != ChangeVerdict::kCreate) {
+      for (const auto& waiting : std::exchange(put_off, {})) due.insert(waiting.first);
+    }
+    outcomes.push_back({*std::move(change), static_cast<std::int64_t>(number),
+                        given_up.contains(number) ? given_up[number] : std::vector<int>()});
+  }
+  if (!put_off.empty()) return InStep(put_off.begin()->first, put_off.begin()->second);
+  return outcomes;
+}
+
+}  // namespace
+
+Result<std::vector<StepOutcome>> TrySteps(Context& context, const Caller& caller,
+                                          const std::vector<DryRunStep>& steps) {
+  return Together<std::vector<StepOutcome>>(
+      context, store::Finish::kRollBack,
+      [&](Context& within) { return TakeSteps(within, caller, steps); });
+}
+
+}  // namespace sf::control

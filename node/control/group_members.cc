@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/group_members.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "node/control/disk_bases.h"
+#include "node/control/instance_create.h"
+#include "node/control/instance_request.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+/// The parts of a request that a member itself does not show, because its owner may change them.
+json HiddenPartsOf(const Instance& parsed, const json& request) {
+  json floats = json::array();
+  for (const InterfaceSpec& nic : parsed.spec.interfaces) floats.push_back(nic.floating);
+  return json::array({floats, parsed.spec.delete_after_s, request.value(kRevision, json())});
+}
+
+}  // namespace
+
+Result<Instance> ParseMember(const Group& group, const json& request) {
+  json body = request;
+  body["name"] = MemberName(group, kMaxMembers);  // the longest one
+  return ParseInstanceRequest(body, {group.name_space});
+}
+
+Result<Instance> DescribeMember(Context& context, const Group& group, std::int64_t number) {
+  Caller owner{.name_space = group.name_space};
+  const auto rows = context.rows.Last();
+  if (const auto by = rows->trusted_by.find(group.name_space); by != rows->trusted_by.end()) {
+    owner.trusted_by = by->second;
+  }
+  json body = group.wanted;
+  body["name"] = MemberName(group, number);
+  Instance member = TRY(DescribeInstance(context, body, owner));
+  member.member = {group.uuid, MarkOf(group.wanted)};
+  return member;
+}
+
+Result<void> MakeMember(Context& context, const Group& group, std::int64_t number,
+                        const Tenure& tenure) {
+  const Instance wanted = TRY(DescribeMember(context, group, number));
+  const Placement placement = TRY(Rank(context, wanted));
+  const auto succeed = [&](store::Session& session, Instance& made) {
+    return context.store.groups.Succeed(session, made, tenure);
+  };
+  WakeFor(context, TRY(context.store.instances.Create(wanted, placement, succeed)));
+  return {};
+}
+
+Result<void> RehearseMember(Context& context, const Group& group, const Instance& member,
+                            const Tenure& tenure) {
+  const auto number = MemberNumber(group, member.spec.name);
+  TRY(CheckImages(context, TRY(DescribeMember(context, group, number))));
+  return Together(context, store::Finish::kRollBack, [&](Context& within) -> Result<void> {
+    if (IsEnding(TRY(within.store.instances.Find(member.uuid)).state))
+      return Fail(Code::kNotReady, "it is being deleted");
+    TRY(within.store.instances.RequestDelete(member.uuid));
+    TRY(within.store.instances.Deleted(member.uuid));
+    return MakeMember(within, group, number, tenure);
+  });
+}
+
+std::vector<Difference> CompareMember(const Instance& member, const Instance& described,
+                                      ImageNames names) {
+  Instance is = AsRequested(member);
+  auto& interfaces = is.spec.interfaces;
+  interfaces.resize(std::min(interfaces.size(), described.spec.interfaces.size()));
+  auto differences = Compare(is, described, names);
+  std::erase_if(differences,
+                [](const Difference& one) { return one.in_place && one.field != "network"; });
+  for (Difference& difference : differences) difference.in_place = false;
+  return differences;
+}
+
+store::RequestEffects CompareRequests(const Group& before, const Group& group,
+                                      const Result<Instance>& described,
+                                      const std::vector<Instance>& members, ImageNames names) {
+  store::RequestEffects effects;
+  const auto old = ParseMember(before, before.wanted).value_or(Instance()).spec.interfaces;
+  for (std::size_t i = 0; i < old.size(); ++i) {
+    if (old[i].floating) effects.floated.push_back(static_cast<int>(i));
+  }
+  if (!described) return effects;
+  effects.interfaces = described->spec.interfaces;
+
+  std::map<std::string, json> metadata_by_mark;  // of the requests whose members may stay
+  for (const json* const request : {&before.previous, &before.wanted, &group.wanted}) {
+    const auto parsed = ParseMember(group, *request);
+    if (parsed && HiddenPartsOf(*parsed, *request) == HiddenPartsOf(*described, group.wanted)) {
+      metadata_by_mark[MarkOf(*request)] = parsed->metadata;
+    }
+  }
+  for (const Instance& member : members) {
+    const auto found = metadata_by_mark.find(member.member.made_from);
+    if (found == metadata_by_mark.end() || !CompareMember(member, *described, names).empty())
+      continue;
+    effects.unchanged.push_back(member.uuid);
+    if (found->second != described->metadata) effects.former_metadata[member.uuid] = found->second;
+  }
+  return effects;
+}
+
+}  // namespace sf::control

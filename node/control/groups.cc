@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/groups.h"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "node/base/line_end.h"
+#include "node/base/uuid.h"
+#include "node/control/differences.h"
+#include "node/control/group_members.h"
+#include "node/control/instance_request.h"
+#include "node/control/metadata.h"
+#include "node/control/networks.h"
+#include "node/control/upgrade_check.h"
+#include "node/types/codec.h"
+#include "node/types/side_channels.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+/// `error` is about the request for the members, which `body` has in its field `instance`.
+tl::unexpected<Error> InMember(const json& body, Error error) {
+  error = InTermsOf(body.value("instance", json::object()), std::move(error));
+  if (!error.field.empty()) error.field = "instance." + error.field;
+  return tl::unexpected(std::move(error));
+}
+
+Result<void> SetHealthCheck(const std::optional<std::string>& ready, Group& group) {
+  if (!ready) return {};
+  if (ready != kReadyWhenCreated && ready != "agent" && !ReadyPort(*ready)) {
+    return WrongField("ready", "is neither created, agent nor tcp/PORT");
+  }
+  group.ready = *ready;
+  group.ready_by = "owner";
+  return {};
+}
+
+/// Copies the fields of `given` that members have to `wanted`. Null removes a field.
+Result<void> MergeMemberFields(const json& given, json& wanted) {
+  if (!given.is_object()) return WrongField("instance", "is not an object");
+  if (Fields(given).Any("placed_on") != nullptr) {
+    return InField(
+        "instance.placed_on",
+        Fail(Code::kInvalid, "placed_on is not for groups: their members are spread over nodes"));
+  }
+  static const json known = ToApi(MemberCreate());
+  for (const auto& field : given.items()) {
+    if (!known.contains(field.key()) || field.key() == "image") continue;
+    wanted.erase(field.key());
+    if (!field.value().is_null()) wanted[field.key()] = field.value();
+  }
+  return {};
+}
+
+/// kInvalid if the request does not fit the group. Looks nothing up, so a group can always shrink.
+Result<Instance> CheckGroup(const Group& group, const json& body) {
+  auto member = ParseMember(group, group.wanted);
+  if (!member) return InMember(body, member.error());
+  const auto& interfaces = member->spec.interfaces;
+  const bool chosen =
+      Fields(body).Any("ready") != nullptr || Fields(body).Any("instance") != nullptr;
+  if (chosen && group.ready == "agent" && !HasAgentChannel(member->spec.side_channels)) {
+    return WrongField("ready", "is agent, but side_channels lacks sf-agent");
+  }
+  if (chosen && ReadyPort(group.ready) &&
+      std::ranges::none_of(interfaces, &InterfaceSpec::with_address)) {
+    return WrongField("ready", "is {}, but the instances have no network with an address",
+                      group.ready);
+  }
+  for (const InterfaceSpec& spec : interfaces) {
+    if (spec.open_ports)
+      return WrongField("instance.network",
+                        "has open_ports, which groups do not have; publish ports instead");
+    if (group.keep + (group.surge ? 1 : 0) <= 1 || (spec.address.empty() && spec.mac.empty()))
+      continue;
+    return InField(
+        "instance.network",
+        Fail(
+            Code::kInvalid,
+            "only a group of one instance can name its address; others get one each, and keep it"));
+  }
+  return member;
+}
+
+/// Checks the member of a new request. An older node may keep the group, and knows no short names.
+Result<void> AdmitMember(Context& context, const Request& request,
+                         const Result<Instance>& described) {
+  if (!described) return InMember(request.body, described.error());
+  const store::NodeStore& nodes = context.store.nodes;
+  WarnOfIgnored(described->spec, request.warnings);
+  TRY(CheckNodesUnderstand(nodes, *described));
+  if (described->spec.spare_disk_gb > 0) return nodes.CheckAllKnow(store::kLeaseSchema);
+  for (std::size_t i = 0; i < described->disks.size(); ++i) {
+    if (described->disks[i].url.starts_with("http") &&
+        described->spec.disks[i].base->find('/') == std::string::npos) {
+      return nodes.CheckAllKnow(store::kShortNameSchema);
+    }
+  }
+  return {};
+}
+
+/// Gives `group` the settings, the members' request and the ports of a whole request.
+Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
+  TRY(CheckAllMetadata(asked.metadata));
+  group.keep = asked.keep;
+  group.surge = asked.surge;
+  group.metadata = asked.metadata;
+  TRY(SetHealthCheck(asked.ready, group));
+  const auto long_form = InLongForm(asked.instance);
+  if (!long_form) return InMember(json::object(), long_form.error());
+  json wanted = json::object();
+  if (group.wanted.contains(kRevision)) wanted[kRevision] = group.wanted[kRevision];
+  TRY(MergeMemberFields(*long_form, wanted));
+  group.wanted = std::move(wanted);
+
+  group.published.clear();
+  for (const PortCreate& port : asked.ports) {
+    if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
+      return WrongField(fmt::format("ports[{}]", group.published.size()), "names port {} again",
+                        port.port);
+    }
+    group.published.push_back(port.published());
+  }
+  return {};
+}
+
+/// Changes the fields of `group` that `body` names. An `image` is that of the first disk.
+Result<void> ReadSomeFields(const json& body, Group& group) {
+  const Fields fields(body);
+  group.keep = TRY(fields.Integer("keep", 0, kMaxMembers)).value_or(group.keep);
+  group.surge = TRY(fields.Flag("surge", group.surge));
+  TRY(SetHealthCheck(TRY(fields.NonEmpty("ready")), group));
+  const json* const member = fields.Any("instance");
+  if (member == nullptr) return {};
+  TRY(MergeMemberFields(*member, group.wanted));
+  const auto image = TRY(Fields(*member, "instance.").NonEmpty("image"));
+  const json::json_pointer first("/disk/0");
+  if (image && group.wanted.contains(first) && group.wanted[first].is_object())
+    group.wanted[first]["base"] = *image;
+  return {};
+}
+
+Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
+  if (edit == GroupEdit::kRoll) {
+    group.wanted[kRevision] = group.version;
+  } else if (edit == GroupEdit::kSet) {
+    TRY(ReadSomeFields(body, group));
+  } else if (group.previous.is_null()) {
+    return Fail(Code::kConflict, "group {} has no earlier request that was complete", group.name);
+  } else {
+    group.wanted = std::exchange(group.previous, json());
+    group.completed = MarkOf(group.wanted);
+  }
+  TRY(CheckGroup(group, body));
+  return {};
+}
+
+/// A change of a group's row.
+struct RowChange {
+  std::function<Result<void>(Group&)> edit;
+  /// The member of the new request, which was looked up before. Unset: the request stays.
+  std::optional<Result<Instance>> described = {};
+  ImageNames names = ImageNames::kFollowed;
+  bool renews_stale_members = false;  ///< The same words may mean another image or network now.
+};
+
+Result<Group> StoreChange(Context& context, const GroupId& id, const RowChange& change) {
+  store::RequestEffects effects;
+  const auto edit = [&](Group& group,
+                        const std::vector<Instance>& members) -> Result<store::RequestEffects> {
+    if (IsComplete(group, members)) group.completed = MarkOf(group.wanted);
+    const Group before = group;
+    TRY(change.edit(group));
+    if (!change.described) return store::RequestEffects();
+
+    effects = CompareRequests(before, group, *change.described, members, change.names);
+    const auto is_stale = [&, mark = MarkOf(group.wanted)](const Instance& member) {
+      return IsThere(member) && member.member.made_from == mark &&
+             std::ranges::count(effects.unchanged, member.uuid) == 0;
+    };
+    if (change.renews_stale_members && std::ranges::any_of(members, is_stale))
+      group.wanted[kRevision] = group.version;
+    if (group.wanted != before.wanted && before.completed == MarkOf(before.wanted))
+      group.previous = before.wanted;
+    return effects;
+  };
+  return Together<Group>(context, store::Finish::kCommit, [&](Context& within) -> Result<Group> {
+    Group group = TRY(within.store.groups.Change(id, edit));
+    for (const auto& [member, former] : effects.former_metadata) {
+      TRY(ChangeMetadata(within.store, store::kInstanceMetadata, member.value, former,
+                         (*change.described)->metadata));
+    }
+    WakeHolder(within);
+    return group;
+  });
+}
+
+Result<void> PublishAll(Context& context, const Group& group,
+                        const std::vector<PublishedPort>& ports) {
+  for (const PublishedPort& port : ports) {
+    const auto published = PublishGroupPort(context, group, port);
+    if (!published) return InField("ports", tl::unexpected(published.error()));
+  }
+  return {};
+}
+
+/// The differences between the two requests for members, and between the new request and the
+/// members that were made from the old one. The second kind finds a network that was replaced.
+std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
+                                              const Instance& wanted,
+                                              const std::vector<Instance>& members) {
+  Instance before = ParseMember(is, is.wanted).value_or(Instance());
+  (void)FindNetworks(context, before.spec);  // A network that is gone counts as another one.
+  auto differences = Compare(before, wanted, ImageNames::kSameWordsSameImage);
+  const std::string mark = MarkOf(is.wanted);
+  for (const Instance& member : members) {
+    if (NeedsReplacement(differences) || !IsThere(member) || member.member.made_from != mark)
+      continue;
+    std::ranges::move(CompareMember(member, wanted, ImageNames::kSameWordsSameImage),
+                      std::back_inserter(differences));
+  }
+  for (Difference& difference : differences) {
+    difference.in_place = difference.field == "metadata";
+    difference.field = "instance." + difference.field;
+  }
+  return differences;
+}
+
+json SortedPorts(std::vector<PublishedPort> ports) {
+  std::ranges::sort(ports, {}, &PublishedPort::port);
+  return ToApi(ports);
+}
+
+Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const Group& is,
+                                 const Group& wanted, Instance member) {
+  auto found = FindNetworks(context, member.spec);
+  if (found) found = CheckNetworksStay(context, member.spec);
+  if (!found) return InMember(request.body, found.error());
+  const auto members = TRY(context.store.instances.List({.group = is.uuid}));
+  auto differences = CompareMemberRequests(context, is, member, members);
+  const bool has_new_request = !differences.empty();
+  NoteDifference(differences, {"keep", is.keep, wanted.keep, wanted.keep > is.keep});
+  NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
+  NoteDifference(differences,
+                 {"ports", SortedPorts(is.published), SortedPorts(wanted.published), true});
+  NoteDifference(differences, {"ready", is.ready, wanted.ready, true});
+  NoteDifference(differences, {"surge", is.surge, wanted.surge, true});
+  ChangeView change = VerdictOn(is.uuid.value, std::move(differences));
+  if (change.verdict == ChangeVerdict::kUnchanged) return change;
+  // The group itself stays, and replaces its members one by one.
+  change.loses_disks =
+      std::exchange(change.verdict, ChangeVerdict::kInPlace) == ChangeVerdict::kReplace;
+  TRY(CheckMayReplace(change, request.body));
+
+  RowChange row{.edit = {}, .names = ImageNames::kSameWordsSameImage, .renews_stale_members = true};
+  row.edit = [&](Group& group) -> Result<void> {
+    if (group.wanted != is.wanted)
+      return Fail(Code::kNotReady, "group {} was changed at the same time; try again", group.name);
+    group.keep = wanted.keep;
+    group.surge = wanted.surge;
+    if (wanted.ready != is.ready) TRY(SetHealthCheck(wanted.ready, group));
+    if (has_new_request) group.wanted = wanted.wanted;
+    return {};
+  };
+  if (has_new_request)
+    TRY(AdmitMember(context, request, row.described.emplace(DescribeMember(context, wanted))));
+  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    for (const PublishedPort& port : is.published) {
+      if (std::ranges::count(wanted.published, port) == 0)
+        TRY(within.store.groups.Unpublish(is.uuid, port.port));
+    }
+    TRY(PublishAll(within, TRY(StoreChange(within, is.uuid, row)), wanted.published));
+    return ChangeMetadata(within.store, store::kGroupMetadata, is.uuid.value, is.metadata,
+                          wanted.metadata);
+  }));
+  return change;
+}
+
+}  // namespace
+
+Result<Group> CreateGroup(Context& context, const Request& request) {
+  const auto asked = TRY(ReadRequest<GroupCreate>(request.body));
+  TRY(CheckInstanceName(asked.name, "name"));  // Its members are called after it.
+  Group group;
+  group.uuid = GroupId(MakeUuid());
+  group.name = asked.name;
+  const std::string named = WithoutBlankEnd(asked.name_space.value_or(""));
+  group.name_space = named.empty() ? request.caller.name_space : NamespaceId(named);
+  if (!request.caller.Owns(group.name_space)) {
+    return InField("namespace",
+                   Fail(Code::kNotFound, "namespace {:.63} not found", group.name_space));
+  }
+  TRY(ReadWholeGroup(asked, group));
+  const Instance member = TRY(CheckGroup(group, request.body));
+
+  return Together<Group>(context, store::Finish::kCommit, [&](Context& outer) -> Result<Group> {
+    TRY(WithDefaultNetwork(
+        outer, request.caller, member.spec, [&](Context& within) -> Result<void> {
+          TRY(AdmitMember(within, request, DescribeMember(within, group)));
+          TRY(within.store.nodes.CheckAllKnow(store::kGroupSchema));
+          return PublishAll(within, TRY(within.store.groups.Create(group)), group.published);
+        }));
+    WakeHolder(outer);
+    return outer.store.groups.Find(group.uuid);
+  });
+}
+
+Result<Group> EditGroup(Context& context, const Request& request, const Group& group,
+                        GroupEdit edit) {
+  Group preview = group;
+  TRY(ApplyEdit(edit, request.body, preview));
+  const bool sets_request =
+      edit == GroupEdit::kSet && Fields(request.body).Any("instance") != nullptr;
+  const bool keeps_request = edit == GroupEdit::kSet && !sets_request;
+  RowChange row{.edit = {}, .renews_stale_members = sets_request};
+  row.edit = [&](Group& present) -> Result<void> {
+    TRY(ApplyEdit(edit, request.body, present));
+    if (keeps_request || edit == GroupEdit::kRoll || present.wanted == preview.wanted) return {};
+    return Fail(Code::kNotReady, "group {} was changed at the same time; try again", present.name);
+  };
+  if (keeps_request) return StoreChange(context, group.uuid, row);
+
+  Group changed;
+  const InstanceSpec named =
+      sets_request ? TRY(ParseMember(preview, preview.wanted)).spec : InstanceSpec();
+  TRY(WithDefaultNetwork(context, request.caller, named, [&](Context& within) -> Result<void> {
+    row.described.emplace(DescribeMember(within, preview));
+    if (edit != GroupEdit::kUndo) TRY(AdmitMember(within, request, *row.described));
+    changed = TRY(StoreChange(within, group.uuid, row));
+    return {};
+  }));
+  return changed;
+}
+
+Result<ChangeView> ChangeGroup(Context& context, const Request& request, const Group& group) {
+  const auto asked =
+      TRY(ReadRequest<GroupCreate>(TRY(InNamespace(request.body, group.name_space))));
+  Group wanted = group;
+  TRY(ReadWholeGroup(asked, wanted));
+  const Instance member = TRY(CheckGroup(wanted, request.body));
+  if (asked.name != group.name) return WrongField("name", "cannot be changed");
+  ChangeView change;
+  TRY(WithDefaultNetwork(context, request.caller, member.spec,
+                         [&](Context& within) -> Result<void> {
+                           change = TRY(ChangeGroupTo(within, request, group, wanted, member));
+                           return {};
+                         }));
+  return change;
+}
+
+Result<Network> PublishGroupPort(Context& context, const Group& group, const PublishedPort& port) {
+  InstanceSpec member = TRY(ParseMember(group, group.wanted)).spec;
+  TRY(FindNetworks(context, member));
+  for (const InterfaceSpec& spec : member.interfaces) {
+    Network network = TRY(context.store.networks.Find(spec.network));
+    if (!network.provide_nat || !spec.with_address) continue;
+    TRY(context.store.groups.Publish(group.uuid, member.interfaces, port, context.shares_ports));
+    WakeHolder(context);
+    return network;
+  }
+  return Fail(Code::kInvalid,
+              "the instances of group {} have no address in a network with NAT (provide_nat)",
+              group.name);
+}
+
+Result<std::vector<Instance>> DeleteGroup(Context& context, const Group& group) {
+  auto members = TRY(context.store.groups.Delete(group.uuid));
+  std::set<NodeId> concerned = {context.cluster()->role.holder};
+  for (const Instance& member : members) concerned.insert(member.node);
+  for (const NodeId& node : concerned) context.wake(node);
+  return members;
+}
+
+}  // namespace sf::control

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instance_change.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/base/uuid.h"
+#include "node/control/differences.h"
+#include "node/control/disk_bases.h"
+#include "node/control/instance_create.h"
+#include "node/control/instance_request.h"
+#include "node/control/metadata.h"
+#include "node/control/networks.h"
+#include "node/store/schema.h"
+#include "node/types/codec.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+Result<void> CheckIsInNoGroup(const Instance& instance) {
+  if (instance.member.group.empty()) return {};
+  return Fail(Code::kConflict,
+              "instance {} is a member of a group: delete it, and the group replaces it",
+              instance.spec.name);
+}
+
+bool HasNewLifetime(const std::vector<Difference>& differences) {
+  return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
+}
+
+/// Names the ports that are open now wherever `wanted` names none, so that a restriction also
+/// survives a move to another network.
+void KeepOpenPorts(const Instance& old, Instance& wanted) {
+  const auto matches = MatchInterfaces(old.interfaces, wanted.spec.interfaces);
+  for (std::size_t i = 0; i < matches.size(); ++i) {
+    InterfaceSpec& nic = wanted.spec.interfaces[i];
+    const Interface* const before =
+        matches[i] == nullptr && i < old.interfaces.size() ? &old.interfaces[i] : matches[i];
+    if (nic.floating && !nic.open_ports && before != nullptr && !before->open_ports.empty())
+      nic.open_ports = before->open_ports;
+  }
+}
+
+/// Whether its guest runs, or may do so without anybody's knowledge.
+bool MayRun(const Instance& old) {
+  if (old.lost_from) return old.power_wanted;
+  return IsUnderConstruction(old.state) ||
+         (old.was_built() && (old.power_wanted || old.power_state != "off"));
+}
+
+/// The successor of a running guest stays on its node if there is room. It may leave only if that
+/// node can report when the guest has stopped.
+Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance wanted,
+                                 bool all_nodes_know) {
+  const bool may_leave =
+      !MayRun(old) || (all_nodes_know && !old.lost_from && Answers(*context.cluster(), old.node));
+  const std::string remedy =
+      old.lost_from ? "" : "; switch the instance off to rebuild it on another node";
+  const bool is_bound = wanted.spec.placed_on.has_value();
+  if (!may_leave && wanted.spec.placed_on.value_or(old.node) != old.node) {
+    return InField("placed_on",
+                   Fail(Code::kConflict, "node {} cannot tell when the old guest has stopped{}",
+                        old.node, remedy));
+  }
+  if (!may_leave) wanted.spec.placed_on = old.node;
+
+  auto placement = Rank(context, wanted, &old);
+  if (!placement) {
+    Error& error = placement.error();
+    if (error.code == Code::kNotFound) error.code = Code::kConflict;
+    if (!may_leave && !is_bound) error.message += remedy;
+  } else if (MayRun(old)) {
+    auto& ranked = placement->ranked;
+    std::stable_partition(ranked.begin(), ranked.end(), [&old](const Placement::Choice& choice) {
+      return choice.node == old.node;
+    });
+  }
+  return placement;
+}
+
+/// Returns the successor. The images of `wanted` must have been checked.
+Result<Instance> Replace(Context& context, const Request& request, const Instance& old,
+                         Instance wanted, ChangeView& change) {
+  if (!old.waits_for_node.empty()) {
+    return Fail(Code::kNotReady, "instance {} still waits for node {} to stop its predecessor",
+                old.spec.name, old.waits_for_node);
+  }
+  TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
+  TRY(CheckNodesKnow(context, wanted));
+  const bool all_nodes_know = TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
+  wanted.uuid = InstanceId(MakeUuid());
+  wanted.spec.replaces = old.uuid;
+  wanted.spec.keeps_old_disks = all_nodes_know && old.was_built();
+  KeepOpenPorts(old, wanted);
+  if (!HasNewLifetime(change.differences)) {
+    wanted.spec.delete_after_s = 0;
+    wanted.delete_at = old.delete_at;
+  }
+  const Placement placement = TRY(PlaceSuccessor(context, old, wanted, all_nodes_know));
+
+  const auto record = [&](Context& within) -> Result<Instance> {
+    TRY(within.store.instances.Lock(old));
+    TRY(within.store.instances.Replace(old, wanted, placement,
+                                       /*waits=*/all_nodes_know && MayRun(old)));
+    TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
+    return within.store.instances.Find(wanted.uuid);
+  };
+  auto made = Together<Instance>(context, store::Finish::kCommit, record);
+  if (!made && wanted.spec.keeps_old_disks && made.error().code == Code::kNoCapacity &&
+      made.error().reason != Reason::kQuotaExceeded) {
+    wanted.spec.keeps_old_disks = false;
+    made = Together<Instance>(context, store::Finish::kCommit, record);
+  }
+  if (!made) return made;
+
+  if (old.was_built()) change.keeps_old_disks = wanted.spec.keeps_old_disks;
+  if (change.keeps_old_disks == false) {
+    request.warnings.push_back(fmt::format(
+        "the old disks of {} are deleted before the new instance starts, because {}", old.spec.name,
+        all_nodes_know ? "there is no room for both" : "some nodes have an older release"));
+  }
+  if (!context.store.database.rehearses()) change.uuid = made->uuid.value;
+  context.wake(old.node);
+  context.wake(made->node);
+  WakeHolder(context);
+  return made;
+}
+
+Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance& wanted,
+                           const std::vector<Difference>& differences) {
+  store::Store& store = context.store;
+  TRY(store.instances.Lock(is));
+  TRY(CheckNodesKnow(context, wanted));
+  for (std::size_t i = is.interfaces.size(); i < wanted.spec.interfaces.size(); ++i) {
+    const auto added = store.interfaces.Add(is.uuid, wanted.spec.interfaces[i]);
+    if (!added) return InField(fmt::format("network[{}]", i), tl::unexpected(added.error()));
+  }
+  TRY(Expose(context, is.uuid, wanted.spec.interfaces));
+  TRY(ChangeMetadata(store, store::kInstanceMetadata, is.uuid.value, is.metadata, wanted.metadata));
+  if (HasNewLifetime(differences))
+    TRY(store.instances.DeleteAfter(is.uuid, wanted.spec.delete_after_s));
+  TRY(store.instances.RecordRequest(is.uuid, wanted));
+  context.wake(is.node);
+  WakeHolder(context);
+  return {};
+}
+
+/// The size of an image is only known once it is fetched. That may happen between the first lookup
+/// and the check, so a second lookup follows.
+Result<void> FindUsableImages(Context& context, const Caller& caller, Instance& wanted,
+                              const Instance* same_as) {
+  TRY(ResolveBases(context, caller, wanted, same_as));
+  TRY(CheckImages(context, wanted));
+  return ResolveBases(context, caller, wanted, same_as);
+}
+
+Result<ChangeView> ChangeTo(Context& context, const Request& request, const Instance& instance,
+                            Instance wanted) {
+  TRY(FindNetworks(context, wanted.spec));
+  TRY(CheckNetworksStay(context, wanted.spec));
+  // The images are not looked up while their words are the same, because a name may be gone by now.
+  const Instance is = AsRequested(instance);
+  auto differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
+  if (std::ranges::count(differences, "disk", &Difference::field) > 0) {
+    TRY(ResolveBases(context, request.caller, wanted, &instance));
+    differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
+  }
+  NoteDifference(differences, {"name", is.spec.name, wanted.spec.name, false});
+  if (is.state == InstanceState::kError)
+    differences.push_back({"state", ToString(is.state), ToString(InstanceState::kCreated), false});
+
+  ChangeView change = VerdictOn(instance.uuid.value, std::move(differences));
+  if (change.verdict == ChangeVerdict::kInPlace) {
+    TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
+      return ChangeInPlace(within, instance, wanted, change.differences);
+    }));
+  } else if (change.verdict == ChangeVerdict::kReplace) {
+    change.loses_disks = true;
+    TRY(CheckMayReplace(change, request.body));
+    WarnOfIgnored(wanted.spec, request.warnings);
+    TRY(FindUsableImages(context, request.caller, wanted, &instance));
+    TRY(Replace(context, request, instance, std::move(wanted), change));
+  }
+  return change;
+}
+
+/// The request of `old` with the changes that a rebuild asks for, but without its interfaces.
+Result<json> RebuildRequest(const json& body, const Instance& old) {
+  InstanceCreate whole;
+  static_cast<InstanceSettings&>(whole) = static_cast<const InstanceSettings&>(old.spec);
+  whole.name = old.spec.name;
+  whole.name_space = old.spec.name_space.value;
+  whole.disks = old.spec.disks;
+  whole.metadata = old.metadata;
+  whole.lease = old.leased;
+  if (old.spec.placed_on) whole.placed_on = old.spec.placed_on->value;
+
+  const Fields fields(body);
+  whole.force = fields.Any("memory") == nullptr;
+  if (const auto image = TRY(fields.NonEmpty("image"))) whole.disks.front().base = image;
+  json request = ToApi(whole);
+  for (const char* const field : {"cpus", "memory"}) {
+    if (fields.Any(field) != nullptr) request[field] = body[field];
+  }
+  return request;
+}
+
+}  // namespace
+
+Result<ChangeView> ChangeInstance(Context& context, const Request& request,
+                                  const Instance& instance) {
+  TRY(CheckIsInNoGroup(instance));
+  if (IsEnding(instance.state))
+    return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
+  ChangeView change;
+  const auto done = [&]() -> Result<void> {
+    const Instance wanted = TRY(ParseInstanceRequest(
+        TRY(InNamespace(request.body, instance.spec.name_space)), request.caller));
+    return WithDefaultNetwork(context, request.caller, wanted.spec,
+                              [&](Context& within) -> Result<void> {
+                                change = TRY(ChangeTo(within, request, instance, wanted));
+                                return {};
+                              });
+  }();
+  if (!done) return tl::unexpected(InTermsOf(request.body, done.error()));
+  return change;
+}
+
+Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
+                                        const Instance& instance) {
+  TRY(CheckIsInNoGroup(instance));
+  const Instance is = AsRequested(instance);
+  Instance wanted =
+      TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, instance)), request.caller));
+  wanted.spec.interfaces = is.spec.interfaces;
+  wanted.spec.lifetime_s = LifetimeOf(instance);
+  // A label without a namespace is the owner's, unless only the caller has one of that name.
+  Caller reader{instance.spec.name_space};
+  if (const auto found = ResolveBases(context, reader, wanted);
+      !found && found.error().code == Code::kNotFound)
+    reader = request.caller;
+  if (instance.state != InstanceState::kError) TRY(CheckIsCreated(instance));
+  TRY(FindUsableImages(context, reader, wanted, nullptr));
+
+  RebuiltInstance rebuilt;
+  rebuilt.change = {.verdict = ChangeVerdict::kReplace,
+                    .uuid = instance.uuid.value,
+                    .differences = Compare(is, wanted, ImageNames::kFollowed),
+                    .loses_disks = true};
+  rebuilt.successor = TRY(Replace(context, request, instance, std::move(wanted), rebuilt.change));
+  return rebuilt;
+}
+
+}  // namespace sf::control

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/control/context.h"
+#include "node/model/instance.h"
+#include "node/types/change.h"
+
+namespace sf::control {
+
+// An instance outside a group is changed in one of two ways. Some fields change in place. For all
+// others a successor takes its name and its interfaces, in one transaction. The successor is built
+// when the old guest has stopped, and the old disks are deleted when the successor has started.
+
+/// Makes `instance` as the whole request says, by the first way that can do it.
+Result<ChangeView> ChangeInstance(Context& context, const Request& request,
+                                  const Instance& instance);
+
+struct RebuiltInstance {
+  Instance successor;
+  ChangeView change;
+};
+
+/// Replaces `instance` even if nothing differs, with the images that its names mean now. The
+/// request may have `image`, `cpus` and `memory`.
+Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
+                                        const Instance& instance);
+
+}  // namespace sf::control

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instance_create.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+
+#include "node/base/uuid.h"
+#include "node/control/disk_bases.h"
+#include "node/control/instance_request.h"
+#include "node/control/networks.h"
+#include "node/control/scheduler.h"
+#include "node/control/upgrade_check.h"
+#include "node/types/error.h"
+
+namespace sf::control {
+namespace {
+
+bool HasPorts(const InterfaceSpec& nic) { return nic.open_ports || !nic.published.empty(); }
+
+Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
+  TRY(ResolveBases(context, caller, wanted));
+  wanted.uuid = InstanceId(MakeUuid());
+  return FindNetworks(context, wanted.spec);
+}
+
+/// Most instances need only the transaction of InstanceStore::Create().
+Result<Instance> Record(Context& context, const Instance& wanted, const Placement& placement) {
+  if (std::ranges::none_of(wanted.spec.interfaces, HasPorts))
+    return context.store.instances.Create(wanted, placement);
+  return Together<Instance>(context, store::Finish::kCommit,
+                            [&](Context& within) -> Result<Instance> {
+                              TRY(within.store.instances.Create(wanted, placement));
+                              TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
+                              return within.store.instances.Find(wanted.uuid);
+                            });
+}
+
+Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
+                                        const Repeatable& repeatable) {
+  Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
+  WarnOfIgnored(parsed.spec, request.warnings);
+  parsed.idempotency_key = repeatable.key;
+  parsed.body_digest = repeatable.body;
+  PlacedInstance placed;
+  TRY(WithDefaultNetwork(context, request.caller, parsed.spec,
+                         [&](Context& within) -> Result<void> {
+                           Instance wanted = parsed;
+                           TRY(LookUp(within, request.caller, wanted));
+                           placed.placement = TRY(Rank(within, wanted));
+                           TRY(CheckNodesKnow(within, wanted));
+                           placed.instance = TRY(Record(within, wanted, placed.placement));
+                           WakeFor(within, placed.instance);
+                           return {};
+                         }));
+  return placed;
+}
+
+}  // namespace
+
+Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
+                                  const Caller& caller) {
+  Instance wanted = TRY(ParseInstanceRequest(body, caller));
+  TRY(LookUp(context, caller, wanted));
+  return wanted;
+}
+
+Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving) {
+  const auto cluster = context.cluster();
+  // The cache does not have the changes of an open transaction, and must not be read within one.
+  const bool nested = context.store.database.is_nested();
+  const auto recently = std::chrono::steady_clock::now() - store::CurrentPicture::kMaxAge;
+  const auto rows = nested ? context.rows.Last() : TRY(context.rows.Since(recently, recently));
+  auto nodes = nested ? TRY(context.store.nodes.List()) : rows->nodes;
+  for (NodeRecord& node : nodes) {
+    CorrectState(node, *cluster);
+    if (leaving != nullptr && leaving->node == node.name)
+      node.limit += RoomOf(*leaving, node.overhead_mb);
+  }
+  std::vector<Neighbour> neighbours;
+  if (wanted.metadata.contains("affinity")) {
+    neighbours = TRY(context.store.instances.Tagged(wanted.spec.name_space));
+    if (leaving != nullptr)
+      std::erase_if(neighbours,
+                    [leaving](const Neighbour& one) { return one.uuid == leaving->uuid; });
+  }
+  std::map<NodeId, std::int64_t> members;
+  if (!wanted.member.group.empty()) {
+    for (const auto* member : rows->List(store::InstanceFilter{.group = wanted.member.group})) {
+      if (IsThere(*member)) ++members[member->node];
+    }
+  }
+  return Place(wanted, {nodes, *cluster, neighbours, members});
+}
+
+Result<void> CheckNodesKnow(Context& context, const Instance& wanted) {
+  const store::NodeStore& nodes = context.store.nodes;
+  if (wanted.spec.delete_after_s > 0 || std::ranges::any_of(wanted.spec.interfaces, HasPorts))
+    TRY(nodes.CheckAllKnow(store::kSharingSchema));
+  if (wanted.leased || wanted.spec.spare_disk_gb > 0) TRY(nodes.CheckAllKnow(store::kLeaseSchema));
+  return CheckNodesUnderstand(nodes, wanted);
+}
+
+// All that is given up comes first, so that another interface can take it.
+Result<void> Expose(Context& context, const InstanceId& id,
+                    const std::vector<InterfaceSpec>& wanted) {
+  store::InterfaceStore& interfaces = context.store.interfaces;
+  const auto present = TRY(interfaces.List({.instance = id}));
+  if (present.size() != wanted.size())
+    return Fail(Code::kNotReady, "instance {} has just changed; try again", id);
+  for (std::size_t i = 0; i < present.size(); ++i) {
+    if (!wanted[i].floating) TRY(interfaces.Defloat(present[i].uuid));
+    for (const PublishedPort& port : present[i].published) {
+      if (std::ranges::count(wanted[i].published, port) == 0)
+        TRY(interfaces.Unpublish(present[i].uuid, port.port));
+    }
+  }
+  for (std::size_t i = 0; i < present.size(); ++i) {
+    const auto floated = wanted[i].floating
+                             ? interfaces.Float(present[i].uuid, wanted[i].open_ports)
+                             : Result<void>();
+    if (!floated)
+      return InField(fmt::format("network[{}].float", i), tl::unexpected(floated.error()));
+    for (const PublishedPort& port : wanted[i].published) {
+      const auto published = interfaces.Publish(present[i].uuid, port, context.shares_ports);
+      if (!published) return InField("ports", tl::unexpected(published.error()));
+    }
+  }
+  return {};
+}
+
+// The node that serves the networks must know the addresses before the guest asks for them. It also
+// keeps the groups.
+void WakeFor(const Context& context, const Instance& instance) {
+  context.wake(instance.node);
+  if (!instance.interfaces.empty() || !instance.member.group.empty()) WakeHolder(context);
+}
+
+Result<void> CheckIsCreated(const Instance& instance) {
+  if (instance.state == InstanceState::kCreated) return {};
+  return Because(
+      instance.state == InstanceState::kError ? Reason::kInError : Reason::kNotReady,
+      Fail(Code::kNotReady, "instance {} is {}{}{}", instance.uuid, ToString(instance.state),
+           instance.error_message.empty() ? "" : ": ", instance.error_message));
+}
+
+Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
+                                      const Repeatable& repeatable) {
+  auto placed = CreateInLongForm(context, request, repeatable);
+  if (placed) return placed;
+  return tl::unexpected(InTermsOf(request.body, placed.error()));
+}
+
+Result<void> DeleteInstance(Context& context, const Instance& instance) {
+  TRY(context.store.instances.RequestDelete(instance.uuid));
+  WakeFor(context, instance);
+  return {};
+}
+
+}  // namespace sf::control

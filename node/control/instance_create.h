@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "node/control/context.h"
+#include "node/model/instance.h"
+#include "node/model/placement.h"
+
+namespace sf::control {
+
+/// The instance for the body of a POST /instances, with its images and networks looked up.
+Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
+                                  const Caller& caller);
+
+/// Chooses the nodes for it, as if `leaving` were gone.
+Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving = nullptr);
+
+/// kConflict if a node has an older release, which would ignore a part of `wanted`.
+Result<void> CheckNodesKnow(Context& context, const Instance& wanted);
+
+/// Gives the interfaces of the instance `id` the floating addresses and the ports of `wanted`.
+Result<void> Expose(Context& context, const InstanceId& id,
+                    const std::vector<InterfaceSpec>& wanted);
+
+/// Wakes the nodes that must build or remove it.
+void WakeFor(const Context& context, const Instance& instance);
+
+/// kNotReady: the instance has no domain that could be read or changed.
+Result<void> CheckIsCreated(const Instance& instance);
+
+/// These digests identify a call that may be repeated: see InstanceStore::FindRepeated().
+struct Repeatable {
+  std::string key = {};
+  std::string body = {};
+};
+
+struct PlacedInstance {
+  Instance instance;
+  Placement placement;
+};
+
+/// Stores the instance and its place, and returns. The reconciler of the chosen node creates it, so
+/// this thread never waits for an image to download or a domain to boot.
+Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
+                                      const Repeatable& repeatable = {});
+
+/// Has its node remove it.
+Result<void> DeleteInstance(Context& context, const Instance& instance);
+
+}  // namespace sf::control

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instance_request.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "compute/device_names.h"
+#include "compute/domain_spec.h"
+#include "images/image_ref.h"
+#include "images/ssh_keys.h"
+#include "images/user_data.h"
+#include "node/base/line_end.h"
+#include "node/base/text.h"
+#include "node/control/metadata.h"
+#include "node/types/codec.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+/// The disk for `spec`. `url` is empty for a blank disk, and for an image in the cloud, which
+/// ResolveBases() finds later.
+Result<InstanceDisk> ResolveDisk(const DiskSpec& spec, const std::string& where) {
+  InstanceDisk disk;
+  disk.type = spec.type.value_or("");
+  if (disk.type.empty()) disk.type = "disk";
+  if (disk.type != "disk" && disk.type != "cdrom")
+    return WrongField(where + ".type", "is neither disk nor cdrom");
+  disk.size_gb = spec.size_gb.value_or(0);
+  const auto ref = images::ParseImageRef(spec.base.value_or(""));
+  if (!ref) return Blame(where + ".base", ref.error());
+  if (const auto* url = std::get_if<images::ImageUrl>(&*ref)) {
+    disk.url = ToString(*url);
+  } else if (std::holds_alternative<images::BlankDisk>(*ref) && disk.size_gb == 0) {
+    return WrongField(where, "has neither a base nor a size");
+  }
+  return disk;
+}
+
+Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
+  if (spec.disks.empty()) return WrongField("disk", "must be a list of at least one disk");
+  std::vector<InstanceDisk> disks;
+  std::vector<compute::DiskRequest> requests;
+  for (const DiskSpec& disk : spec.disks) {
+    const std::string where = fmt::format("disk[{}]", disks.size());
+    disks.push_back(TRY(ResolveDisk(disk, where)));
+    const auto bus = compute::ParseBus(disk.bus.value_or(""));
+    if (!bus) return Blame(where + ".bus", bus.error());
+    requests.push_back({*bus, disks.back().type == "cdrom" ? compute::DiskType::kCdrom
+                                                           : compute::DiskType::kDisk});
+  }
+  const auto machine = spec.secure_boot ? compute::Machine::kQ35 : compute::Machine::kPc;
+  const auto layout = compute::AssignDevices(requests, machine, spec.has_config_drive());
+  if (!layout) return InField("disk", tl::unexpected(layout.error()));
+  for (std::size_t i = 0; i < layout->disks.size(); ++i) {
+    disks[i].device = layout->disks[i].name;
+    disks[i].bus = ToString(layout->disks[i].bus);
+  }
+  return disks;
+}
+
+Result<void> CheckFirmware(const InstanceSettings& settings) {
+  if (settings.secure_boot && !settings.uefi) return WrongField("secure_boot", "needs uefi");
+  if (!settings.nvram_template) return {};
+  if (!settings.uefi) return WrongField("nvram_template", "needs uefi");
+  const auto ref = images::ParseImageRef(*settings.nvram_template);
+  if (!ref) return Blame("nvram_template", {Code::kInvalid, ref.error().message});
+  const auto* const image = std::get_if<images::StoredImage>(&*ref);
+  if (image == nullptr || (image->kind != images::StoredImage::Kind::kLabel &&
+                           image->kind != images::StoredImage::Kind::kBlob)) {
+    return WrongField("nvram_template", "is neither a label nor sf://blob/UUID");
+  }
+  return {};
+}
+
+Result<void> CheckSettings(const MemberCreate& request) {
+  if (!request.force && request.memory_mb < kLeastMemoryMb) {
+    return WrongField(
+        "memory", "is {} MB, too little for a guest (the unit is MB); send force to use it anyway",
+        request.memory_mb);
+  }
+  if (request.ssh_key) {
+    const auto keys = images::ReadSshKeys(*request.ssh_key);
+    if (!keys) return InField("ssh_key", tl::unexpected(keys.error()));
+  }
+  if (request.user_data && !DecodeBase64(*request.user_data))
+    return WrongField("user_data", "is not base64");
+  if (!compute::IsVideoModel(request.video.model)) {
+    return WrongField("video.model", "{:.40} is not a known model", request.video.model);
+  }
+  if (!std::ranges::all_of(request.side_channels, IsName)) {
+    return WrongField("side_channels", "has an entry that is not a name");
+  }
+  return CheckFirmware(request);
+}
+
+/// Only the short form has defaults for these.
+Result<void> CheckHasSize(const json& long_form) {
+  for (const char* const field : {"cpus", "memory", "disk"}) {
+    if (Fields(long_form).Any(field) == nullptr) return WrongField(field, "is missing");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std::string& where) {
+  InterfaceSpec spec;
+  spec.network_name = request.network;
+  spec.with_address = request.address != kNoAddress;
+  if (spec.with_address) spec.address = request.address.value_or("");
+  if (request.mac) spec.mac = CanonicalMac(*request.mac);
+  spec.model = request.model;
+  spec.floating = request.floating;
+  spec.open_ports = request.open_ports;
+
+  if (request.mac && spec.mac.empty()) {
+    return WrongField(where + ".macaddress", "{:.40} is not a unicast MAC address", *request.mac);
+  }
+  if (!compute::IsNicModel(spec.model))
+    return WrongField(where + ".model", "{:.40} is not a known model", spec.model);
+  if (spec.floating && !spec.with_address)
+    return WrongField(where + ".float", "needs an interface with an address");
+  if (spec.open_ports && !spec.floating) return WrongField(where + ".open_ports", "needs float");
+  if (spec.open_ports && spec.open_ports->empty()) {
+    return WrongField(where + ".open_ports", "is empty; without float, no port is open");
+  }
+  return spec;
+}
+
+Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
+  const json long_form = TRY(InLongForm(body));
+  const auto request = TRY(ReadRequest<InstanceCreate>(long_form));
+  TRY(CheckInstanceName(request.name, "name"));
+  const std::string named = WithoutBlankEnd(request.name_space.value_or(""));
+  const NamespaceId name_space = named.empty() ? caller.name_space : NamespaceId(named);
+  if (!caller.Manages(name_space)) {
+    return InField("namespace", Fail(Code::kNotFound, "namespace {:.63} not found", name_space));
+  }
+  TRY(CheckHasSize(long_form));
+  TRY(CheckSettings(request));
+  TRY(CheckAllMetadata(request.metadata));
+
+  Instance instance;
+  InstanceSpec& spec = instance.spec;
+  static_cast<InstanceSettings&>(spec) = static_cast<const InstanceSettings&>(request);
+  spec.name = request.name;
+  spec.name_space = name_space;
+  spec.disks = request.disks;
+  if (request.placed_on) spec.placed_on = NodeId(*request.placed_on);
+  spec.delete_after_s = request.delete_after_s;
+  spec.lifetime_s = request.delete_after_s;
+  spec.ports = request.ports;
+  instance.leased = request.lease;
+  instance.metadata = request.metadata;
+  instance.disks = TRY(ResolveDisks(spec));
+  for (const InterfaceCreate& nic : request.interfaces) {
+    spec.interfaces.push_back(
+        TRY(ToInterfaceSpec(nic, fmt::format("network[{}]", spec.interfaces.size()))));
+  }
+  return instance;
+}
+
+Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
+  return images::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
+}
+
+void WarnOfIgnored(const InstanceSpec& spec, std::vector<std::string>& warnings) {
+  if (!spec.has_config_drive() && (spec.ssh_key || spec.user_data)) {
+    warnings.emplace_back("ssh_key and user_data have no effect, because configdrive is none");
+  }
+  if (spec.spare_disk_gb > 0 && spec.disks.front().size_gb.value_or(0) > 0)
+    warnings.emplace_back("spare_disk has no effect, because the first disk has a size");
+  constexpr std::string_view kWarning = "WARNING";
+  const auto mended = images::MendUserData(DecodeBase64(spec.user_data.value_or("")).value_or(""));
+  for (const std::string& note : mended.notes) {
+    if (note.starts_with(kWarning)) warnings.push_back("user data" + note.substr(kWarning.size()));
+  }
+}
+
+}  // namespace sf::control

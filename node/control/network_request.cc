@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/network_request.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "node/base/host_name.h"
+#include "node/base/line_end.h"
+#include "node/base/reserved_netblocks.h"
+#include "node/base/uuid.h"
+#include "node/control/metadata.h"
+#include "node/types/codec.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMaxNetworkName = 255;
+// Network, gateway, broadcast, and a few for guests.
+constexpr int kLongestPrefix = 29;
+constexpr int kShortestPrefix = 8;
+
+/// Any text that is valid in a path and does not look like a UUID.
+bool IsNetworkName(std::string_view name) {
+  return !name.empty() && name.size() <= kMaxNetworkName && !IsUuid(name) &&
+         std::none_of(name.begin(), name.end(),
+                      [](unsigned char c) { return c < 0x20 || c == 0x7f; });
+}
+
+Result<Netblock> ParseNetblock(const std::string& text) {
+  const auto block = Netblock::Parse(text);
+  if (!block) return Blame("netblock", {Code::kInvalid, block.error().message});
+  if (block->prefix_length() < kShortestPrefix || block->prefix_length() > kLongestPrefix) {
+    return WrongField("netblock", "{} is not of a size from /{} to /{}", text, kShortestPrefix,
+                      kLongestPrefix);
+  }
+  const auto usable = CheckNotReserved(*block);
+  if (!usable) return Blame("netblock", {Code::kInvalid, usable.error().message});
+  return *block;
+}
+
+/// Returns the records by name.
+Result<std::vector<DnsRecord>> ParseDnsRecords(const std::vector<DnsEntry>& entries) {
+  std::vector<DnsRecord> records;
+  for (const DnsEntry& entry : entries) {
+    const std::string where = fmt::format("dns[{}]", records.size());
+    const auto record = ParseDnsRecord(ToApi(entry));
+    if (!record) return Blame(where, {Code::kInvalid, record.error().message});
+    if (std::ranges::count(records, record->name, &DnsRecord::name) > 0)
+      return WrongField(where, "names {} again", record->name);
+    records.push_back(*record);
+  }
+  std::ranges::sort(records, {}, &DnsRecord::name);
+  return records;
+}
+
+}  // namespace
+
+Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
+  const auto request = TRY(ReadRequest<NetworkCreate>(body));
+  Network network;
+  network.name = WithoutBlankEnd(request.name);
+  if (!IsNetworkName(network.name)) {
+    return WrongField("name",
+                      "must have 1 to {} bytes, no control characters, and not look like a UUID",
+                      kMaxNetworkName);
+  }
+  const std::string named = WithoutBlankEnd(request.name_space.value_or(""));
+  network.name_space = named.empty() ? caller.name_space : NamespaceId(named);
+  if (!caller.Owns(network.name_space)) {
+    return InField("namespace",
+                   Fail(Code::kUnauthorized, "namespace {:.63} is not yours", network.name_space));
+  }
+  if (request.netblock != kAnyNetblock) network.netblock = TRY(ParseNetblock(request.netblock));
+  const auto reach = ParseReach(request.reach);
+  if (!reach) return InField("reach", tl::unexpected(reach.error()));
+  network.reach = *reach;
+  network.dns_records = TRY(ParseDnsRecords(request.dns));
+  network.provide_dhcp = request.provide_dhcp;
+  network.provide_nat = request.provide_nat;
+  network.provide_dns =
+      request.provide_dns || !network.reach.empty() || !network.dns_records.empty();
+  network.any_address = request.any_address;
+  if (!network.reach.empty() && !network.provide_nat) {
+    return WrongField("reach", "needs provide_nat: without NAT, guests reach nothing outside");
+  }
+  TRY(CheckAllMetadata(request.metadata));
+  network.metadata = request.metadata;
+  return network;
+}
+
+Result<std::string> ParseDnsName(const json& body) {
+  const std::string name = TRY(Fields(body).Required("name"));
+  if (IsHostName(name)) return CanonicalHostName(name);
+  return Fail(Code::kNotReady,
+              "name {:.60} is not a host name: it must be labels of letters, digits and hyphens "
+              "with dots between them, like db or db.internal",
+              name);
+}
+
+Result<DnsRecord> ParseDnsRecord(const json& body) {
+  DnsRecord record;
+  record.name = TRY(ParseDnsName(body));
+  const std::string value = TRY(Fields(body).Required("value"));
+  const auto address = IpAddress::Parse(value);
+  if (!address) return WrongField("value", "{:.60} is not an IPv4 address", value);
+  record.address = *address;
+  return record;
+}
+
+}  // namespace sf::control

@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/networks.h"
+
+#include <algorithm>
+#include <iterator>
+#include <regex>
+#include <sstream>
+#include <utility>
+
+#include "node/base/json_text.h"
+#include "node/base/uuid.h"
+#include "node/control/differences.h"
+#include "node/control/metadata.h"
+#include "node/control/network_request.h"
+#include "node/control/references.h"
+#include "node/types/codec.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+/// If any of `found` fits, removes the others.
+template <class Fits>
+void Prefer(std::vector<Network>& found, const Fits& fits) {
+  if (std::ranges::any_of(found, fits)) std::erase_if(found, std::not_fn(fits));
+}
+
+/// The words of a name as people see them, without odd spaces and invisible characters.
+std::vector<std::string> Appearance(std::string name) {
+  static const std::regex kInvisible("\u00ad|\u200b|\u200c|\u200d|\u200e|\u200f|\u2060|\ufeff");
+  static const std::regex kSpace("\u00a0|\u2002|\u2003|\u2007|\u2009|\u202f|\u3000");
+  if (std::ranges::any_of(name, [](unsigned char c) { return c > 127; })) {
+    name = std::regex_replace(std::regex_replace(name, kInvisible, ""), kSpace, " ");
+  }
+  std::istringstream words(name);
+  return {std::istream_iterator<std::string>(words), {}};
+}
+
+Result<void> CheckHasNoLookAlike(const Context& context, const Request& request,
+                                 const Network& wanted) {
+  const auto looks = Appearance(wanted.name);
+  for (const Network& other : TRY(context.store.networks.List({.name_space = wanted.name_space}))) {
+    if (other.state != NetworkState::kCreated || other.name == TextAt(request.body, "name") ||
+        Appearance(other.name) != looks)
+      continue;
+    return Because(Reason::kNameInUse,
+                   InField("name", Fail(Code::kConflict,
+                                        "there is a network '{}' already, whose name differs only "
+                                        "in spaces or invisible characters",
+                                        other.name)));
+  }
+  return {};
+}
+
+Result<void> ChangeDnsRecords(Context& context, const Network& network,
+                              const std::vector<DnsRecord>& wanted) {
+  for (const DnsRecord& record : network.dns_records) {
+    if (std::ranges::count(wanted, record.name, &DnsRecord::name) > 0) continue;
+    TRY(context.store.networks.DeleteDnsRecord(network.uuid, record.name));
+  }
+  for (const DnsRecord& record : wanted) {
+    if (std::ranges::count(network.dns_records, record) > 0) continue;
+    TRY(context.store.networks.SetDnsRecord(network.uuid, record));
+  }
+  return {};
+}
+
+Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
+  if (wanted.any_address || !wanted.reach.empty())
+    TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+  wanted.uuid = NetworkId(MakeUuid());
+  const auto records = std::exchange(wanted.dns_records, {});
+  const auto make = [&](Context& within) -> Result<Network> {
+    Network made = TRY(within.store.networks.Create(wanted, takes_the_place));
+    TRY(ChangeDnsRecords(within, made, records));
+    WakeAll(within);  // Every node has a part of its mesh.
+    return records.empty() ? made : within.store.networks.Find(made.uuid);
+  };
+  return records.empty() ? make(context) : Together<Network>(context, store::Finish::kCommit, make);
+}
+
+std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted) {
+  const auto records = [](const Network& network) {
+    json by_name = json::object();
+    for (const DnsRecord& record : network.dns_records)
+      by_name[record.name] = ToString(record.address);
+    return by_name;
+  };
+  std::vector<Difference> differences;
+  NoteDifference(differences, {"any_address", is.any_address, wanted.any_address, false});
+  NoteDifference(differences, {"dns", records(is), records(wanted), true});
+  NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
+  NoteDifference(differences, {"name", is.name, wanted.name, false});
+  NoteDifference(differences,
+                 {"netblock", ToString(is.netblock), ToString(wanted.netblock), false});
+  NoteDifference(differences, {"provide_dhcp", is.provide_dhcp, wanted.provide_dhcp, false});
+  // Guests may rely on a resolver that their network has, so it is never switched off.
+  NoteDifference(differences,
+                 {"provide_dns", is.provide_dns, is.provide_dns || wanted.provide_dns, true});
+  NoteDifference(differences, {"provide_nat", is.provide_nat, wanted.provide_nat, false});
+  NoteDifference(differences, {"reach", ReachView(is.reach), ReachView(wanted.reach), true});
+  return differences;
+}
+
+Result<void> ChangeNetworkInPlace(Context& context, const Network& is, const Network& wanted) {
+  if (wanted.provide_dns && !is.provide_dns) TRY(context.store.networks.ProvideDns(is.uuid));
+  if (wanted.reach != is.reach) {
+    if (!wanted.reach.empty()) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+    TRY(context.store.networks.SetReach(is.uuid, wanted.reach));
+  }
+  TRY(ChangeDnsRecords(context, is, wanted.dns_records));
+  WakeAll(context);
+  return ChangeMetadata(context.store, store::kNetworkMetadata, is.uuid.value, is.metadata,
+                        wanted.metadata);
+}
+
+/// Gives `port` to the interface in the network that it names, or else to the first that has NAT.
+Result<void> AssignPort(const InstancePortCreate& port, const std::string& where,
+                        const std::vector<Network>& networks,
+                        std::vector<InterfaceSpec>& interfaces) {
+  for (std::size_t i = 0; i < interfaces.size(); ++i) {
+    const bool fits =
+        port.network ? port.network == networks[i].name || port.network == networks[i].uuid.value
+                     : networks[i].provide_nat && interfaces[i].with_address;
+    if (!fits) continue;
+    if (std::ranges::count(interfaces[i].published, port.port, &PublishedPort::port) > 0)
+      return WrongField(where, "names port {} again", port.port);
+    interfaces[i].published.push_back(port.published());
+    return {};
+  }
+  if (port.network)
+    return WrongField(where + ".network", "{:.63} is not among the networks of the instance",
+                      *port.network);
+  return WrongField(where, "needs an address in a network with NAT (provide_nat)");
+}
+
+}  // namespace
+
+Result<Network> ChooseNetwork(std::vector<Network> found, const std::string& ref,
+                              NetworkState preferred) {
+  // SQL ignores trailing blanks when it compares names.
+  Prefer(found, [&](const Network& network) { return network.name == ref; });
+  Prefer(found, [&](const Network& network) { return network.state == preferred; });
+  return OnlyOne(std::move(found), "network", ref);
+}
+
+Result<Network> FindNetwork(Context& context, const NamespaceId& name_space,
+                            const std::string& ref) {
+  // Only the database knows of a name that was just given to another network, or of the changes
+  // of an open transaction.
+  const auto rows = context.rows.Last();
+  const auto known = rows->networks.find(NetworkId(ref));
+  if (known != rows->networks.end() && known->second->name_space == name_space &&
+      !context.store.database.is_nested()) {
+    return *known->second;
+  }
+  auto filter = ByReference<store::NetworkFilter>(ref);
+  filter.name_space = name_space;
+  return ChooseNetwork(TRY(context.store.networks.List(filter)), ref);
+}
+
+Result<void> FindNetworks(Context& context, InstanceSpec& spec) {
+  std::vector<Network> networks;
+  for (InterfaceSpec& nic : spec.interfaces) {
+    auto network = FindNetwork(context, spec.name_space, nic.network_name);
+    if (!network)
+      return InField(fmt::format("network[{}].network_uuid", networks.size()),
+                     tl::unexpected(network.error()));
+    nic.network = network->uuid;
+    networks.push_back(*std::move(network));
+  }
+  const auto ports = std::exchange(spec.ports, {});
+  for (std::size_t i = 0; i < ports.size(); ++i)
+    TRY(AssignPort(ports[i], fmt::format("ports[{}]", i), networks, spec.interfaces));
+  return {};
+}
+
+Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec) {
+  for (std::size_t i = 0; i < spec.interfaces.size(); ++i) {
+    const Network network = TRY(context.store.networks.Find(spec.interfaces[i].network));
+    if (network.state == NetworkState::kCreated) continue;
+    return InField(fmt::format("network[{}].network_uuid", i),
+                   Fail(Code::kConflict, "network {} is being deleted", network.name));
+  }
+  return {};
+}
+
+Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const InstanceSpec& spec,
+                                const std::function<Result<void>(Context&)>& body) {
+  const bool names_it =
+      std::ranges::count(spec.interfaces, kDefaultNetwork, &InterfaceSpec::network_name) > 0;
+  if (!names_it || !caller.Owns(spec.name_space)) return body(context);
+  const auto found =
+      TRY(context.store.networks.List({.name_space = spec.name_space, .name = kDefaultNetwork}));
+  if (std::ranges::count(found, NetworkState::kCreated, &Network::state) > 0) return body(context);
+
+  const Network wanted =
+      TRY(ParseNetworkRequest(ToApi(DefaultNetworkIn(spec.name_space.value)), caller));
+  return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    const auto made = MakeNetwork(within, wanted);
+    // Another call may have made it at the same time.
+    if (!made && made.error().reason != Reason::kNameInUse)
+      return InField("network", tl::unexpected(made.error()));
+    return body(within);
+  });
+}
+
+Result<Network> CreateNetwork(Context& context, const Request& request) {
+  const Network wanted = TRY(ParseNetworkRequest(request.body, request.caller));
+  TRY(CheckHasNoLookAlike(context, request, wanted));
+  return MakeNetwork(context, wanted);
+}
+
+Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const Network& network) {
+  if (network.uuid == kFloatingNetwork)
+    return Fail(Code::kForbidden, "the network floating is built in and cannot be changed");
+  if (network.state != NetworkState::kCreated)
+    return Fail(Code::kConflict, "network {} is {}", network.uuid, ToString(network.state));
+  Network wanted =
+      TRY(ParseNetworkRequest(TRY(InNamespace(request.body, network.name_space)), request.caller));
+  if (wanted.netblock == Netblock()) wanted.netblock = network.netblock;
+  ChangeView change = VerdictOn(network.uuid.value, CompareNetworks(network, wanted));
+  if (change.verdict == ChangeVerdict::kUnchanged) return change;
+  TRY(CheckMayReplace(change, request.body));
+
+  TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    if (change.verdict == ChangeVerdict::kInPlace)
+      return ChangeNetworkInPlace(within, network, wanted);
+    TRY(within.store.networks.Delete(network.uuid, /*wait=*/true));
+    const Network made = TRY(MakeNetwork(within, wanted, /*takes_the_place=*/true));
+    if (!within.store.database.rehearses()) change.uuid = made.uuid.value;
+    return {};
+  }));
+  return change;
+}
+
+}  // namespace sf::control

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+
+namespace sf {
+
+enum class ObjectKind : std::uint8_t { kNetwork, kInstance, kGroup };
+
+constexpr auto NamesOf(ObjectKind /*any*/) {
+  return std::to_array<Named<ObjectKind>>({{ObjectKind::kNetwork, "network"},
+                                           {ObjectKind::kInstance, "instance"},
+                                           {ObjectKind::kGroup, "group"}});
+}
+
+enum class ChangeVerdict : std::uint8_t { kUnchanged, kInPlace, kReplace, kCreate, kDelete };
+
+constexpr auto NamesOf(ChangeVerdict /*any*/) {
+  return std::to_array<Named<ChangeVerdict>>({{ChangeVerdict::kUnchanged, "unchanged"},
+                                              {ChangeVerdict::kInPlace, "in_place"},
+                                              {ChangeVerdict::kReplace, "replace"},
+                                              {ChangeVerdict::kCreate, "create"},
+                                              {ChangeVerdict::kDelete, "delete"}});
+}
+
+/// A field in which an object differs from a request.
+struct Difference {
+  static constexpr std::string_view kSchema = "Difference";
+
+  std::string field;
+  nlohmann::json from;
+  nlohmann::json to;
+  bool in_place = false;
+};
+
+void ListApiFields(Difference& difference, auto field) {
+  field("field", difference.field, {});
+  field("from", difference.from, {.shape = "any"});
+  field("to", difference.to, {.shape = "any"});
+  field("in_place", difference.in_place,
+        {.about = "Whether it can change without the loss of a disk"});
+}
+
+/// The answer to a whole request for an object that exists.
+struct ChangeView {
+  static constexpr std::string_view kSchema = "Change";
+
+  ChangeVerdict verdict = ChangeVerdict::kUnchanged;
+  std::string uuid = {};
+  std::vector<Difference> differences = {};
+  bool loses_disks = false;
+  std::optional<bool> keeps_old_disks = {};
+};
+
+void ListApiFields(ChangeView& change, auto field) {
+  field("verdict", change.verdict,
+        {.about = "create and delete only occur in the answer of /dry-run"});
+  field("uuid", change.uuid, {.about = "Of the object, or of its successor. A dry run makes none"});
+  field("differences", change.differences, {});
+  field("loses_disks", change.loses_disks, {});
+  field("keeps_old_disks", change.keeps_old_disks,
+        {.about = "If an instance that has disks is replaced: whether they stay until its "
+                  "successor has started",
+         .omitted_if_unset = true});
+}
+
+/// Creates an object if it has no UUID, deletes it if it has no request, and else changes it.
+struct DryRunStep {
+  static constexpr std::string_view kSchema = "DryRunStep";
+
+  ObjectKind kind = ObjectKind::kInstance;
+  std::optional<std::string> uuid = {};
+  nlohmann::json request = {};
+};
+
+void ListApiFields(DryRunStep& step, auto field) {
+  field("kind", step.kind, {.required = true});
+  field("uuid", step.uuid, {.about = "Of the object to change or delete; absent: create one"});
+  field("request", step.request,
+        {.about = "The body of the POST or PUT; absent: delete the object", .shape = "object?"});
+}
+
+struct StepOutcome : ChangeView {
+  static constexpr std::string_view kSchema = "StepOutcome";
+
+  std::int64_t step = 0;
+  std::vector<int> unpublish_first = {};
+};
+
+void ListApiFields(StepOutcome& outcome, auto field) {
+  field("step", outcome.step, {.about = "Its position in the request, from 0"});
+  field("unpublish_first", outcome.unpublish_first,
+        {.about = "If objects exchange ports: those to unpublish before any step is taken"});
+  ListApiFields(static_cast<ChangeView&>(outcome), field);
+}
+
+}  // namespace sf

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+#include "node/types/interface.h"
+
+namespace sf {
+
+/// The largest number of instances in a group.
+inline constexpr std::int64_t kMaxMembers = 500;
+/// With this health check, a member counts as soon as its guest runs.
+inline constexpr const char* kReadyWhenCreated = "created";
+
+enum class GroupMemberState : std::uint8_t {
+  kStarting,
+  kReady,
+  kOutdated,
+  kOff,
+  kPaused,
+  kLost,
+  kError,
+  kDeleteWait,
+  kDeleted
+};
+
+constexpr auto NamesOf(GroupMemberState /*any*/) {
+  return std::to_array<Named<GroupMemberState>>({{GroupMemberState::kStarting, "starting"},
+                                                 {GroupMemberState::kReady, "ready"},
+                                                 {GroupMemberState::kOutdated, "outdated"},
+                                                 {GroupMemberState::kOff, "off"},
+                                                 {GroupMemberState::kPaused, "paused"},
+                                                 {GroupMemberState::kLost, "lost"},
+                                                 {GroupMemberState::kError, "error"},
+                                                 {GroupMemberState::kDeleteWait, "delete-wait"},
+                                                 {GroupMemberState::kDeleted, "deleted"}});
+}
+
+/// These fields have one name in the request and in the answer.
+struct GroupSettings {
+  static constexpr std::string_view kSchema = "GroupSettings";
+
+  std::string name;
+  std::int64_t keep = 1;
+  bool surge = false;
+  /// A MemberCreate as its owner wrote it, because older releases compare its spelling.
+  nlohmann::json instance = nlohmann::json::object();
+  nlohmann::json metadata = nlohmann::json::object();
+};
+
+void ListApiFields(GroupSettings& group, auto field) {
+  field("name", group.name,
+        {.about = "Its instances are called NAME-1, NAME-2, …", .required = true});
+  field("keep", group.keep, {.about = "How many instances", .least = 0, .most = kMaxMembers});
+  field("surge", group.surge, {.about = "Whether a change first adds an instance"});
+  field("instance", group.instance, {.required = true, .shape = "MemberCreate"});
+  field("metadata", group.metadata, {.shape = "Metadata"});
+}
+
+struct GroupCreate : GroupSettings {
+  static constexpr std::string_view kSchema = "GroupCreate";
+
+  std::optional<std::string> name_space;
+  std::optional<std::string> ready;
+  std::vector<PortCreate> ports;
+};
+
+void ListApiFields(GroupCreate& request, auto field) {
+  ListApiFields(static_cast<GroupSettings&>(request), field);
+  field("namespace", request.name_space, {.about = "Default: your own"});
+  field("ready", request.ready,
+        {.about =
+             "The health check: created, agent or tcp/PORT. Default: as it is, or else created"});
+  field("ports", request.ports, {.about = "To publish", .most_entries = kMaxPorts});
+}
+
+struct GroupMemberView {
+  static constexpr std::string_view kSchema = "GroupMember";
+
+  std::string uuid;
+  std::string name;
+  std::string node;
+  std::vector<std::string> addresses;
+  GroupMemberState state = GroupMemberState::kStarting;
+  std::optional<std::string> reason;
+};
+
+void ListApiFields(GroupMemberView& member, auto field) {
+  field("uuid", member.uuid, {});
+  field("name", member.name, {});
+  field("node", member.node, {});
+  field("addresses", member.addresses, {});
+  field("state", member.state, {});
+  field("reason", member.reason, {.about = "Why it does not serve"});
+}
+
+struct GroupView : GroupSettings {
+  static constexpr std::string_view kSchema = "Group";
+
+  std::string uuid;
+  std::string name_space;
+  std::string ready;
+  std::vector<GroupMemberView> members;
+  std::int64_t members_ready = 0;
+  std::int64_t members_serving = 0;
+  std::optional<std::string> address;
+  bool complete = false;
+  std::vector<PublishedPort> published;
+  std::optional<std::string> problem;
+  std::int64_t version = 0;
+};
+
+void ListApiFields(GroupView& view, auto field) {
+  field("uuid", view.uuid, {});
+  field("namespace", view.name_space, {});
+  ListApiFields(static_cast<GroupSettings&>(view), field);
+  field("ready", view.ready, {.about = "The health check: created, agent or tcp/PORT"});
+  field("members", view.members, {});
+  field("members_ready", view.members_ready, {.about = "How many serve and are as requested"});
+  field("members_serving", view.members_serving, {.about = "How many serve, also outdated ones"});
+  field("address", view.address, {.about = "Of its published ports"});
+  field("complete", view.complete,
+        {.about = "Whether all instances are ready and as they are wanted"});
+  field("published", view.published, {});
+  field("problem", view.problem, {.about = "Why the group does not become complete"});
+  field("version", view.version, {});
+}
+
+}  // namespace sf

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/types/instance.h"
+
+#include <utility>
+
+#include "node/base/number.h"
+#include "node/types/codec.h"
+
+namespace sf {
+
+using nlohmann::json;
+
+Result<json> InLongForm(json request) {
+  const auto image = TRY(Fields(request).NonEmpty("image"));
+  request.erase("image");
+  if (!image) return request;
+
+  const InstanceSettings usual;
+  const json defaults = {{"cpus", usual.cpus},
+                         {"memory", usual.memory_mb},
+                         {"disk", json::array()},
+                         {"spare_disk", kSpareDiskGb},
+                         {"network", json::array({{{"network_uuid", kDefaultNetwork}}})}};
+  for (const auto& field : defaults.items()) {
+    if (request[field.key()].is_null()) request[field.key()] = field.value();
+  }
+  json& disks = request["disk"];
+  if (!disks.is_array()) return WrongField("disk", "is not a list");
+  disks.insert(disks.begin(), ToApi(DiskSpec{.base = image, .type = "disk"}));
+  return request;
+}
+
+Error InTermsOf(const json& request, Error error) {
+  constexpr std::string_view kDisk = "disk[";
+  const bool is_short = Fields(request).NonEmpty("image").value_or(std::nullopt).has_value();
+  if (!is_short || !error.field.starts_with(kDisk)) return error;
+
+  const std::size_t end = error.field.find(']');
+  const int position =
+      ToNumber<int>(error.field.substr(kDisk.size(), end - kDisk.size())).value_or(0);
+  std::string field =
+      position == 0 ? "image" : fmt::format("disk[{}{}", position - 1, error.field.substr(end));
+  if (error.message.starts_with(error.field)) error.message.replace(0, error.field.size(), field);
+  error.field = std::move(field);
+  return error;
+}
+
+}  // namespace sf

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/result.h"
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+#include "node/types/interface.h"
+
+namespace sf {
+
+inline constexpr std::int64_t kMaxDiskGb = std::int64_t{64} << 10;
+inline constexpr std::int64_t kLongestLifetimeS = std::int64_t{10} * 366 * 24 * 3600;
+/// A request for less memory needs `force`, because its author has probably mistaken the unit.
+inline constexpr std::int64_t kLeastMemoryMb = 16;
+/// The first disk of a request with `image` is so much larger than the image.
+inline constexpr std::int64_t kSpareDiskGb = 8;
+
+/// node/store/instance_states.cc has the table of all changes between these.
+enum class InstanceState : std::uint8_t {
+  kInitial,
+  kCreating,
+  kCreated,
+  kDeleteWait,
+  kDeleted,
+  kError
+};
+
+constexpr auto NamesOf(InstanceState /*any*/) {
+  return std::to_array<Named<InstanceState>>({{InstanceState::kInitial, "initial"},
+                                              {InstanceState::kCreating, "creating"},
+                                              {InstanceState::kCreated, "created"},
+                                              {InstanceState::kDeleteWait, "delete-wait"},
+                                              {InstanceState::kDeleted, "deleted"},
+                                              {InstanceState::kError, "error"}});
+}
+
+constexpr bool IsEnding(InstanceState state) {
+  return state == InstanceState::kDeleteWait || state == InstanceState::kDeleted;
+}
+
+constexpr bool IsUnderConstruction(InstanceState state) {
+  return state == InstanceState::kInitial || state == InstanceState::kCreating;
+}
+
+enum class PowerState : std::uint8_t { kInitial, kOn, kOff, kPaused, kCrashed };
+
+constexpr auto NamesOf(PowerState /*any*/) {
+  return std::to_array<Named<PowerState>>({{PowerState::kInitial, "initial"},
+                                           {PowerState::kOn, "on"},
+                                           {PowerState::kOff, "off"},
+                                           {PowerState::kPaused, "paused"},
+                                           {PowerState::kCrashed, "crashed"}});
+}
+
+enum class ConfigDrive : std::uint8_t { kOpenstackDisk, kNone };
+
+constexpr auto NamesOf(ConfigDrive /*any*/) {
+  return std::to_array<Named<ConfigDrive>>(
+      {{ConfigDrive::kOpenstackDisk, "openstack-disk"}, {ConfigDrive::kNone, "none"}});
+}
+
+enum class ScreenProtocol : std::uint8_t { kSpice, kVnc, kSpiceconcurrent };
+
+constexpr auto NamesOf(ScreenProtocol /*any*/) {
+  return std::to_array<Named<ScreenProtocol>>(
+      {{ScreenProtocol::kSpice, "spice"},
+       {ScreenProtocol::kVnc, "vnc"},
+       {ScreenProtocol::kSpiceconcurrent, "spiceconcurrent"}});
+}
+
+/// A disk as its owner requested it. An unset field was null in the request, and is null in the
+/// answer: clients compare the two to decide whether an instance has changed.
+struct DiskSpec {
+  static constexpr std::string_view kSchema = "DiskCreate";
+
+  std::optional<std::string> base = {};
+  std::optional<std::string> bus = {};
+  std::optional<std::int64_t> size_gb = {};
+  std::optional<std::string> type = {};
+};
+
+void ListApiFields(DiskSpec& disk, auto field) {
+  field("base", disk.base, {.about = "The image; null for a blank disk", .keeps_empty_text = true});
+  field("size", disk.size_gb,
+        {.about = "In GB; default: the size of the image", .least = 0, .most = kMaxDiskGb});
+  field("bus", disk.bus,
+        {.about = "virtio (default), scsi, sata or usb", .keeps_empty_text = true});
+  field("type", disk.type, {.about = "disk (default) or cdrom", .keeps_empty_text = true});
+}
+
+struct VideoSpec {
+  static constexpr std::string_view kSchema = "VideoCreate";
+
+  std::string model = "cirrus";
+  std::int64_t memory_kib = 16384;
+  ScreenProtocol vdi = ScreenProtocol::kSpice;
+};
+
+void ListApiFields(VideoSpec& video, auto field) {
+  field("model", video.model, {.about = "cirrus, vga, qxl, virtio or bochs", .required = true});
+  field("memory", video.memory_kib,
+        {.about = "KiB", .required = true, .least = 1024, .most = 1 << 20});
+  field("vdi", video.vdi, {});
+}
+
+/// These fields have one name in the request, in the database and in the answer. A change of any of
+/// them replaces the instance.
+struct InstanceSettings {
+  static constexpr std::string_view kSchema = "InstanceSettings";
+
+  std::int64_t cpus = 1;
+  std::int64_t memory_mb = 1024;
+  std::optional<std::string> ssh_key;
+  std::optional<std::string> user_data;
+  VideoSpec video;
+  bool uefi = false;
+  bool secure_boot = false;
+  std::optional<std::string> nvram_template;
+  ConfigDrive config_drive = ConfigDrive::kOpenstackDisk;
+  std::vector<std::string> side_channels = {"sf-agent"};
+  std::int64_t spare_disk_gb = 0;
+
+  bool has_config_drive() const { return config_drive != ConfigDrive::kNone; }
+};
+
+void ListApiFields(InstanceSettings& settings, auto field) {
+  field("cpus", settings.cpus, {.about = "Required without image", .least = 1, .most = 1024});
+  field("memory", settings.memory_mb,
+        {.about = "In MB; required without image", .least = 1, .most = 16 << 20});
+  field("ssh_key", settings.ssh_key, {.about = "Public keys, one a line"});
+  field("user_data", settings.user_data, {.about = "base64; for cloud-init"});
+  field("video", settings.video, {});
+  field("uefi", settings.uefi, {});
+  field("secure_boot", settings.secure_boot, {.about = "Needs uefi"});
+  field("nvram_template", settings.nvram_template,
+        {.about = "label:NAME or sf://blob/UUID; needs uefi"});
+  field("configdrive", settings.config_drive, {});
+  field("side_channels", settings.side_channels,
+        {.about = "sf-agent is the channel of the agent", .most_entries = 8});
+  field("spare_disk", settings.spare_disk_gb,
+        {.about = "GB by which the first disk is larger than its image, if it has no size",
+         .least = 0,
+         .most = kMaxDiskGb});
+}
+
+/// The part of a request that all members of a group have in common.
+struct MemberCreate : InstanceSettings {
+  static constexpr std::string_view kSchema = "MemberCreate";
+
+  std::optional<std::string> image;
+  std::vector<DiskSpec> disks;
+  std::vector<InterfaceCreate> interfaces;
+  bool force = false;
+  nlohmann::json metadata = nlohmann::json::object();
+  std::int64_t delete_after_s = 0;
+};
+
+void ListApiFields(MemberCreate& request, auto field) {
+  field("image", request.image,
+        {.about = "The short form: the image of the first disk. It also gives spare disk space and "
+                  "the network default, unless the request names them"});
+  ListApiFields(static_cast<InstanceSettings&>(request), field);
+  field("disk", request.disks,
+        {.about = "Required without image; with it, the further disks", .most_entries = 24});
+  field("network", request.interfaces, {.most_entries = kMaxInterfaces});
+  field("force", request.force, {.about = "Allow less than 16 MB of memory"});
+  field("metadata", request.metadata,
+        {.about = "tags and affinity influence the placement", .shape = "object"});
+  field("delete_after", request.delete_after_s,
+        {.about = "Delete it after this many seconds; 0: never",
+         .least = 0,
+         .most = kLongestLifetimeS});
+}
+
+struct InstanceCreate : MemberCreate {
+  static constexpr std::string_view kSchema = "InstanceCreate";
+
+  std::string name;
+  std::optional<std::string> name_space;
+  std::optional<std::string> placed_on;
+  bool lease = false;
+  std::vector<InstancePortCreate> ports;
+};
+
+void ListApiFields(InstanceCreate& request, auto field) {
+  field("name", request.name,
+        {.about = "A host name without dots (RFC 1123) that is not a UUID", .required = true});
+  field("namespace", request.name_space, {.about = "Default: your own"});
+  ListApiFields(static_cast<MemberCreate&>(request), field);
+  field("placed_on", request.placed_on, {.about = "The name of a node"});
+  field("lease", request.lease, {.about = "Delete it when nobody has renewed its lease for 90 s"});
+  field("ports", request.ports,
+        {.about = "To publish", .most_entries = kMaxInterfaces * kMaxPorts});
+}
+
+/// Turns a request with `image` into the long form, which nodes store and show, and which older
+/// nodes understand. Other requests stay as they are.
+Result<nlohmann::json> InLongForm(nlohmann::json request);
+
+/// `error` is about the long form of `request`. Returns it with the field as the client wrote it.
+Error InTermsOf(const nlohmann::json& request, Error error);
+
+}  // namespace sf

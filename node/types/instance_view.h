@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/json_text.h"
+#include "node/types/field.h"
+#include "node/types/instance.h"
+#include "node/types/interface.h"
+
+namespace sf {
+
+/// A disk as the guest sees it.
+struct DiskView {
+  static constexpr std::string_view kSchema = "Disk";
+
+  std::string device;
+  std::string bus;
+  std::string type;
+  std::int64_t size_gb = 0;
+  std::optional<std::string> blob_uuid;
+  bool snapshot_ignores = false;
+};
+
+void ListApiFields(DiskView& disk, auto field) {
+  field("device", disk.device, {});
+  field("bus", disk.bus, {});
+  field("type", disk.type, {.about = "disk or cdrom"});
+  field("size", disk.size_gb, {.about = "GB"});
+  field("blob_uuid", disk.blob_uuid, {.about = "The blob that the disk was made from"});
+  field("snapshot_ignores", disk.snapshot_ignores, {});
+}
+
+/// An instance as the API shows it.
+struct InstanceView : InstanceSettings {
+  static constexpr std::string_view kSchema = "Instance";
+
+  std::string uuid;
+  std::string name;
+  std::string name_space;
+  std::vector<DiskSpec> disk_spec;
+  std::vector<DiskView> disks;
+  std::vector<InterfaceView> interfaces;
+  std::string machine_type;
+  std::string agent_state;
+  std::optional<double> agent_start_time;
+  std::optional<double> agent_system_boot_time;
+  std::string node;
+  PowerState power_state = PowerState::kInitial;
+  InstanceState state = InstanceState::kInitial;
+  std::optional<std::string> error_message;
+  std::int64_t delete_after_s = 0;
+  std::optional<double> delete_at;
+  bool lease = false;
+  std::optional<int> console_port;
+  std::optional<int> vdi_port;
+  std::optional<int> vdi_tls_port;
+  nlohmann::json metadata = nlohmann::json::object();
+  std::int64_t version = 0;
+  std::optional<std::string> requested_placement;
+  std::optional<std::string> group_uuid;
+  std::optional<std::string> waits_for_node;
+};
+
+void ListApiFields(InstanceView& view, auto field) {
+  field("uuid", view.uuid, {});
+  field("name", view.name, {});
+  field("namespace", view.name_space, {});
+  ListApiFields(static_cast<InstanceSettings&>(view), field);
+  field("disk_spec", view.disk_spec, {.about = "The disks as requested"});
+  field("disks", view.disks, {.about = "The disks as the guest sees them"});
+  field("interfaces", view.interfaces, {});
+  field("machine_type", view.machine_type, {.about = "pc or q35"});
+  field("agent_state", view.agent_state,
+        {.about = "ready, ready (degraded), or not ready with the reason"});
+  field("agent_start_time", view.agent_start_time, {});
+  field("agent_system_boot_time", view.agent_system_boot_time, {});
+  field("node", view.node, {});
+  field("power_state", view.power_state, {.about = "initial before the first start"});
+  field("state", view.state, {});
+  field("error_message", view.error_message, {.about = "The reason for the state error"});
+  field("delete_after", view.delete_after_s, {.about = "As in its request"});
+  field("delete_at", view.delete_at,
+        {.about = "When it will be deleted, in seconds since the epoch; null: when somebody asks"});
+  field("lease", view.lease, {.about = "Whether it is deleted when nobody renews its lease"});
+  field("console_port", view.console_port, {.about = "TCP port of the serial console"});
+  field("vdi_port", view.vdi_port, {});
+  field("vdi_tls_port", view.vdi_tls_port, {});
+  field("metadata", view.metadata, {.shape = "Metadata"});
+  field("version", view.version, {});
+  field("requested_placement", view.requested_placement,
+        {.about = "The placed_on of its request", .omitted_if_unset = true});
+  field("group_uuid", view.group_uuid,
+        {.about = "Its group, if it is in one", .omitted_if_unset = true});
+  field("waits_for_node", view.waits_for_node,
+        {.about = "The node that has yet to stop the instance that this one replaces",
+         .omitted_if_unset = true});
+}
+
+/// Only the state in such an answer. A state of a newer release counts as initial.
+inline InstanceState InstanceStateIn(const nlohmann::json& instance) {
+  return FromName<InstanceState>(TextAt(instance, "state")).value_or(InstanceState::kInitial);
+}
+
+}  // namespace sf

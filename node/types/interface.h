@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+
+namespace sf {
+
+/// The maximum for one instance.
+inline constexpr std::size_t kMaxInterfaces = 16;
+/// The maximum for one interface, of published ports and of those that are open at its floating
+/// address.
+inline constexpr std::size_t kMaxPorts = 32;
+inline constexpr std::int64_t kLastPort = 65535;
+/// A node makes the network of this name when a request first names it.
+inline constexpr const char* kDefaultNetwork = "default";
+inline constexpr const char* kNoAddress = "none";
+
+enum class InterfaceState : std::uint8_t { kInitial, kCreated, kDeleted, kError };
+
+constexpr auto NamesOf(InterfaceState /*any*/) {
+  return std::to_array<Named<InterfaceState>>({{InterfaceState::kInitial, "initial"},
+                                               {InterfaceState::kCreated, "created"},
+                                               {InterfaceState::kDeleted, "deleted"},
+                                               {InterfaceState::kError, "error"}});
+}
+
+struct InterfaceCreate {
+  static constexpr std::string_view kSchema = "InterfaceCreate";
+
+  std::string network;
+  std::optional<std::string> address = {};
+  std::optional<std::string> mac = {};
+  std::string model = "virtio";
+  bool floating = false;
+  std::optional<std::vector<int>> open_ports = {};
+};
+
+void ListApiFields(InterfaceCreate& nic, auto field) {
+  field("network_uuid", nic.network,
+        {.about = "Or its name. The network default is made at its first use", .required = true});
+  field("address", nic.address,
+        {.about = "Default: any free one; null or none for no address",
+         .omitted_if_unset = true,
+         .null_means = kNoAddress});
+  field("macaddress", nic.mac, {});
+  field("model", nic.model,
+        {.about = "virtio, e1000, e1000e, rtl8139, ne2k_pci, pcnet or vmxnet3"});
+  field("float", nic.floating, {.about = "Also give it a floating address"});
+  field("open_ports", nic.open_ports,
+        {.about = "Of the floating address. Default: those that are open now, or else all",
+         .least = 1,
+         .most = kLastPort,
+         .most_entries = kMaxPorts});
+}
+
+/// A port of the network's gateway outside, which leads to a port of the guest, for TCP and UDP.
+struct PublishedPort {
+  static constexpr std::string_view kSchema = "PublishedPort";
+
+  int port = 0;
+  int to = 0;
+
+  bool operator==(const PublishedPort&) const = default;
+};
+
+void ListApiFields(PublishedPort& port, auto field) {
+  field("port", port.port, {.about = "That others use"});
+  field("to", port.to, {.about = "That of the instance"});
+}
+
+struct PortCreate {
+  static constexpr std::string_view kSchema = "PortCreate";
+
+  int port = 0;
+  std::optional<int> to = {};
+
+  PublishedPort published() const { return {port, to.value_or(port)}; }
+};
+
+void ListApiFields(PortCreate& port, auto field) {
+  field("port", port.port,
+        {.about = "That others use", .required = true, .least = 1, .most = kLastPort});
+  field("to", port.to,
+        {.about = "That of the instance; default: the same", .least = 1, .most = kLastPort});
+}
+
+struct InstancePortCreate : PortCreate {
+  static constexpr std::string_view kSchema = "InstancePortCreate";
+
+  std::optional<std::string> network = {};
+};
+
+void ListApiFields(InstancePortCreate& port, auto field) {
+  ListApiFields(static_cast<PortCreate&>(port), field);
+  field("network", port.network, {.about = "Of the interface; default: the first one with NAT"});
+}
+
+struct InterfaceView {
+  static constexpr std::string_view kSchema = "Interface";
+
+  std::string uuid;
+  std::string network_uuid;
+  std::string instance_uuid;
+  std::string mac;
+  std::optional<std::string> ipv4;
+  int order = 0;
+  std::string model;
+  std::optional<std::string> floating;
+  std::optional<std::vector<int>> open_ports;
+  std::vector<PublishedPort> published;
+  InterfaceState state = InterfaceState::kInitial;
+  nlohmann::json metadata = nlohmann::json::object();
+  std::int64_t version = 0;
+};
+
+void ListApiFields(InterfaceView& nic, auto field) {
+  field("uuid", nic.uuid, {});
+  field("network_uuid", nic.network_uuid, {});
+  field("instance_uuid", nic.instance_uuid, {});
+  field("macaddr", nic.mac, {});
+  field("ipv4", nic.ipv4, {});
+  field("order", nic.order, {});
+  field("model", nic.model, {});
+  field("floating", nic.floating, {.about = "Its address in FLOATING_NETWORK"});
+  field("open_ports", nic.open_ports, {.about = "That are open at it; null: all"});
+  field("published", nic.published, {});
+  field("state", nic.state, {});
+  field("metadata", nic.metadata, {.shape = "Metadata"});
+  field("version", nic.version, {});
+}
+
+}  // namespace sf

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+#include "node/types/interface.h"
+
+namespace sf {
+
+inline constexpr const char* kAnyNetblock = "auto";
+
+/// A network is created as soon as its row exists: every node joins its mesh by itself. In
+/// delete-wait, it waits until its last interface is deleted.
+enum class NetworkState : std::uint8_t { kCreated, kDeleteWait, kDeleted };
+
+constexpr auto NamesOf(NetworkState /*any*/) {
+  return std::to_array<Named<NetworkState>>({{NetworkState::kCreated, "created"},
+                                             {NetworkState::kDeleteWait, "delete-wait"},
+                                             {NetworkState::kDeleted, "deleted"}});
+}
+
+struct DnsEntry {
+  static constexpr std::string_view kSchema = "DnsRecordCreate";
+
+  std::string name;
+  std::string value;
+};
+
+void ListApiFields(DnsEntry& entry, auto field) {
+  field("name", entry.name, {.about = "A host name, with or without dots", .required = true});
+  field("value", entry.value, {.about = "An IPv4 address", .required = true});
+}
+
+/// These fields have one name in the request and in the answer.
+struct NetworkSettings {
+  static constexpr std::string_view kSchema = "NetworkSettings";
+
+  std::string name;
+  std::string netblock;
+  bool provide_dhcp = true;
+  bool provide_nat = true;
+  bool provide_dns = false;
+  nlohmann::json reach;
+  bool any_address = false;
+  nlohmann::json metadata = nlohmann::json::object();
+};
+
+void ListApiFields(NetworkSettings& network, auto field) {
+  field(
+      "name", network.name,
+      {.about =
+           "Any text without control characters that is not a UUID; blanks at the end are removed",
+       .required = true});
+  field("netblock", network.netblock,
+        {.about = "CIDR, from /8 to /29. A request with a new name may say auto, for a /24 that "
+                  "the namespace does not use",
+         .required = true});
+  field("provide_dhcp", network.provide_dhcp, {});
+  field("provide_nat", network.provide_nat, {});
+  field("provide_dns", network.provide_dns, {.about = "Records and a list in reach switch it on"});
+  field("reach", network.reach,
+        {.about = "Netblocks and names that guests may reach outside; null: everything",
+         .shape = "[string]?"});
+  field("any_address", network.any_address,
+        {.about = "Guests may use any address, MAC address and IPv6 among themselves"});
+  field("metadata", network.metadata, {.shape = "Metadata"});
+}
+
+struct NetworkCreate : NetworkSettings {
+  static constexpr std::string_view kSchema = "NetworkCreate";
+
+  std::optional<std::string> name_space;
+  std::vector<DnsEntry> dns;
+};
+
+void ListApiFields(NetworkCreate& request, auto field) {
+  ListApiFields(static_cast<NetworkSettings&>(request), field);
+  field("namespace", request.name_space, {.about = "Default: your own"});
+  field("dns", request.dns, {.about = "Names besides those of its guests"});
+}
+
+struct NetworkView : NetworkSettings {
+  static constexpr std::string_view kSchema = "Network";
+
+  std::string uuid;
+  std::string name_space;
+  nlohmann::json reachable;
+  std::optional<std::string> floating_gateway;
+  std::int64_t vxid = 0;
+  NetworkState state = NetworkState::kCreated;
+  std::int64_t version = 0;
+  std::optional<std::vector<std::string>> waits_for;
+};
+
+void ListApiFields(NetworkView& view, auto field) {
+  field("uuid", view.uuid, {});
+  field("namespace", view.name_space, {});
+  ListApiFields(static_cast<NetworkSettings&>(view), field);
+  field("reachable", view.reachable,
+        {.about = "The part of reach that the namespace allows", .shape = "[string]?"});
+  field("floating_gateway", view.floating_gateway,
+        {.about = "The address from which its instances reach the outside"});
+  field("vxid", view.vxid, {.about = "Its VNI"});
+  field("state", view.state, {});
+  field("version", view.version, {.about = "Increases with each change"});
+  field("waits_for", view.waits_for,
+        {.about = "In delete-wait, of a single network: the names of the instances that use it",
+         .omitted_if_unset = true});
+}
+
+/// The request for the network kDefaultNetwork.
+inline NetworkCreate DefaultNetworkIn(const std::string& name_space) {
+  NetworkCreate request;
+  request.name = kDefaultNetwork;
+  request.name_space = name_space;
+  request.netblock = kAnyNetblock;
+  request.provide_dns = true;
+  return request;
+}
+
+}  // namespace sf
