@@ -15,6 +15,7 @@ sf_library(sf_cli
   interface.cc
   inventory.cc
   lab_file.cc
+  lab_objects.cc
   lab_plan.cc
   label.cc
   local.cc
@@ -22,6 +23,7 @@ sf_library(sf_cli
   namespace.cc
   network.cc
   node.cc
+  older_nodes.cc
   output.cc
   perform.cc
   ports.cc

@@ -9,10 +9,12 @@
 
 #include "node/base/uuid.h"
 #include "node/cli/local.h"
+#include "node/cli/older_nodes.h"
 #include "node/cli/terminal.h"
 #include "node/protocols/http_tunnel.h"
 #include "node/protocols/local_api.h"
 #include "node/protocols/web_socket.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
@@ -58,17 +60,21 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
   const json body = json::parse(response.body, nullptr, false);
   if (body.is_object() && body.contains("error")) {
     const json& error = body["error"];
-    // For older clients, the API answers this with 400.
-    if (TextAt(body, "error").starts_with("the agent in instance ") && status == 400)
-      return Fail(Code::kNotReady, "{}", TextAt(body, "error"));
-    return Fail(ToCode(status), "{}", error.is_string() ? error.get<std::string>() : ToText(error));
+    const std::string message = error.is_string() ? error.get<std::string>() : ToText(error);
+    const Reason reason =
+        body.contains("reason")
+            ? FromName<Reason>(TextAt(body, "reason")).value_or(ReasonOfStatus(status))
+            : ReasonOfOlderNode(status, message);
+    // The API answers this one with 400, which older clients expect.
+    const Code code = reason == Reason::kAgentNotReady ? Code::kNotReady : ToCode(status);
+    return tl::unexpected(Error{code, message, reason, TextAt(body, "field")});
   }
   if (const std::string target = response.head.Header("location"); !target.empty()) {
     return Fail(Code::kUnavailable, "{} answers {}, see {}: give that as the API URL", url, status,
                 target);
   }
-  return Fail(ToCode(status), "{} answers {}: {}", url, status,
-              response.body.substr(0, kMaxQuoted));
+  return Because(ReasonOfStatus(status), Fail(ToCode(status), "{} answers {}: {}", url, status,
+                                              response.body.substr(0, kMaxQuoted)));
 }
 
 }  // namespace
@@ -96,8 +102,8 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view pa
       return answer;
     }
     // The API also answers "not yet" for an object in error, where waiting does not help.
+    if (answer.error().reason == Reason::kInError) return answer;
     const std::string& why = answer.error().message;
-    if (why.find(" is error") != std::string::npos) return answer;
     if (attempt == 3 && ::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "sf: waiting: {}\n", why);
     std::this_thread::sleep_for(kTooEarlyInterval);
   }
@@ -109,6 +115,19 @@ Result<json> ApiClient::Ask(std::string_view method, std::string_view path, cons
     return Fail(Code::kUnavailable, "{}{} does not answer in JSON", settings_.url, path);
   }
   return answer;
+}
+
+Result<json> ApiClient::AskNewerNode(std::string_view method, std::string_view path,
+                                     const json& body) {
+  needs_newer_node_ = true;
+  auto answer = Ask(method, path, body);
+  needs_newer_node_ = false;
+  return answer;
+}
+
+Result<bool> ApiClient::NodeIsOlder() {
+  TRY(CallOnce("", "", {}));
+  return older_;
 }
 
 ApiClient::Content ApiClient::ToContent(const json& body) {
@@ -230,6 +249,12 @@ Result<std::string> ApiClient::CallHere(std::string_view method, std::string_vie
   const bool fresh = token_.empty();
   if (fresh) TRY(LogIn());
   if (method.empty()) return "";
+  if (needs_newer_node_ && older_) {
+    return Because(
+        Reason::kUpgradeNeeded,
+        Fail(Code::kConflict, "{} has an older release, which cannot do this: upgrade it",
+             settings_.url));
+  }
   if (arrived && !key.empty() && !idempotent_)
     return Fail(Code::kUnavailable,
                 "a node stopped answering, and may have created the instance; {} has an older "
@@ -244,8 +269,7 @@ Result<std::string> ApiClient::CallHere(std::string_view method, std::string_vie
   }
   arrived = arrived || http_.WasSent();
   if (!response) return tl::unexpected(response.error());
-  status_ = response->head.status;
-  if (status_ != 200) return Refusal(settings_.url, *response);
+  if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
   if (method == "POST" || method == "PUT") PrintWarnings(response->head.Header("warning"));
   return std::move(response->body);
@@ -275,6 +299,7 @@ Result<void> ApiClient::LogIn() {
                 settings_.url);
   }
   idempotent_ = answer.value("idempotency_key", json()) == true;
+  older_ = answer.value("reasons", json()) != true;
   nodes_.clear();
   for (const json& url : answer.value("nodes", json::array())) {
     if (url.is_string()) nodes_.push_back(url);

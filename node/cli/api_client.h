@@ -15,8 +15,8 @@
 namespace sf::cli {
 
 /// One user's calls to the API. The token is only kept in memory. If it is refused, it is replaced
-/// once. Errors have the server's message and the code kNotFound, kUnauthorized, kNotReady (406),
-/// kUnavailable (no answer, or 502 to 504) or, for all others, kConflict.
+/// once. Errors have the server's message, reason and field, and the code kNotFound, kUnauthorized,
+/// kNotReady (406), kUnavailable (no answer, or 502 to 504) or, for all others, kConflict.
 ///
 /// If a node does not answer, the next one is asked. A change that may have arrived is repeated
 /// only with an Idempotency-Key that both nodes obey.
@@ -35,6 +35,12 @@ class ApiClient {
   Result<nlohmann::json> Ask(std::string_view method, std::string_view path,
                              const nlohmann::json& body = nullptr);
 
+  /// The same for a call that an older node would misread. It is never sent to one.
+  Result<nlohmann::json> AskNewerNode(std::string_view method, std::string_view path,
+                                      const nlohmann::json& body);
+  /// Whether the node is among those of older_nodes.h.
+  Result<bool> NodeIsOlder();
+
   /// POSTs `bytes` as the body.
   Result<std::string> Give(std::string_view path, std::string bytes);
   /// GETs a body of any length, in pieces. After a broken connection it asks for the rest.
@@ -49,7 +55,6 @@ class ApiClient {
   const std::string& name_space() const { return acting_.empty() ? settings_.name_space : acting_; }
   /// The URLs of all nodes that were up at the last login.
   const std::vector<std::string>& nodes() const { return nodes_; }
-  int status() const { return status_; }  ///< of the last answer
   const Settings& settings() const { return settings_; }
   std::chrono::seconds patience() const { return settings_.patience; }
 
@@ -83,7 +88,8 @@ class ApiClient {
   HttpClient http_;
   std::string token_;
   std::vector<std::string> nodes_;
-  int status_ = 0;
+  bool older_ = false;  ///< the present node has release 0.2.0 or before
+  bool needs_newer_node_ = false;
   bool idempotent_ = false;  ///< the present node obeys Idempotency-Key
   bool hurried_ = false;     ///< other nodes have not been tried yet
 };

@@ -13,6 +13,7 @@
 #include "node/cli/streams.h"
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
@@ -219,8 +220,15 @@ Verb RebuildVerb() {
                         {"--cpus", "how many", "cpus", Type::kNumber},
                         {"--memory", "in MB, or with a unit: 2G", "memory", Type::kMegabytes},
                         {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}});
-  verb.prepare = [](ApiClient&, const Arguments& given, json&) -> Result<void> {
+  verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
     if (Has(given, "yes") || ::isatty(STDIN_FILENO) != 1) return {};
+    // The dry run warns before the question if the old disks cannot stay until the new ones work.
+    json trial = body;
+    trial["dry_run"] = true;
+    const auto tried = client.AskNewerNode(
+        "POST", PathOf({"POST", "/instances/{instance}/rebuild"}, given), trial);
+    if (!tried && tried.error().reason != Reason::kUpgradeNeeded)
+      return tl::unexpected(tried.error());
     return Confirm(
         fmt::format("All data on the disks of {} will be lost.", Text(given, "instance")));
   };

@@ -12,8 +12,11 @@
 #include "node/base/text_encoding.h"
 #include "node/base/typed_value.h"
 #include "node/cli/api_client.h"
+#include "node/cli/older_nodes.h"
 #include "node/cli/ssh.h"
 #include "node/cli/terminal.h"
+#include "node/types/codec.h"
+#include "node/types/instance.h"
 
 namespace sf::cli {
 namespace {
@@ -21,7 +24,6 @@ namespace {
 using nlohmann::json;
 
 constexpr std::int64_t kSmallMemoryMb = 128;
-constexpr std::int64_t kSpareDiskGb = 8;
 
 /// The text before the first `separator`, and the text after it; null if there is no separator.
 std::pair<std::string, json> Split(const std::string& text, char separator) {
@@ -70,7 +72,7 @@ json Network(const std::string& text, bool floats) {
     network = text.substr(0, colon);
     address = text.substr(colon + 1);
   }
-  json spec = {{"network_uuid", network}, {"macaddress", nullptr}, {"model", "virtio"}};
+  json spec = {{"network_uuid", network}};
   if (!address.is_null()) spec["address"] = address;
   if (floats) spec["float"] = true;
   return spec;
@@ -136,7 +138,7 @@ Result<json> UserData(const Arguments& given) {
 }
 
 Result<json> Video(const Arguments& given) {
-  json video = {{"model", "cirrus"}, {"memory", 16384}};
+  json video = ToApi(VideoSpec(), Spelling::kShortest);
   json chosen = TRY(ParsePairs("--videospec", Text(given, "videospec")));
   TRY(MakeNumber(chosen, "memory"));
   video.update(chosen);
@@ -171,7 +173,9 @@ Result<Arguments> WithFlagsOnly(Arguments given) {
     auto& disks = given["disk"];
     disks.insert(disks.begin(), image);
   }
-  given.insert({{"cpus", {"1"}}, {"memory", {"1G"}}});
+  const InstanceSettings usual;
+  given.insert(
+      {{"cpus", {std::to_string(usual.cpus)}}, {"memory", {std::to_string(usual.memory_mb)}}});
   return given;
 }
 
@@ -236,7 +240,6 @@ Result<json> InstanceRequest(const Arguments& typed) {
         "{} MB of memory is too little for most guests; use --force to create the instance anyway",
         memory);
   }
-  const std::string& drive = Text(given, "configdrive");
   // Separate statements: if a TRY in a braced list returns, g++ 12 leaks the elements before it.
   json body;
   body["cpus"] = TRY(WholeNumber("cpus", Text(given, "cpus")));
@@ -246,40 +249,26 @@ Result<json> InstanceRequest(const Arguments& typed) {
   if (Has(given, "image") && body["disk"][0]["size"].is_null()) body["spare_disk"] = kSpareDiskGb;
   body["ssh_key"] = TRY(KeyText(given));
   body["user_data"] = TRY(UserData(given));
-  body["video"] = TRY(Video(given));
+  if (Has(given, "videospec")) body["video"] = TRY(Video(given));
   body["metadata"] = TRY(Metadata(given));
   AddSideChannels(given, body);
-  body["configdrive"] = drive.empty() ? "openstack-disk" : drive;
-  body["uefi"] = Has(given, "uefi");
-  body["secure_boot"] = Has(given, "secure-boot");
+  if (Has(given, "configdrive")) body["configdrive"] = Text(given, "configdrive");
+  if (Has(given, "uefi")) body["uefi"] = true;
+  if (Has(given, "secure-boot")) body["secure_boot"] = true;
   if (Has(given, "force")) body["force"] = true;
   return body;
 }
 
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
   if (All(given, "image").size() == 2) return {};
-  if (body["ssh_key"].is_null() && body["configdrive"] != "none") {
+  if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone)) {
     const auto key = EnsureOwnKey();
     if (key) body["ssh_key"] = key->text;
     if (!key) Warn(key.error().message);
   }
   if (!body["network"].empty()) return {};
-  json network = {{"namespace", body.value("namespace", client.name_space())}};
-  const auto find = [&]() -> Result<json> {
-    auto found = client.Ask("GET", "/networks/default", {{"namespace", network["namespace"]}});
-    return found && TextAt(*found, "state") != "created"
-               ? Fail(Code::kNotFound, "network default is being deleted")
-               : found;
-  };
-  auto found = find();
-  if (!found && found.error().code == Code::kNotFound) {
-    network.update({{"name", "default"}, {"netblock", "auto"}, {"provide_dns", true}});
-    found = client.Ask("POST", "/networks", network);
-    // Another job may have made it at the same time.
-    if (auto other = found ? found : find()) found = other;
-  }
-  body["network"].push_back(Network(TextAt(TRY(std::move(found)), "uuid"), false));
-  return {};
+  body["network"].push_back(Network(kDefaultNetwork, false));
+  return MakeDefaultNetworkOnOlderNode(client, body.value("namespace", client.name_space()));
 }
 
 Result<json> InstanceChange(const Arguments& given) {

@@ -10,6 +10,7 @@
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
 #include "node/cli/yaml.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
@@ -60,8 +61,10 @@ Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style s
     groups[group["uuid"]] = group["name"];
   json all = {{"hosts", json::object()}};
   for (const json& instance : TRY(client.Ask("GET", "/instances", here))) {
-    const std::string uuid = instance["uuid"], state = instance["state"];
-    if (state.starts_with("delete") || state == "error" || instance["interfaces"].empty()) continue;
+    const std::string uuid = instance["uuid"];
+    const InstanceState state = InstanceStateIn(instance);
+    if (IsEnding(state) || state == InstanceState::kError || instance["interfaces"].empty())
+      continue;
     std::string name = instance["name"];
     if (all["hosts"].contains(name)) name += "-" + uuid.substr(0, 8);
     const SshFacts facts = FactsOf(client, instance);

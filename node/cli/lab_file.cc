@@ -3,14 +3,15 @@
 
 #include <set>
 
-#include "node/base/host_name.h"
 #include "node/base/json_text.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/verb.h"
-#include "node/types/reach.h"
+#include "node/types/group.h"
+#include "node/types/instance.h"
+#include "node/types/network.h"
 
 namespace sf::cli {
 namespace {
@@ -20,15 +21,15 @@ using Pointer = Document::Pointer;
 
 json ListOf(json schema) { return {{"type", "array"}, {"items", std::move(schema)}}; }
 
-/// The requests that create objects, with the requests that add to them.
+/// A file has the requests that create objects.
 Result<json> LabSchema(json api) {
   json& schemas = api["components"]["schemas"];
-  if (!schemas["GroupRequest"]["properties"].contains("metadata"))
-    return Fail(Code::kConflict, "this node has an older release, which sf apply cannot use");
-  const auto with = [&](const char* name, const char* field, const char* path) {
-    json schema = schemas[name];
-    schema["properties"][field] =
-        ListOf(api["paths"][path]["post"]["requestBody"]["content"]["application/json"]["schema"]);
+  if (!schemas.contains(std::string(InstanceCreate::kSchema)))
+    return Fail(Code::kConflict,
+                "this node has an older release, which sf apply cannot use: upgrade it, or use the "
+                "sf of its release");
+  const auto list = [&](std::string_view name) {
+    json schema = schemas[std::string(name)];
     for (const char* const other : {"namespace", "dry_run", "lease"})
       schema["properties"].erase(other);
     return ListOf(schema);
@@ -37,9 +38,9 @@ Result<json> LabSchema(json api) {
               {"required", {"name"}},
               {"properties",
                {{"name", {{"type", "string"}}},
-                {"networks", with("NetworkRequest", "dns", "/networks/{ref}/dns")},
-                {"instances", with("InstanceRequest", "ports", "/instances/{ref}/ports")},
-                {"groups", with("GroupRequest", "ports", "/groups/{ref}/ports")}}}};
+                {"networks", list(NetworkCreate::kSchema)},
+                {"instances", list(InstanceCreate::kSchema)},
+                {"groups", list(GroupCreate::kSchema)}}}};
 }
 
 Result<std::int64_t> ToInteger(const std::string& field, const std::string& text, bool in_video) {
@@ -93,7 +94,6 @@ struct Checker {
     if (!schema.contains("properties")) return {};
     const json& known = schema["properties"];
     for (const auto& [field, part] : value.items()) {
-      if (field == "address" && part.is_null()) part = "none";
       if (!known.contains(field)) {
         std::vector<std::string> names;
         for (const auto& each : known.items()) names.push_back(each.key());
@@ -110,7 +110,7 @@ struct Checker {
   }
 };
 
-/// Finds what the API would refuse only after other objects were changed.
+/// Finds what a node would not refuse: twins, and the addresses of a group, which it checks later.
 struct References {
   Document& file;
   std::map<std::string, Netblock> netblocks = {};
@@ -126,30 +126,15 @@ struct References {
     TRY(Once(at, "network " + name));
     const auto netblock = Netblock::Parse(TextAt(network, "netblock"));
     if (netblock) netblocks[name] = *netblock;
-    if (!netblock && network["netblock"] != "auto")
-      return file.Mistake(at / "netblock", netblock.error().message);
-    const auto reach = ParseReach(network["reach"]);
-    if (!reach) return file.Mistake(at / "reach", reach.error().message);
-    network["reach"] = ReachView(*reach);
-    for (std::size_t i = 0; i < network["dns"].size(); ++i) {
-      json& record = network["dns"][i];
-      const std::string host = record["name"] = CanonicalHostName(TextAt(record, "name"));
-      if (!IsHostName(host) || !IpAddress::Parse(TextAt(record, "value")))
-        return file.Mistake(at / "dns" / i, "a record needs a host name and an IPv4 address");
-      TRY(Once(at / "dns" / i, fmt::format("the record {} of {}", host, name)));
-      network["provide_dns"] = true;
-    }
     return {};
   }
 
-  Result<void> CheckMachine(json& machine, json& ports, const Pointer& at) {
-    std::string first;
-    for (std::size_t i = 0; i < machine["network"].size(); ++i) {
-      json& nic = machine["network"][i];
-      const std::string network = TextAt(nic, "network_uuid"), text = TextAt(nic, "address");
-      if (i == 0) first = network;
-      if (nic["macaddress"].is_string()) nic["macaddress"] = Lowered(TextAt(nic, "macaddress"));
-      if (text.empty() || text == "none") continue;
+  Result<void> CheckMachine(const json& machine, const Pointer& at) {
+    const json interfaces = machine.value("network", json());
+    for (std::size_t i = 0; i < interfaces.size(); ++i) {
+      const std::string network = TextAt(interfaces[i], "network_uuid"),
+                        text = TextAt(interfaces[i], "address");
+      if (text.empty() || text == kNoAddress) continue;
       const Pointer place = at / "network" / i / "address";
       const auto address = IpAddress::Parse(text);
       if (!address || (netblocks.contains(network) && !netblocks[network].IsForInstances(*address)))
@@ -157,9 +142,6 @@ struct References {
                             fmt::format("{} is no address for instances in {}", text, network));
       TRY(Once(place, fmt::format("the address {} in {}", text, network)));
     }
-    for (const json& port : ports)
-      TRY(Once(at,
-               fmt::format("port {} of {}", port["port"].dump(), port.value("network", first))));
     return {};
   }
 };
@@ -177,9 +159,8 @@ Result<void> CheckLab(Document& file, const json& api) {
       json& entry = root[kind][i];
       const Pointer at = Pointer() / kind / i;
       TRY(references.Once(at, "the name " + TextAt(entry, "name")));
-      TRY(kind == "groups"
-              ? references.CheckMachine(entry["instance"], entry["ports"], at / "instance")
-              : references.CheckMachine(entry, entry["ports"], at));
+      TRY(kind == "groups" ? references.CheckMachine(entry["instance"], at / "instance")
+                           : references.CheckMachine(entry, at));
     }
   }
   return {};

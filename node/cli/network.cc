@@ -7,6 +7,7 @@
 #include "node/base/host_name.h"
 #include "node/cli/api_client.h"
 #include "node/cli/verb.h"
+#include "node/types/network.h"
 
 namespace sf::cli {
 namespace {
@@ -50,7 +51,7 @@ Result<void> CheckIsObeyed(ApiClient&, const Arguments& given, const std::string
 /// Says on standard error that a network in use is deleted with the last of its instances.
 Result<void> TellWaiting(ApiClient&, const Arguments& given, const std::string& answer) {
   const json network = json::parse(answer, nullptr, false);
-  if (TextAt(network, "state") != "delete-wait") return {};
+  if (FromName<NetworkState>(TextAt(network, "state")) != NetworkState::kDeleteWait) return {};
   std::string users;
   for (const json& user : network.value("waits_for", json::array())) {
     if (user.is_string()) users += (users.empty() ? "" : ", ") + user.get<std::string>();

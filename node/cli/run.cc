@@ -20,6 +20,8 @@
 #include "node/cli/progress.h"
 #include "node/cli/ssh.h"
 #include "node/cli/unpack.h"
+#include "node/types/codec.h"
+#include "node/types/instance_view.h"
 #include "node/types/side_channels.h"
 
 namespace sf::cli {
@@ -107,7 +109,7 @@ class LeasedMachine {
       if (const auto renewed = client.Call("POST", path_ + "/lease");
           renewed || renewed.error().code == Code::kUnavailable)
         continue;
-      gone_ = TextAt(client.Ask("GET", path_).value_or(json()), "state").starts_with("delete");
+      gone_ = IsEnding(InstanceStateIn(client.Ask("GET", path_).value_or(json())));
     }
   }
 
@@ -196,10 +198,9 @@ Result<json> TakeMachine(ApiClient& client, Job& job, bool& by_agent) {
   auto agent_was_possible = waiting.elapsed();
   for (Progress progress(client);; group = TRY(client.Ask("GET", path))) {
     by_agent = !FindGroupKey(group, job);
-    const json channels = group.at("instance").value("side_channels", json{"sf-agent"});
+    const auto channels = TRY(ReadAnswer<MemberCreate>(group.at("instance"))).side_channels;
     if (by_agent &&
-        (!channels.is_array() || !HasAgentChannel(channels.get<std::vector<std::string>>()) ||
-         waiting.elapsed() - agent_was_possible > kAgentDelay)) {
+        (!HasAgentChannel(channels) || waiting.elapsed() - agent_was_possible > kAgentDelay)) {
       return Fail(Code::kConflict,
                   "the members of group {0} have none of your SSH keys, and no agent that could "
                   "add one; give them yours: sf group set {0} -i {1}.pub",
@@ -209,7 +210,7 @@ Result<json> TakeMachine(ApiClient& client, Job& job, bool& by_agent) {
                             {{"name", job.name},
                              {"lease", !job.keep},
                              {"ssh_key", by_agent ? json(job.key.text) : json()}});
-    if (taken || !taken.error().message.starts_with("no instance of group")) return taken;
+    if (taken || taken.error().reason != Reason::kNoMemberReady) return taken;
     const std::string problem =
         group.at("keep") == 0 ? "it keeps no members" : TextAt(group, "problem");
     if (waiting.elapsed() > (problem.empty()         ? std::chrono::seconds(1h)

@@ -19,6 +19,7 @@
 #include "node/cli/api_client.h"
 #include "node/cli/program.h"
 #include "node/cli/progress.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
@@ -144,14 +145,16 @@ Result<std::string> AwaitBoot(ApiClient& client, const std::string& uuid,
     if (!shown && shown.error().code != Code::kUnavailable) return tl::unexpected(shown.error());
     json instance =
         shown.value_or(json{{"name", uuid}, {"state", "created"}, {"power_state", "on"}});
-    const std::string name = TextAt(instance, "name"), state = TextAt(instance, "state");
-    if (state == "initial" || state == "creating") {
+    const std::string name = TextAt(instance, "name"), power = TextAt(instance, "power_state");
+    const InstanceState state = InstanceStateIn(instance);
+    if (IsUnderConstruction(state)) {
       changed = waiting.elapsed();
-    } else if (state != "created" || TextAt(instance, "power_state") != "on") {
+    } else if (state != InstanceState::kCreated || FromName<PowerState>(power) != PowerState::kOn) {
       const std::string why = TextAt(instance, "error_message");
-      return Fail(Code::kConflict, "{} is {}{}{}", name,
-                  state == "created" ? TextAt(instance, "power_state") : "in state " + state,
-                  why.empty() ? "" : ": ", why);
+      return Fail(
+          Code::kConflict, "{} is {}{}{}", name,
+          state == InstanceState::kCreated ? power : fmt::format("in state {}", ToString(state)),
+          why.empty() ? "" : ": ", why);
     } else if (is_up(console)) {
       return console;
     } else {
@@ -176,7 +179,7 @@ Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, const Ta
   session->check_ = std::move(check);
   session->trusts_first_ = target.facts.host_keys.empty();
   session->port_ = TRY(LocalPort::Listen(client, target.uuid, "tcp/22", 0,
-                                         std::bind_front(&Reason::Set, &session->broken_)));
+                                         std::bind_front(&FirstCause::Set, &session->broken_)));
   const std::string known_hosts = ProcPath(session->known_hosts_);
   if (!(std::ofstream(known_hosts) << KnownHosts(target.uuid, target.facts)))
     return FailErrno("write", known_hosts);

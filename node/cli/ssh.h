@@ -70,7 +70,7 @@ class SshSession {
   std::vector<std::string> words_;
   std::function<Result<void>()> check_;  ///< an error ends a command
   bool trusts_first_ = false;
-  Reason broken_;
+  FirstCause broken_;
   std::unique_ptr<LocalPort> port_;
 };
 

@@ -116,9 +116,9 @@ bool CopyOutput(int socket) {
 Result<void> UseStandardStreams(std::unique_ptr<ByteStream> stream, EscapeFilter* escape) {
   auto [far, near] = TRY(MakeSocketPair());
   ::fcntl(near.get(), F_SETFL, 0);  // These two loops may wait.
-  const auto reason = std::make_shared<Reason>();
+  const auto reason = std::make_shared<FirstCause>();
   Tunnels tunnels;
-  tunnels.Add(std::make_unique<LocalEnd>(std::move(far), std::bind_front(&Reason::Set, reason)),
+  tunnels.Add(std::make_unique<LocalEnd>(std::move(far), std::bind_front(&FirstCause::Set, reason)),
               std::move(stream));
   const FileDescriptor stop(::eventfd(0, EFD_CLOEXEC));
   std::thread input([&, socket = near.get()] {

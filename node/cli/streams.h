@@ -23,7 +23,7 @@ namespace sf::cli {
 std::vector<Verb> StreamVerbs();
 
 /// Why a stream has ended; empty after a regular end.
-class Reason {
+class FirstCause {
  public:
   void Set(std::string_view why) {
     const std::lock_guard lock(mutex_);

@@ -93,7 +93,7 @@ class Apply(ApplyTest):
         lab["networks"][0]["netblock"] = "10.9.0.0/24"
         del lab["instances"][1]
         self.assertEqual(["replace network front: netblock", "replace instance any: network", "delete instance fixed",
-                          "replace group web: network"], self.apply(lab, "--yes"))
+                          "change group web: instance"], self.apply(lab, "--yes"))
         self.assertEqual(NOTHING, self.apply(lab))
         self.apply(lab, "--delete", "--yes")
         self.assertEqual(({"stranger": stranger}, []), (self.uuids(), self.client.call("GET", "/networks")))
@@ -112,7 +112,7 @@ class Apply(ApplyTest):
                 ("\tdisk: []", "8:1: "),
                 ("  disk: &x [*x]", "too deep"),
                 ("  disk: [{base: 'label:none'}]", "label"),
-                (disk + "  network: [{network_uuid: back}]", "9:3: there is no network back"),
+                (disk + "  network: [{network_uuid: back}]", "9:14: network back not found"),
                 (disk + "  network: [{network_uuid: front, model: x}]", "9:35: network[0].model"),
                 (disk + "  network: [{network_uuid: front, address: 10.7.0.5}]", "9:35: 10.7.0.5 is no address"),
                 (disk + "  metadata: {a: \xe4}", "9: this line is not UTF-8")):
@@ -123,6 +123,37 @@ class Apply(ApplyTest):
         theirs = {"name": "x", "networks": [{"name": "theirs", "netblock": "10.8.2.0/24"}]}
         self.assertIn("was not made by this file", self.fails(USAGE, "apply", self.save(theirs)))
         self.assertEqual(["theirs"], [one["name"] for one in self.client.call("GET", "/networks")])
+
+    def test_nothing_is_deleted_for_a_change_that_cannot_work(self):
+        lab = {"name": "lab", "networks": [{"name": "front", "netblock": "10.8.0.0/24"}], "instances": [
+            {**IN_FRONT, "name": "one", "ports": [{"port": 80}], "delete_after": "2h"},
+            {**BLANK, "name": "two", "network": [{"network_uuid": "front", "address": "10.8.0.9"}]}]}
+        self.apply(lab)
+        self.client.call("POST", "/instances", {**BLANK, "name": "stranger",
+                                                "network": [{"network_uuid": "front", "address": "10.8.0.77"}]})
+        before = self.uuids()
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 4})
+        for one, two, network, cause in (
+                ({"cpus": 2}, {"cpus": 2}, {}, "limit for cpus"),
+                ({"memory": "9000G"}, {}, {}, "no node has room"),
+                ({"disk": [{"base": self.empty + "-missing"}]}, {}, {}, "404"),
+                ({"network": lab["instances"][1]["network"]}, {}, {}, "10.8.0.9 in front is given twice"),
+                ({"network": [{"network_uuid": "front", "address": "10.8.0.77"}]}, {}, {}, "10.8.0.77 is in use"),
+                ({"ports": [{"port": 70000}]}, {}, {}, "must be from 1 to 65535"),
+                ({}, {}, {"provide_nat": False}, "with NAT")):
+            changed = {"name": "lab", "networks": [{**lab["networks"][0], **network}],
+                       "instances": [{**lab["instances"][0], **one}, {**lab["instances"][1], **two}]}
+            for flag in ("--dry-run", "--yes"):
+                with self.subTest(cause, flag=flag):
+                    done = self.run_sf("apply", self.save(changed), flag)
+                    self.assertEqual((True, ""), (done.returncode != 0, done.stdout), done)
+                    self.assertIn(cause, done.stderr)
+
+        # The second instance comes first now, and needs the port that the other one gives up.
+        lab["instances"] = [{**lab["instances"][1], "ports": [{"port": 80}]},
+                            {**IN_FRONT, "name": "one", "disk": [{"size": 1, "type": "disk", "bus": "virtio"}]}]
+        self.assertEqual(["change instance two: ports", "change instance one: delete_after, ports"], self.apply(lab))
+        self.assertEqual((before, None), (self.uuids(), self.client.show("one")["delete_at"]))
 
     @slow
     def test_200_unchanged_instances(self):

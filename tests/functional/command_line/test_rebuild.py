@@ -3,7 +3,7 @@
 import json
 
 from support import disk_images
-from support.cluster import slow
+from support.cluster import slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED
 
@@ -50,7 +50,8 @@ class Rebuild(RunTest):
             self.assertEqual(old[field], new[field])
         for field in ("uuid", "ipv4", "macaddr", "floating", "open_ports", "published"):
             self.assertEqual(old["interfaces"][0][field], new["interfaces"][0][field])
-        self.assertEqual([], self.node.leftovers(old["uuid"]) + list((self.node.storage / "lost-found").glob("*-*")))
+        wait_for(lambda: not self.node.leftovers(old["uuid"]), 30, "the old disks are gone")
+        self.assertEqual([], list((self.node.storage / "lost-found").glob("*-*")))
 
     @slow
     def test_ssh_waits_for_the_boot_and_finds_fresh_disks(self):

@@ -101,15 +101,9 @@ TEST_CASE("Verb: networks are in the order --floated, --network, --networkspec")
       Instance({{"network", {"front@10.0.0.20"}},
                 {"floated", {"back"}},
                 {"networkspec", {"network_uuid=dmz,float=True,model=e1000"}}})["network"];
-  CHECK(
-      networks ==
-      json{
-          {{"network_uuid", "back"}, {"macaddress", nullptr}, {"model", "virtio"}, {"float", true}},
-          {{"network_uuid", "front"},
-           {"macaddress", nullptr},
-           {"model", "virtio"},
-           {"address", "10.0.0.20"}},
-          {{"network_uuid", "dmz"}, {"float", true}, {"model", "e1000"}}});
+  CHECK(networks == json{{{"network_uuid", "back"}, {"float", true}},
+                         {{"network_uuid", "front"}, {"address", "10.0.0.20"}},
+                         {{"network_uuid", "dmz"}, {"float", true}, {"model", "e1000"}}});
 }
 
 TEST_CASE("Verb: the address in a network may follow a colon") {
@@ -137,11 +131,12 @@ TEST_CASE("Verb: the other flags of `instance create`") {
   CHECK(body["side_channels"] == json{"one", "two"});
   CHECK(body["placed_on"] == "n2");
   CHECK(body["uefi"] == true);
-  CHECK(body["secure_boot"] == false);
+  CHECK_FALSE(body.contains("secure_boot"));
 
+  // The node has the defaults.
   const json plain = Instance({});
   CHECK(plain["user_data"].is_null());
-  CHECK(plain["video"] == json{{"model", "cirrus"}, {"memory", 16384}});
+  CHECK_FALSE(plain.contains("video"));
   CHECK_FALSE(plain.contains("side_channels"));
   CHECK_FALSE(plain.contains("placed_on"));
   CHECK_THAT(InstanceError({{"disk", {"1"}}, {"sshkey", {"/none"}}}),

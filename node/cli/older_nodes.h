@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "node/base/result.h"
+
+// All that sf does in the place of a node of release 0.2.0 or before.
+namespace sf::cli {
+
+class ApiClient;
+
+/// The reason for an error that has none. This is the only place where sf reads a node's English.
+Reason ReasonOfOlderNode(int status, std::string_view message);
+
+/// Makes the network kDefaultNetwork in `name_space` unless it is there, or the node will do it.
+Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string& name_space);
+
+}  // namespace sf::cli

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/lab_plan.h"
+
+#include <string>
+#include <vector>
+
+#include "node/cli/older_nodes.h"
+#include "node/types/codec.h"
+#include "tests/catch.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+LabObjects PresentLab() {
+  return {.networks = ReadAnswer<std::vector<NetworkView>>(json::parse(R"([
+              {"uuid": "n1", "name": "front", "metadata": {"sf-apply": "lab"}}])"))
+                          .value(),
+          .instances = ReadAnswer<std::vector<InstanceView>>(json::parse(R"([
+              {"uuid": "i1", "name": "kept", "metadata": {"sf-apply": "lab"}},
+              {"uuid": "i2", "name": "dropped", "metadata": {"sf-apply": "lab"}},
+              {"uuid": "i3", "name": "theirs", "interfaces": [{"network_uuid": "n1"}]},
+              {"uuid": "i4", "name": "web-1", "group_uuid": "g1", "metadata": {"sf-apply": "lab"}}])"))
+                           .value(),
+          .groups = {}};
+}
+
+Document LabFile() {
+  return {.path = "lab.yaml",
+          .root = json::parse(R"({"name": "lab", "networks": [{"name": "front"}], "instances": [
+      {"name": "kept"}, {"name": "theirs"}, {"name": "new", "network": [{"network_uuid": "front", "address": "10.0.0.5"}]}]})")};
+}
+
+}  // namespace
+
+TEST_CASE("StepsFor: only the file's own objects are deleted, and fixed addresses come first") {
+  std::vector<std::string> steps;
+  for (const LabStep& one : StepsFor(LabFile(), PresentLab(), "team")) {
+    const json owner = one.deletes() ? json("deleted")
+                                     : OwnerIn(one.step.request.value("metadata", json::object()));
+    steps.push_back(fmt::format("{} {} {}", one.name, one.step.uuid.value_or("-"), owner.dump()));
+  }
+  CHECK(steps == std::vector<std::string>{R"(dropped i2 "deleted")", R"(front n1 "lab")",
+                                          R"(new - "lab")", R"(kept i1 "lab")", "theirs i3 null"});
+}
+
+TEST_CASE("PlanLab: the lines follow the file, and objects of others are never changed") {
+  auto steps = StepsFor(LabFile(), PresentLab(), "team");
+  REQUIRE(steps.size() == 5);
+  steps[0].change = {{.verdict = ChangeVerdict::kDelete, .loses_disks = true}};
+  steps[2].change = {{.verdict = ChangeVerdict::kCreate}};
+  steps[3].change = {{.verdict = ChangeVerdict::kInPlace, .differences = {{"ports", 1, 2, true}}}};
+  const Plan plan = PlanLab(LabFile(), PresentLab(), steps).value();
+  CHECK(plan.lines == std::vector<std::string>{"change instance kept: ports", "create instance new",
+                                               "delete instance dropped"});
+  CHECK(plan.loses_disks);
+
+  SECTION("an instance of others differs") {
+    steps[4].change = steps[3].change;
+    CHECK_THAT(PlanLab(LabFile(), PresentLab(), steps).error().message,
+               Catch::Contains("theirs exists, differs in ports"));
+  }
+  SECTION("others use a network that would be replaced") {
+    steps[1].change = {{.verdict = ChangeVerdict::kReplace, .uuid = "n1"}};
+    CHECK_THAT(PlanLab(LabFile(), PresentLab(), steps).error().message,
+               Catch::Contains("of others use it: theirs"));
+  }
+}
+
+TEST_CASE("ReasonOfOlderNode: knows the messages of release 0.2.0") {
+  CHECK(ReasonOfOlderNode(400, "the agent in instance 1 is not ready") == Reason::kAgentNotReady);
+  CHECK(ReasonOfOlderNode(406, "instance 1 is error: no room") == Reason::kInError);
+  CHECK(ReasonOfOlderNode(406, "instance 1 is creating") == Reason::kNotReady);
+  CHECK(ReasonOfOlderNode(503, "no instance of group ci is ready to be taken") ==
+        Reason::kNoMemberReady);
+  CHECK(ReasonOfOlderNode(507, "no node has room") == Reason::kNoRoom);
+}
+
+}  // namespace sf::cli
