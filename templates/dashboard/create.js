@@ -51,10 +51,11 @@ function imagesOf(artifacts) {
   });
 }
 
-/** The networks of a namespace. If it has any, the first one is chosen. */
+/** The networks of a namespace. The first one is chosen. If there is none, the node makes the network "default". */
 function networkOptions(networks, namespace) {
-  return [...networks.filter((one) => one.namespace === namespace)
-    .map((one) => h("option", { value: one.uuid }, `${one.name} (${one.netblock})`)),
+  const own = networks.filter((one) => one.namespace === namespace);
+  return [...own.map((one) => h("option", { value: one.uuid }, `${one.name} (${one.netblock})`)),
+    ...own.length ? [] : [h("option", { value: "default" }, "default (will be made)")],
     h("option", { value: "" }, "none: only its console reaches it")];
 }
 
@@ -103,9 +104,11 @@ function bodyOf(form) {
   });
   const nic = { network_uuid: value("network"), float: form.elements.float.checked };
   if (value("address")) nic.address = value("address");
+  // The node sizes a first disk that is only an image.
+  const image = disk[0].base && !disk[0].size ? disk.shift().base : null;
   return {
-    name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), disk,
-    namespace: form.elements.namespace?.value, spare_disk: disk[0].size ? null : 8,
+    name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), image, disk,
+    namespace: form.elements.namespace?.value,
     network: nic.network_uuid ? [nic] : [], ssh_key: value("ssh_key") || null,
     user_data: value("user_data") ? base64(form.elements.user_data.value) : null,
   };
