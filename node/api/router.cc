@@ -160,7 +160,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
     json body = TRY(ParseBody(raw ? std::string_view() : request.body));
     if (route.method == "GET") body = WithQuery(request.query, body);
     Call call{request, std::move(caller), *std::move(names), std::move(body), {}};
-    if (!raw) CheckFieldNames(fields, call);
+    if (!raw) TRY(CheckFieldNames(fields, call));
     const bool uses_rows = route.access != Access::kPublic && !raw;
     const bool reads = route.method == "GET" || route.form == Form::kRead;
     if (uses_rows && reads) call.rows = rows_.Read();

@@ -5,6 +5,7 @@
 
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
+#include "node/types/error.h"
 
 namespace sf::api {
 namespace {
@@ -53,9 +54,25 @@ void WarnOfUnknown(const json& known, const json& given, const std::string& wher
   }
 }
 
+/// Whoever asks for a dry run must never get the real thing.
+Result<void> CheckDryRun(const json& known, const Call& call) {
+  const auto is_dry_run = [](const std::string& name) { return LettersOf(name) == "dryrun"; };
+  for (const auto& [name, value] : call.request.query) {
+    if (is_dry_run(name) && value != "false")
+      return WrongField("dry_run", "is in the query; send it in the body");
+  }
+  if (known.contains("dry_run")) return {};
+  for (const auto& [name, value] : call.body.items()) {
+    if (is_dry_run(name) && !value.is_null() && value != false)
+      return WrongField("dry_run", "is not a field of this call; POST /dry-run tries more calls");
+  }
+  return {};
+}
+
 }  // namespace
 
-void CheckFieldNames(const json& known, Call& call) {
+Result<void> CheckFieldNames(const json& known, Call& call) {
+  if (call.request.method != "GET") TRY(CheckDryRun(known, call));
   for (const char* const field : {"read_only", "dry_run"}) {
     if (known.contains(field)) Respell(field, call.body);
   }
@@ -63,6 +80,7 @@ void CheckFieldNames(const json& known, Call& call) {
   if (call.request.method != "GET" && !call.request.query.empty()) {
     call.warnings.emplace_back("the query has no effect: send its fields in the body");
   }
+  return {};
 }
 
 std::string ToWarningHeader(const std::vector<std::string>& warnings) {
