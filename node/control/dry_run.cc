@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "node/control/group_members.h"
 #include "node/control/groups.h"
 #include "node/control/instance_change.h"
 #include "node/control/instance_create.h"
@@ -60,15 +61,38 @@ Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
 }
 
+/// A group makes its members later. Plain instances stand in for those that it gains, so that room,
+/// limits and addresses are checked now.
+Result<void> TryNewMembers(Context& context, const Group& group, std::int64_t former_keep) {
+  for (std::int64_t number = former_keep + 1; number <= group.keep; ++number) {
+    Instance member = TRY(DescribeMember(context, group, number));
+    member.member = {};
+    const auto placement = Rank(context, member);
+    const auto made = placement ? context.store.instances.Create(member, *placement)
+                                : Result<Instance>(tl::unexpected(placement.error()));
+    if (!made) return InField("keep", tl::unexpected(made.error()));
+  }
+  return {};
+}
+
 Result<ChangeView> TryGroupStep(Context& context, const Request& request, const DryRunStep& step) {
   if (!step.uuid) {
-    TRY(CreateGroup(context, request));
+    TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+      return TryNewMembers(within, TRY(CreateGroup(within, request)), 0);
+    }));
     return ChangeView{.verdict = ChangeVerdict::kCreate};
   }
   const auto found = context.store.groups.Find(GroupId(*step.uuid));
   const Group group =
       TRY(Owned(request.caller, step, found, found ? found->name_space : NamespaceId()));
-  if (!step.request.is_null()) return ChangeGroup(context, request, group);
+  if (!step.request.is_null()) {
+    return Together<ChangeView>(
+        context, store::Finish::kCommit, [&](Context& within) -> Result<ChangeView> {
+          ChangeView change = TRY(ChangeGroup(within, request, group));
+          TRY(TryNewMembers(within, TRY(within.store.groups.Find(group.uuid)), group.keep));
+          return change;
+        });
+  }
   for (const Instance& member : TRY(DeleteGroup(context, group)))
     TRY(context.store.instances.Deleted(member.uuid));
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
