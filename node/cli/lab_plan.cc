@@ -120,9 +120,11 @@ Result<void> CheckConcernsNoOthers(const Document& file, const LabObjects& prese
   auto fields = FieldsOf(step.change);
   fields.erase("state");
   if (step.is_foreign && !fields.empty()) {
-    return file.Mistake(step.at,
-                        fmt::format("{} {} exists, differs in {}, and was not made by this file",
-                                    ToString(step.step.kind), step.name, fmt::join(fields, ", ")));
+    return file.Mistake(
+        step.at, fmt::format("{0} {1} exists, differs in {2}, and was not made by this file; to "
+                             "hand it over, run: sf {0} set-metadata {1} {3} {4}",
+                             ToString(step.step.kind), step.name, fmt::join(fields, ", "), kOwner,
+                             TextAt(file.root, "name")));
   }
   if (step.step.kind != ObjectKind::kNetwork || step.change.verdict != ChangeVerdict::kReplace)
     return {};

@@ -108,7 +108,7 @@ Result<void> AdmitMember(Context& context, const Request& request,
 
 /// Gives `group` the settings, the members' request and the ports of a whole request.
 Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
-  TRY(CheckAllMetadata(asked.metadata));
+  TRY(CheckAllMetadata(asked.metadata, CheckMetadata));
   group.keep = asked.keep;
   group.surge = asked.surge;
   group.metadata = asked.metadata;
@@ -265,7 +265,10 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
       return Fail(Code::kNotReady, "group {} was changed at the same time; try again", group.name);
     group.keep = wanted.keep;
     group.surge = wanted.surge;
-    if (wanted.ready != is.ready) TRY(SetHealthCheck(wanted.ready, group));
+    if (wanted.ready != is.ready) {
+      group.ready = wanted.ready;
+      group.ready_by = wanted.ready_by;
+    }
     if (has_new_request) group.wanted = wanted.wanted;
     return {};
   };
@@ -343,6 +346,10 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
   const auto asked =
       TRY(ReadRequest<GroupCreate>(TRY(InNamespace(request.body, group.name_space))));
   Group wanted = group;
+  if (group.ready_by == "owner") {  // Only a health check that the cluster has chosen is kept.
+    wanted.ready = kReadyWhenCreated;
+    wanted.ready_by = "";
+  }
   TRY(ReadWholeGroup(asked, wanted));
   const Instance member = TRY(CheckGroup(wanted, request.body));
   if (asked.name != group.name) return WrongField("name", "cannot be changed");

@@ -169,7 +169,6 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     TRY(ResolveBases(context, request.caller, wanted, &instance));
     differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
   }
-  NoteDifference(differences, {"name", is.spec.name, wanted.spec.name, false});
   if (is.state == InstanceState::kError)
     differences.push_back({"state", ToString(is.state), ToString(InstanceState::kCreated), false});
 
@@ -220,6 +219,7 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
   const auto done = [&]() -> Result<void> {
     const Instance wanted = TRY(ParseInstanceRequest(
         TRY(InNamespace(request.body, instance.spec.name_space)), request.caller));
+    if (wanted.spec.name != instance.spec.name) return WrongField("name", "cannot be changed");
     return WithDefaultNetwork(context, request.caller, wanted.spec,
                               [&](Context& within) -> Result<void> {
                                 change = TRY(ChangeTo(within, request, instance, wanted));

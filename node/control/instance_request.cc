@@ -141,7 +141,7 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   }
   TRY(CheckHasSize(long_form));
   TRY(CheckSettings(request));
-  TRY(CheckAllMetadata(request.metadata));
+  TRY(CheckAllMetadata(request.metadata, CheckInstanceMetadata));
 
   Instance instance;
   InstanceSpec& spec = instance.spec;

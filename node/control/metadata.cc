@@ -62,10 +62,10 @@ Result<void> CheckInstanceMetadata(const std::string& key, const json& value) {
   return {};
 }
 
-Result<void> CheckAllMetadata(const json& metadata) {
+Result<void> CheckAllMetadata(const json& metadata, decltype(&CheckMetadata) check) {
   for (const auto& entry : metadata.items()) {
-    const auto checked = CheckInstanceMetadata(entry.key(), entry.value());
-    if (!checked) return InField("metadata", tl::unexpected(checked.error()));
+    const auto checked = check(entry.key(), entry.value());
+    if (!checked) return InField("metadata." + entry.key(), tl::unexpected(checked.error()));
   }
   return {};
 }

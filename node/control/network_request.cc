@@ -85,7 +85,7 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   if (!network.reach.empty() && !network.provide_nat) {
     return WrongField("reach", "needs provide_nat: without NAT, guests reach nothing outside");
   }
-  TRY(CheckAllMetadata(request.metadata));
+  TRY(CheckAllMetadata(request.metadata, CheckMetadata));
   network.metadata = request.metadata;
   return network;
 }

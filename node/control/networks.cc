@@ -28,10 +28,10 @@ void Prefer(std::vector<Network>& found, const Fits& fits) {
 
 /// The words of a name as people see them, without odd spaces and invisible characters.
 std::vector<std::string> Appearance(std::string name) {
-  static const std::regex kInvisible("\u00ad|\u200b|\u200c|\u200d|\u200e|\u200f|\u2060|\ufeff");
-  static const std::regex kSpace("\u00a0|\u2002|\u2003|\u2007|\u2009|\u202f|\u3000");
+  static const std::regex invisible("\u00ad|\u200b|\u200c|\u200d|\u200e|\u200f|\u2060|\ufeff");
+  static const std::regex odd_space("\u00a0|\u2002|\u2003|\u2007|\u2009|\u202f|\u3000");
   if (std::ranges::any_of(name, [](unsigned char c) { return c > 127; })) {
-    name = std::regex_replace(std::regex_replace(name, kInvisible, ""), kSpace, " ");
+    name = std::regex_replace(std::regex_replace(name, invisible, ""), odd_space, " ");
   }
   std::istringstream words(name);
   return {std::istream_iterator<std::string>(words), {}};
@@ -91,7 +91,6 @@ std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted
   NoteDifference(differences, {"any_address", is.any_address, wanted.any_address, false});
   NoteDifference(differences, {"dns", records(is), records(wanted), true});
   NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
-  NoteDifference(differences, {"name", is.name, wanted.name, false});
   NoteDifference(differences,
                  {"netblock", ToString(is.netblock), ToString(wanted.netblock), false});
   NoteDifference(differences, {"provide_dhcp", is.provide_dhcp, wanted.provide_dhcp, false});
@@ -181,7 +180,8 @@ Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec) {
     const Network network = TRY(context.store.networks.Find(spec.interfaces[i].network));
     if (network.state == NetworkState::kCreated) continue;
     return InField(fmt::format("network[{}].network_uuid", i),
-                   Fail(Code::kConflict, "network {} is being deleted", network.name));
+                   Fail(Code::kConflict, "network {} is to be deleted, so no instance can use it",
+                        network.name));
   }
   return {};
 }
@@ -219,6 +219,7 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
     return Fail(Code::kConflict, "network {} is {}", network.uuid, ToString(network.state));
   Network wanted =
       TRY(ParseNetworkRequest(TRY(InNamespace(request.body, network.name_space)), request.caller));
+  if (wanted.name != network.name) return WrongField("name", "cannot be changed");
   if (wanted.netblock == Netblock()) wanted.netblock = network.netblock;
   ChangeView change = VerdictOn(network.uuid.value, CompareNetworks(network, wanted));
   if (change.verdict == ChangeVerdict::kUnchanged) return change;

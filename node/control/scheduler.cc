@@ -207,9 +207,12 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
   const Affinity affinity(wanted.metadata);
   std::vector<Candidate> candidates = Candidates(wanted, affinity, picture);
   if (const auto& node = wanted.spec.placed_on) {
-    if (candidates.empty()) return Fail(Code::kNotFound, "node {} not found", *node);
+    if (candidates.empty())
+      return InField("placed_on", Fail(Code::kNotFound, "node {} not found", *node));
     if (const std::string down = kFilters[0].objection(wanted, candidates[0]); !down.empty()) {
-      return Fail(Code::kNotFound, "node {} not found among those that are up: it {}", *node, down);
+      return InField(
+          "placed_on",
+          Fail(Code::kNotFound, "node {} not found among those that are up: it {}", *node, down));
     }
     if (candidates[0].node->drained) {
       return Fail(Code::kConflict, "node {} is drained: it takes no new instances", *node);

@@ -31,6 +31,11 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
   if (wanted.empty()) return FirstFree(session, network);
   const Netblock& block = network.netblock;
   const auto address = IpAddress::Parse(wanted);
+  if (address && !block.Contains(*address)) {
+    return Fail(Code::kInvalid,
+                "{} cannot be given to an instance in {}, network {}: it is outside that block",
+                wanted, ToString(block), network.uuid);
+  }
   if (!address || !block.IsForInstances(*address)) {
     return Fail(Code::kInvalid,
                 "{:.40} cannot be given to an instance in {}, network {}: the first two addresses "

@@ -77,8 +77,8 @@ void ListApiFields(GroupCreate& request, auto field) {
   ListApiFields(static_cast<GroupSettings&>(request), field);
   field("namespace", request.name_space, {.about = "Default: your own"});
   field("ready", request.ready,
-        {.about =
-             "The health check: created, agent or tcp/PORT. Default: as it is, or else created"});
+        {.about = "The health check: created, agent or tcp/PORT. Default: created, or a port that "
+                  "answers"});
   field("ports", request.ports, {.about = "To publish", .most_entries = kMaxPorts});
 }
 

@@ -12,6 +12,9 @@ using nlohmann::json;
 
 Result<json> InLongForm(json request) {
   const auto image = TRY(Fields(request).NonEmpty("image"));
+  if (!image && request.contains("image") && request["image"].is_string() &&
+      !request.contains("disk"))
+    return WrongField("image", "is empty");
   request.erase("image");
   if (!image) return request;
 

@@ -202,3 +202,40 @@ class Changes(ThreeNodes):
         self.admin.call("POST", "/auth/namespaces", {"namespace": "stranger", "key_name": "k", "key": "secret"})
         self.nodes[0].client("stranger", "secret").refused(404, "POST", "/dry-run", {"steps": steps[2:]})
         self.assertEqual(([old], []), (self.client.call("GET", "/instances"), self.client.call("GET", "/networks")))
+
+    def test_whoever_asks_for_a_dry_run_never_gets_the_real_call(self):
+        box = self.create(BOX)
+        for method, path, body in (("POST", "/instances/box/rebuild?dry_run=true", {}),
+                                   ("PUT", "/instances/box?dry-run=1", {**BOX, "metadata": {"a": "b"}}),
+                                   ("DELETE", "/instances/box", {"dry_run": True}),
+                                   ("POST", "/networks", {**FRONT, "dryRun": True})):
+            with self.subTest(path):
+                self.assertEqual((400, "invalid", "dry_run"), self.refusal(self.client.request(method, path, body)))
+        now = self.client.show("box")
+        self.assertEqual((box["uuid"], "created", {}), (now["uuid"], now["state"], now["metadata"]))
+        self.assertEqual([], self.client.call("GET", "/networks"))
+
+    def test_a_refusal_names_the_field(self):
+        self.create(BOX)
+        # Only for an instance is tags a list.
+        self.client.call("POST", "/networks", {**FRONT, "metadata": {"tags": "text"}})
+        for method, path, body, expected in (
+                ("POST", "/instances", {**BOX, "metadata": {"tags": "text"}}, (400, "invalid", "metadata.tags")),
+                ("PUT", "/instances/box", {**BOX, "name": "other", "replace": True}, (400, "invalid", "name")),
+                ("PUT", "/networks/front", {**FRONT, "name": "other", "replace": True}, (400, "invalid", "name")),
+                ("POST", "/instances", {**BOX, "placed_on": "nowhere"}, (404, "not_found", "placed_on")),
+                ("POST", "/instances", {"name": "a", "image": ""}, (400, "invalid", "image"))):
+            with self.subTest(body):
+                self.assertEqual(expected, self.refusal(self.client.request(method, path, body)))
+
+    def test_the_members_of_a_group_must_fit_and_its_health_check_has_a_default(self):
+        group = {"name": "web", "keep": 0, "instance": {**BOX, "name": None}}
+        self.admin.call("PUT", f"/auth/namespaces/{self.namespace}/limits", {"cpus": 2})
+        steps = [{"kind": "group", "request": {**group, "keep": 2}}]
+        self.assertEqual("create", self.client.call("POST", "/dry-run", {"steps": steps})[0]["verdict"])
+        made = self.client.call("POST", "/groups", {**group, "ready": "agent"})
+        steps = [{"kind": "group", "uuid": made["uuid"], "request": {**group, "keep": 3}}]
+        self.assertEqual((507, "quota_exceeded", "steps[0].request.keep"),
+                         self.refusal(self.client.request("POST", "/dry-run", {"steps": steps})))
+        self.assertEqual(("in_place", ["ready"]), self.verdict(group, "/groups/web"))
+        self.assertEqual("created", self.client.call("GET", "/groups/web")["ready"])
