@@ -158,9 +158,10 @@ class LocalSocket(ThreeNodes):
         for name in ("local_api.json", "api.sock"):
             path = self.first.storage / name
             hidden = path.rename(path.with_name("hidden"))
-            members = self.members(self.first)
+            done = self.first.tool("members", "--json")
             hidden.rename(path)
-            self.assertEqual(2, len(members), f"without {name}")
+            self.assertEqual(0, done.returncode, f"without {name}: {done}")
+            self.assertEqual(2, len(json.loads(done.stdout)), f"without {name}")
 
 
 class ExpiredCertificate(unittest.TestCase):

@@ -37,8 +37,10 @@ class World(dict):
 
     def __init__(self, get):
         # Groups come first, so that the instances include all of their members.
-        for kind in ("groups", "instances", "networks", "artifacts", "auth/namespaces", "nodes"):
+        for kind in ("groups", "instances", "networks", "artifacts", "auth/namespaces"):
             self[kind] = {one.setdefault("uuid", one.get("name")): one for one in get(f"/{kind}")}
+        # Nodes have a UUID too, but all other objects and calls name them.
+        self["nodes"] = {one["name"]: {**one, "uuid": one["name"]} for one in get("/nodes")}
         self.time = time.time()
         self["interfaces"] = {nic["uuid"]: {**nic, "namespace": one["namespace"]}
                               for one in self["instances"].values() for nic in one["interfaces"]}
