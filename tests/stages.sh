@@ -187,6 +187,9 @@ stage_upgrade() {
   tests/guests/tiny
   tests/package/line build/"$preset"/shakenfist_*.deb
   tests/package/line build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)"
+  build "$preset" functional_programs
+  rm -rf build/released && dpkg-deb -x "$(tests/package/of 11c2b25)" build/released
+  SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
   if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi
 }
 
