@@ -55,7 +55,8 @@ class InBrowser:
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.browser = Browser(cls.bed, "h1")
+        # Chromium drops its requests when a link of its host comes or goes, as links do on a node.
+        cls.browser = Browser(cls.bed, "infra")
         cls.addClassCleanup(cls.browser.close)
 
     def setUp(self):
