@@ -19,6 +19,7 @@ from support.cluster import SF, Node, cluster, wait_for
 RELEASED = pathlib.Path(__file__).parent / "released"
 RECORD = os.environ.get("SF_RECORD")
 FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "images/*.json", "images/urls/*.json")
+LOST_FOUND_SCHEMA = 25
 NAMED = r"#/components/schemas/(\w+)"
 VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns")
 
@@ -113,7 +114,9 @@ class Released(unittest.TestCase):
             sidecar.with_suffix(".qcow2").write_bytes(disk_images.qcow2())
         done = node.tool("restore", f"{node.options['STORAGE_PATH']}/backup")
         self.assertEqual(0, done.returncode, done)
-        self.assertIn("older release", done.stderr)
+        # Only a release without lost-found would delete the disks of instances that are newer than the backup.
+        head = json.loads(release["files"]["backup"].partition("\n")[0])
+        self.assertEqual(head["schema"] < LOST_FOUND_SCHEMA, "older release" in done.stderr, done.stderr)
         for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):  # picture.json, then the rows
             if node.running():
                 node.kill()
@@ -122,7 +125,8 @@ class Released(unittest.TestCase):
             self.assert_has(release["views"], views, source)
         wait_for(lambda: node.figure("image_cache_images") == 1, 10, "the cached image is known")
         total = int(re.search(r"MemTotal: +(\d+)", pathlib.Path("/proc/meminfo").read_text())[1]) // 1024
-        self.assertEqual(int((total - 1024) * 1.5), node.figure("limit_memory_bytes") // 2**20)
+        ratio = 1.5 if head["release"].startswith("0.1.") else 1  # A cluster keeps the default of its first release.
+        self.assertEqual(int((total - 1024) * ratio), node.figure("limit_memory_bytes") // 2**20)
         node.client().delete(self.add_instance(node.client(), "new"))  # Some metrics appear only then.
         now = surface_of(node)
         gone = [f"{name}: {word}" for name, words in release["surface"].items() for word in ("", *words.split())
