@@ -9,17 +9,17 @@ stage_table() {
   cat <<'TABLE'
 format        0   0  -      program:clang-format
 tidy          0   0  -      program:/usr/bin/python3
-build         0  12  -      compiler
+build         0   7  -      compiler
 unit          1   1  pure   compiler program:qemu-img program:isoinfo
 sim           1   1  pure   compiler
 host          2   2  hosts  hosts compiler
 package       3   3  hosts  hosts compiler
-functional   20  20  hosts  hosts compiler
+functional   10  10  hosts  hosts compiler
 quickstart    1   4  -      hosts
 lint          8   8  -      apt packages:lint compiler
 cppcheck      3   3  -      packages:lint program:cppcheck
-address       2  13  -      compiler
-release       0  10  -      compiler
+address       1   7  -      compiler
+release       0   7  -      compiler
 asan          3  20  -      compiler
 tsan          3  15  -      compiler
 fuzz          2   4  -      compiler
