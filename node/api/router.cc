@@ -57,7 +57,7 @@ std::optional<std::vector<std::string>> Match(const std::vector<std::string>& pa
   return names;
 }
 
-/// Who the events of a call name.
+/// Returns the caller as the events of this call record it.
 Actor ActorOf(const Caller& caller, const http::Request& request) {
   if (IsRoot(caller)) return {.part = caller.key_name};
   const std::string_view address = caller.via.empty() ? std::string_view(request.remote_address)

@@ -54,7 +54,7 @@ void WarnOfUnknown(const json& known, const json& given, const std::string& wher
   }
 }
 
-/// Whoever asks for a dry run must never get the real thing.
+/// Refuses a `dry_run` that the handler would ignore, because it would then make the real change.
 Result<void> CheckDryRun(const json& known, const Call& call) {
   const auto is_dry_run = [](const std::string& name) { return LettersOf(name) == "dryrun"; };
   for (const auto& [name, value] : call.request.query) {
