@@ -17,6 +17,7 @@
 #include <system_error>
 #include <vector>
 
+#include "net/nat_rules.h"
 #include "node/base/log.h"
 
 namespace sf::net {
@@ -156,6 +157,9 @@ Result<void> Egress::Look(const EgressWish& wish, bool same) {
 Result<void> Egress::Clear(const std::string& cluster_id, const WantedEgress& egress) {
   rules_.reset();
   kept_.reset();
+  Nftables nftables = TRY(Nftables::Open());
+  const std::string table = "table ip " + SourcesTable(cluster_id);
+  if (nftables.Run("list " + table)) TRY(nftables.Run("delete " + table));
   TRY(KeepForeignRules(cluster_id, false));
   return egress.nic.empty() ? Result<void>() : KeepAnswers(egress, {});
 }

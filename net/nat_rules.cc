@@ -2,6 +2,7 @@
 #include "net/nat_rules.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 
@@ -17,6 +18,15 @@ std::string RulesTable(const std::string& cluster_id) {
 
 std::string HostTable(const std::string& cluster_id) {
   return fmt::format("shakenfist_host_{:.{}}", cluster_id, kClusterIdLetters);
+}
+
+std::string SourcesTable(const std::string& cluster_id) {
+  return RulesTable(cluster_id) + "_sources";
+}
+
+std::uint32_t GroupOfWaysOut(const std::string& cluster_id) {
+  constexpr std::uint32_t kFirst = 0x10000000;  // Others use small numbers.
+  return kFirst + static_cast<std::uint32_t>(std::hash<std::string>()(cluster_id) % kFirst);
 }
 
 namespace {
@@ -134,6 +144,8 @@ Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgres
   for (const IpAddress server : shield.dns_servers) dns_servers.push_back(ToString(server));
   // Older copies of egress.nft use all of them.
   const json values = {{"table", RulesTable(cluster_id)},
+                       {"sources_table", SourcesTable(cluster_id)},
+                       {"ways_out", GroupOfWaysOut(cluster_id)},
                        {"nic", egress.nic},
                        {"floating", ToString(egress.floating)},
                        {"router", egress.router},

@@ -39,6 +39,11 @@ struct Shield {
   std::set<IpAddress> dns_servers = {};  ///< may be queried wherever they are
 };
 
+/// The table of shield.nft that stays when its process is killed.
+std::string SourcesTable(const std::string& cluster_id);
+/// The link group of the host's ends of this cluster's ways out.
+std::uint32_t GroupOfWaysOut(const std::string& cluster_id);
+
 /// The host's rules for packets that gateways send out: egress.nft, and shield.nft, which operators
 /// cannot replace.
 Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgress& egress,

@@ -86,14 +86,16 @@ Result<Link> AddPair(Netlink& host, const std::string& outer, const char* inner,
 
 /// Connects the namespace to the host, for traffic that leaves the network.
 Result<int> OpenWayOut(Netlink& host, Netlink& inside, const WantedNetwork& wanted,
-                       const std::string& alias) {
+                       const std::string& cluster_id) {
   const IpAddress self = *wanted.floating_gateway;
   const int outer = TRY(AddPair(host, WayOutName(wanted.vni), kOutside, wanted.mtu)).index;
   const int inner = TRY(inside.FindLink(kOutside)).index;
-  const Change there[] = {SetLink{.index = outer, .alias = alias}, NoLinkLocal{outer},
-                          AddAddress{.link = outer, .address = kHostEnd, .source = false},
-                          SetLink{.index = outer, .up = true},
-                          AddRoute{.to = Netblock::Of(self), .link = outer}};
+  const Change there[] = {
+      SetLink{.index = outer,
+              .alias = LegAlias(cluster_id, wanted.uuid),
+              .group = GroupOfWaysOut(cluster_id)},
+      NoLinkLocal{outer}, AddAddress{.link = outer, .address = kHostEnd, .source = false},
+      SetLink{.index = outer, .up = true}, AddRoute{.to = Netblock::Of(self), .link = outer}};
   const int eth0 = TRY(inside.FindLink(kInside)).index;
   const Change here[] = {NoLinkLocal{inner},
                          AddAddress{.link = inner, .address = self},
@@ -223,7 +225,7 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
   if (joined && !wanted.floating_gateway) joined = FinishChecksums(kInside);
   Result<int> way_out = 0;
   if (joined && wanted.floating_gateway) {
-    way_out = OpenWayOut(host.netlink, netlink, wanted, alias);
+    way_out = OpenWayOut(host.netlink, netlink, wanted, host.cluster_id);
     if (!way_out) joined = tl::unexpected(way_out.error());
   }
   if (!joined) {

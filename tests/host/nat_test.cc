@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fcntl.h>
+
 #include <fstream>
 
 #include "nat_bed.h"
@@ -231,7 +233,8 @@ TEST_CASE("Nat: a killed sf-services leaves nothing that has an effect, and the 
     CHECK_THAT(Shell("nft list tables"), Contains("shakenfist_7e57c0de"));
     host.Kill();
     CHECK(Eventually([] { return Shell("ip route").find("192.168.20") == std::string::npos; }));
-    CHECK(Shell("nft list tables").empty());
+    // This table only concerns links that are gone.
+    CHECK(Shell("nft list tables") == "table ip shakenfist_7e57c0de_sources\n");
     host.outside.Run("ip neighbour flush all");
     CHECK_FALSE(host.outside.Reaches("192.168.20.5", 1));
     CHECK_THAT(host.outside.Run("ip neighbour"), !Contains("lladdr"));
@@ -246,6 +249,30 @@ TEST_CASE("Nat: a killed sf-services leaves nothing that has an effect, and the 
     Netlink netlink = Netlink::Open().value();
     CHECK(Egress(netlink).Clear(kCluster, host.egress));
     CHECK(Shell("ip neighbour show proxy").empty());
+    CHECK(Shell("nft list tables").empty());
+  });
+}
+
+// When sf-services is killed, the kernel removes a gateway's chains one by one, while packets are
+// between them. This test holds the gateway in that moment.
+TEST_CASE("Nat: the host drops packets that a dying gateway did not translate", "[host]") {
+  InNewNamespace([] {
+    NatHost host({WithNat(5, "192.168.20.5")});
+    const auto guest = host.Guest(0, 10);
+    Shell("ip route add default via 10.99.0.2");
+    host.outside.Run(
+        "nft add table t; nft add chain t c { type filter hook input priority 0 \\; };"
+        "nft add rule t c ip saddr 10.1.0.0/24 counter");
+    REQUIRE(guest->Reaches("10.99.0.2"));
+
+    const std::string gateway = fmt::format("/proc/{}/fd/{}", host.pid(),
+                                            host.Status().networks.begin()->second.name_space);
+    const sf::FileDescriptor keeps_it(::open(gateway.c_str(), O_RDONLY | O_CLOEXEC));
+    Shell(fmt::format("nsenter --net={} nft delete table ip shakenfist", gateway));
+    host.Kill();
+    CHECK_FALSE(guest->Reaches("10.99.0.2", 1));
+    CHECK_THAT(Shell("ip -o link"), Contains("sf-out-"));
+    CHECK_THAT(host.outside.Run("nft list table t"), Contains("counter packets 0 "));
   });
 }
 
