@@ -25,6 +25,7 @@ sf_library(sf_api
   openapi/unknown_fields.cc
   routes/addresses.cc
   routes/agent_operations.cc
+  routes/apply_lock.cc
   routes/artifacts.cc
   routes/blobs.cc
   routes/dashboard.cc

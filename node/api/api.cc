@@ -17,7 +17,8 @@ RouteTable AllRoutes() {
                          nodes::AddRoutes,      uploads::AddRoutes,
                          labels::AddRoutes,     artifacts::AddRoutes,
                          blobs::AddRoutes,      dry_run::AddRoutes,
-                         events::AddRoutes,     status::AddRoutes}) {
+                         apply_lock::AddRoutes, events::AddRoutes,
+                         status::AddRoutes}) {
     add(table);
   }
   return table;

@@ -62,6 +62,9 @@ Answer AnswerWith(Context& api, const Call& call, const ArtifactId& id);
 namespace blobs {
 void AddRoutes(RouteTable& table);
 }  // namespace blobs
+namespace apply_lock {
+void AddRoutes(RouteTable& table);
+}
 namespace dry_run {
 void AddRoutes(RouteTable& table);
 }

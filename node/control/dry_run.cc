@@ -6,8 +6,10 @@
 #include <map>
 #include <set>
 #include <string>
+#include <type_traits>
 #include <utility>
 
+#include "node/control/disk_bases.h"
 #include "node/control/group_members.h"
 #include "node/control/groups.h"
 #include "node/control/instance_change.h"
@@ -25,10 +27,13 @@ constexpr std::chrono::seconds kLongestDryRun{4};
 
 /// Also kNotFound for an object of others, so that nobody learns of it.
 template <class Record>
-Result<Record> Owned(const Caller& caller, const DryRunStep& step, Result<Record> found,
-                     const NamespaceId& owner) {
+Result<Record> Owned(const Caller& caller, const DryRunStep& step, Result<Record> found) {
   if (!found && found.error().code != Code::kNotFound) return found;
-  if (found && caller.Owns(owner)) return found;
+  if constexpr (std::is_same_v<Record, Instance>) {
+    if (found && caller.Owns(found->spec.name_space)) return found;
+  } else {
+    if (found && caller.Owns(found->name_space)) return found;
+  }
   return Fail(Code::kNotFound, "{} {:.36} not found", ToString(step.kind), step.uuid.value_or(""));
 }
 
@@ -38,35 +43,44 @@ Result<ChangeView> TryNetworkStep(Context& context, const Request& request,
     TRY(CreateNetwork(context, request));
     return ChangeView{.verdict = ChangeVerdict::kCreate};
   }
-  const auto found = context.store.networks.Find(NetworkId(*step.uuid));
   const Network network =
-      TRY(Owned(request.caller, step, found, found ? found->name_space : NamespaceId()));
+      TRY(Owned(request.caller, step, context.store.networks.Find(NetworkId(*step.uuid))));
   if (!step.request.is_null()) return ChangeNetwork(context, request, network);
   TRY(context.store.networks.Delete(network.uuid, /*wait=*/true));
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid};
 }
 
+/// A real create learns of a bad image only on its node, when other steps may have deleted disks.
+Result<void> TryNewInstance(Context& context, const Request& request) {
+  const auto usable = CheckImages(context, TRY(CreateInstance(context, request)).instance);
+  if (usable) return {};
+  return tl::unexpected(InTermsOf(request.body, usable.error()));
+}
+
 Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
                                    const DryRunStep& step) {
   if (!step.uuid) {
-    TRY(CreateInstance(context, request));
+    TRY(TryNewInstance(context, request));
     return ChangeView{.verdict = ChangeVerdict::kCreate};
   }
-  const auto found = context.store.instances.Find(InstanceId(*step.uuid));
   const Instance instance =
-      TRY(Owned(request.caller, step, found, found ? found->spec.name_space : NamespaceId()));
+      TRY(Owned(request.caller, step, context.store.instances.Find(InstanceId(*step.uuid))));
   if (!step.request.is_null()) return ChangeInstance(context, request, instance);
-  TRY(DeleteInstance(context, instance));
-  TRY(context.store.instances.Deleted(instance.uuid));
+  TRY(PretendDeleted(context, instance));
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
 }
 
-/// A group makes its members later. Plain instances stand in for those that it gains, so that room,
-/// limits and addresses are checked now.
-Result<void> TryNewMembers(Context& context, const Group& group, std::int64_t former_keep) {
-  for (std::int64_t number = former_keep + 1; number <= group.keep; ++number) {
+/// A group makes its members later. Plain instances stand in for those that it gains, so that
+/// images, room, limits and addresses are checked now.
+Result<void> TryNewMembers(Context& context, const Request& request, const Group& group,
+                           std::int64_t staying) {
+  for (std::int64_t number = staying + 1; number <= group.keep; ++number) {
     Instance member = TRY(DescribeMember(context, group, number));
     member.member = {};
+    if (number == staying + 1) {
+      const auto usable = CheckImages(context, member);
+      if (!usable) return InMember(request.body, usable.error());
+    }
     const auto placement = Rank(context, member);
     const auto made = placement ? context.store.instances.Create(member, *placement)
                                 : Result<Instance>(tl::unexpected(placement.error()));
@@ -75,30 +89,36 @@ Result<void> TryNewMembers(Context& context, const Group& group, std::int64_t fo
   return {};
 }
 
+/// Also takes the steps that the group would take afterwards: it ends and makes members.
+Result<ChangeView> TryGroupChange(Context& context, const Request& request, const Group& before) {
+  ChangeView change = TRY(ChangeGroup(context, request, before));
+  if (change.verdict == ChangeVerdict::kUnchanged) return change;
+  const Group group = TRY(context.store.groups.Find(before.uuid));
+  const std::int64_t staying = ReplacesMembers(change) ? 0 : std::min(before.keep, group.keep);
+  for (const Instance& member :
+       TRY(context.store.instances.List({.group = group.uuid, .with_deleted = true}))) {
+    if (MemberNumber(group, member.spec.name) <= staying) continue;
+    if (member.state != InstanceState::kDeleted) TRY(PretendDeleted(context, member));
+    TRY(context.store.groups.Vacate(member.uuid));
+  }
+  TRY(TryNewMembers(context, request, group, staying));
+  return change;
+}
+
 Result<ChangeView> TryGroupStep(Context& context, const Request& request, const DryRunStep& step) {
   if (!step.uuid) {
-    TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
-      return TryNewMembers(within, TRY(CreateGroup(within, request)), 0);
-    }));
+    TRY(TryNewMembers(context, request, TRY(CreateGroup(context, request)), 0));
     return ChangeView{.verdict = ChangeVerdict::kCreate};
   }
-  const auto found = context.store.groups.Find(GroupId(*step.uuid));
   const Group group =
-      TRY(Owned(request.caller, step, found, found ? found->name_space : NamespaceId()));
-  if (!step.request.is_null()) {
-    return Together<ChangeView>(
-        context, store::Finish::kCommit, [&](Context& within) -> Result<ChangeView> {
-          ChangeView change = TRY(ChangeGroup(within, request, group));
-          TRY(TryNewMembers(within, TRY(within.store.groups.Find(group.uuid)), group.keep));
-          return change;
-        });
-  }
+      TRY(Owned(request.caller, step, context.store.groups.Find(GroupId(*step.uuid))));
+  if (!step.request.is_null()) return TryGroupChange(context, request, group);
   for (const Instance& member : TRY(DeleteGroup(context, group)))
-    TRY(context.store.instances.Deleted(member.uuid));
+    TRY(PretendDeleted(context, member));
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
 }
 
-/// Each of the functions that it calls changes all or nothing.
+/// A step that may be put off changes all or nothing.
 Result<ChangeView> TryStep(Context& context, const Caller& caller, const DryRunStep& step) {
   if (!step.request.is_object() && !(step.request.is_null() && step.uuid))
     return Fail(Code::kInvalid, "request is not an object");
@@ -107,8 +127,9 @@ Result<ChangeView> TryStep(Context& context, const Caller& caller, const DryRunS
   std::vector<std::string> warnings;  // The real calls will give them.
   const Request request{caller, body, warnings};
   if (step.kind == ObjectKind::kNetwork) return TryNetworkStep(context, request, step);
-  return step.kind == ObjectKind::kInstance ? TryInstanceStep(context, request, step)
-                                            : TryGroupStep(context, request, step);
+  if (step.kind == ObjectKind::kInstance) return TryInstanceStep(context, request, step);
+  return Together<ChangeView>(context, store::Finish::kCommit,
+                              [&](Context& within) { return TryGroupStep(within, request, step); });
 }
 
 bool MayWorkLater(const DryRunStep& step, const Error& error) {

@@ -8,6 +8,7 @@
 #include "node/control/disk_bases.h"
 #include "node/control/instance_create.h"
 #include "node/control/instance_request.h"
+#include "node/types/instance.h"
 
 namespace sf::control {
 namespace {
@@ -22,6 +23,12 @@ json HiddenPartsOf(const Instance& parsed, const json& request) {
 }
 
 }  // namespace
+
+tl::unexpected<Error> InMember(const json& body, Error error) {
+  error = InTermsOf(body.value("instance", json::object()), std::move(error));
+  if (!error.field.empty()) error.field = "instance." + error.field;
+  return tl::unexpected(std::move(error));
+}
 
 Result<Instance> ParseMember(const Group& group, const json& request) {
   json body = request;
@@ -60,8 +67,7 @@ Result<void> RehearseMember(Context& context, const Group& group, const Instance
   return Together(context, store::Finish::kRollBack, [&](Context& within) -> Result<void> {
     if (IsEnding(TRY(within.store.instances.Find(member.uuid)).state))
       return Fail(Code::kNotReady, "it is being deleted");
-    TRY(within.store.instances.RequestDelete(member.uuid));
-    TRY(within.store.instances.Deleted(member.uuid));
+    TRY(PretendDeleted(within, member));
     return MakeMember(within, group, number, tenure);
   });
 }

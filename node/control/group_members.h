@@ -39,4 +39,7 @@ store::RequestEffects CompareRequests(const Group& before, const Group& group,
                                       const Result<Instance>& described,
                                       const std::vector<Instance>& members, ImageNames names);
 
+/// `error` is about the request for the members, which `body` has in its field `instance`.
+tl::unexpected<Error> InMember(const nlohmann::json& body, Error error);
+
 }  // namespace sf::control

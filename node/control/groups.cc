@@ -25,13 +25,6 @@ namespace {
 
 using nlohmann::json;
 
-/// `error` is about the request for the members, which `body` has in its field `instance`.
-tl::unexpected<Error> InMember(const json& body, Error error) {
-  error = InTermsOf(body.value("instance", json::object()), std::move(error));
-  if (!error.field.empty()) error.field = "instance." + error.field;
-  return tl::unexpected(std::move(error));
-}
-
 Result<void> SetHealthCheck(const std::optional<std::string>& ready, Group& group) {
   if (!ready) return {};
   if (ready != kReadyWhenCreated && ready != "agent" && !ReadyPort(*ready)) {

@@ -174,6 +174,17 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
 
   ChangeView change = VerdictOn(instance.uuid.value, std::move(differences));
   if (change.verdict == ChangeVerdict::kInPlace) {
+    const std::int64_t lifetime = wanted.spec.delete_after_s;
+    change.loses_disks =
+        HasNewLifetime(change.differences) && lifetime > 0 && lifetime < kShortestNoticeS;
+    if (change.loses_disks && !TRY(Fields(request.body).Flag("replace", false))) {
+      return Because(
+          Reason::kMustReplace,
+          InField(
+              "delete_after",
+              Fail(Code::kConflict,
+                   "delete_after is less than a minute; send replace to allow the loss of disks")));
+    }
     TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
       return ChangeInPlace(within, instance, wanted, change.differences);
     }));

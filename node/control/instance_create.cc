@@ -157,4 +157,10 @@ Result<void> DeleteInstance(Context& context, const Instance& instance) {
   return {};
 }
 
+Result<void> PretendDeleted(Context& context, const Instance& instance) {
+  TRY(context.store.instances.RequestDelete(instance.uuid));
+  TRY(context.store.instances.Deleted(instance.uuid));
+  return {};
+}
+
 }  // namespace sf::control

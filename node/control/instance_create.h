@@ -50,4 +50,7 @@ Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
 /// Has its node remove it.
 Result<void> DeleteInstance(Context& context, const Instance& instance);
 
+/// Deletes `instance` as if its node had finished. Only for a transaction that is rolled back.
+Result<void> PretendDeleted(Context& context, const Instance& instance);
+
 }  // namespace sf::control

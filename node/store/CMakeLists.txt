@@ -7,6 +7,7 @@ sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/generated ${schema_sql})
 sf_library(sf_store
   address_pool.cc
   agent_operation_store.cc
+  apply_lock_store.cc
   artifact_publish.cc
   artifact_store.cc
   blob_copy_store.cc

@@ -270,6 +270,14 @@ Result<std::vector<Instance>> GroupStore::Delete(const GroupId& id) {
       });
 }
 
+Result<void> GroupStore::Vacate(const InstanceId& member) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LeaveGroup(session, member));
+    TRY(DeleteInterfaces(session, events_, member));
+    return {};
+  });
+}
+
 Result<void> GroupStore::Succeed(Session& session, Instance& made, const Tenure& tenure) {
   if (const auto held = CheckTenure(session, tenure); !held) {
     return held.error().code == Code::kConflict ? Fail(Code::kNotReady, "{}", held.error().message)

@@ -62,6 +62,9 @@ class GroupStore {
   /// Deletes the group with its members, and returns these.
   Result<std::vector<Instance>> Delete(const GroupId& id);
 
+  /// Frees the addresses that a deleted member keeps for the next instance in its place.
+  Result<void> Vacate(const InstanceId& member);
+
   /// For the transaction that creates `made`, a member: gives it the interfaces of the one before
   /// it, and ends that one if its node is lost. kNotReady if the place is taken, if the group has
   /// changed since `made` was described, or without a `tenure`. kConflict if its name, an address

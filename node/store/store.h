@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/store/agent_operation_store.h"
+#include "node/store/apply_lock_store.h"
 #include "node/store/artifact_store.h"
 #include "node/store/blob_copy_store.h"
 #include "node/store/blob_store.h"
@@ -55,6 +56,7 @@ struct Store {
   WorkStore work{database};
   ImageSourceStore image_sources{database};
   JoinTokenStore join_tokens{database};
+  ApplyLockStore apply_locks{database};
 };
 
 }  // namespace sf::store

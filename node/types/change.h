@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <nlohmann/json.hpp>
@@ -71,6 +72,13 @@ void ListApiFields(ChangeView& change, auto field) {
         {.about = "If an instance that has disks is replaced: whether they stay until its "
                   "successor has started",
          .omitted_if_unset = true});
+}
+
+/// Whether the change of a group gives all of its members a successor.
+inline bool ReplacesMembers(const ChangeView& change) {
+  return std::ranges::any_of(change.differences, [](const Difference& difference) {
+    return !difference.in_place && difference.field.starts_with("instance.");
+  });
 }
 
 /// Creates an object if it has no UUID, deletes it if it has no request, and else changes it.

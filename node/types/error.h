@@ -41,6 +41,7 @@ enum class Reason : std::uint8_t {
   kNameInUse,
   kUpgradeNeeded,
   kMustReplace,
+  kLocked,
 };
 
 constexpr auto NamesOf(Reason /*any*/) {
@@ -64,7 +65,8 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kAddressInUse, "address_in_use"},
                                        {Reason::kNameInUse, "name_in_use"},
                                        {Reason::kUpgradeNeeded, "upgrade_needed"},
-                                       {Reason::kMustReplace, "must_replace"}});
+                                       {Reason::kMustReplace, "must_replace"},
+                                       {Reason::kLocked, "locked"}});
 }
 
 /// The general reason of an HTTP status.

@@ -18,6 +18,8 @@ namespace sf {
 
 inline constexpr std::int64_t kMaxDiskGb = std::int64_t{64} << 10;
 inline constexpr std::int64_t kLongestLifetimeS = std::int64_t{10} * 366 * 24 * 3600;
+/// A new deadline that is nearer counts as the loss of the disks, because nobody could undo it.
+inline constexpr std::int64_t kShortestNoticeS = 60;
 /// A request for less memory needs `force`, because its author has probably mistaken the unit.
 inline constexpr std::int64_t kLeastMemoryMb = 16;
 /// The first disk of a request with `image` is so much larger than the image.

@@ -6,6 +6,7 @@
 #include <type_traits>
 
 #include "node/base/check.h"
+#include "node/types/apply_lock.h"
 #include "node/types/change.h"
 #include "node/types/codec.h"
 #include "node/types/group.h"
@@ -99,6 +100,7 @@ void AddTypedSchemas(ordered_json& schemas) {
   AddSchema<NetworkCreate>(schemas, Direction::kRequest);
   AddSchema<GroupCreate>(schemas, Direction::kRequest);
   AddSchema<DryRunStep>(schemas, Direction::kRequest);
+  AddSchema<ApplyLockRequest>(schemas, Direction::kRequest);
   for (const char* const noun : {"Instance", "Network", "Group"}) AddInstructions(schemas, noun);
   schemas["InstanceCreate"]["fields"]["dry_run?"] =
       "boolean: Check all that the real call checks, and create nothing. The answer is a Placement";

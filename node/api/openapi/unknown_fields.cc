@@ -64,7 +64,9 @@ Result<void> CheckDryRun(const json& known, const Call& call) {
   if (known.contains("dry_run")) return {};
   for (const auto& [name, value] : call.body.items()) {
     if (is_dry_run(name) && !value.is_null() && value != false)
-      return WrongField("dry_run", "is not a field of this call; POST /dry-run tries more calls");
+      return WrongField("dry_run", "is not a field of this call{}",
+                        call.request.path == "/dry-run" ? ", which changes nothing anyway"
+                                                        : "; POST /dry-run tries more calls");
   }
   return {};
 }

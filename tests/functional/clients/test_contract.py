@@ -16,7 +16,8 @@ from support.three_nodes import ThreeNodes
 # Routes that are not in this contract.
 OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/admin/cacert", "/join",
           "/groups", "/authority", "/events", "/status", "/livez", "/readyz", "/healthz", "/instances/{ref}/lease",
-          "/instances/{ref}/rebuild", "/dry-run", "/networks/{ref}/reach", "/auth/namespaces/{name}/reach")
+          "/instances/{ref}/rebuild", "/dry-run", "/apply-lock", "/networks/{ref}/reach",
+          "/auth/namespaces/{name}/reach")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 

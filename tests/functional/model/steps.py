@@ -21,6 +21,8 @@ WITHOUT_STEP = {
     "shows an artifact to all namespaces on purpose: test_rights": (
         "POST /artifacts/{ref}/share", "POST /artifacts/{ref}/unshare"),
     "only changes the file of an unfinished upload: test_uploads": ("POST /upload/{uuid}/truncate/{offset}",),
+    "only orders the runs of sf apply: test_lab_histories": ("POST /apply-lock", "PUT /apply-lock",
+                                                             "DELETE /apply-lock"),
     "begins and ends each history": ("POST /auth/namespaces", "DELETE /auth/namespaces/{name}"),
 }
 ANNOTATED = {"instances": "ref", "networks": "ref", "groups": "ref", "artifacts": "ref", "interfaces": "uuid",

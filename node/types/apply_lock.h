@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/types/field.h"
+
+namespace sf {
+
+/// After so long without a renewal, another run may take the lock.
+inline constexpr std::chrono::seconds kApplyLockTime{15};
+
+struct ApplyLockRequest {
+  static constexpr std::string_view kSchema = "ApplyLockRequest";
+
+  std::string holder;
+  std::optional<std::string> name_space = {};
+};
+
+void ListApiFields(ApplyLockRequest& request, auto field) {
+  field("holder", request.holder, {.about = "A UUID that the client has chosen", .required = true});
+  field("namespace", request.name_space, {.about = "Default: your own"});
+}
+
+}  // namespace sf
