@@ -90,8 +90,11 @@ add_dependencies(host_tests sf-services)
 add_test(NAME host COMMAND host_tests)
 set_tests_properties(host PROPERTIES LABELS "needs root and a test host: see tests/run")
 
+add_executable(read_yaml functional/support/read_yaml.cc)
+target_link_libraries(read_yaml PRIVATE sf_cli)
+
 # The programs that tests/functional and tests/chaos start.
-add_custom_target(functional_programs DEPENDS sf-node sf-node-crashable sf-node-next sf)
+add_custom_target(functional_programs DEPENDS sf-node sf-node-crashable sf-node-next sf read_yaml)
 
 add_subdirectory(bench)
 if(SF_SANITIZE MATCHES fuzzer)

@@ -190,6 +190,7 @@ stage_upgrade() {
   build "$preset" functional_programs
   rm -rf build/released && dpkg-deb -x "$(tests/package/of 11c2b25)" build/released
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
+  SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run -k older_sf test_lab_histories
   if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi
 }
 

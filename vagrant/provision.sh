@@ -47,7 +47,7 @@ packages() {
       # To build only sf.
       client) tr -s ' \n' '\n' <<'LIST'
         g++ cmake ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
-        libarchive-dev libsodium-dev libssl-dev libwslay-dev libyaml-cpp-dev nlohmann-json3-dev
+        libarchive-dev libsodium-dev libssl-dev libwslay-dev libyaml-dev nlohmann-json3-dev
 LIST
       ;;
       build)
@@ -92,7 +92,7 @@ LIST
         packages page
         tr -s ' \n' '\n' <<'LIST'
         clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
-        libxml2-utils iputils-arping python3-hypothesis tcpdump zstd zsh isc-dhcp-client iperf3
+        libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh isc-dhcp-client iperf3
         wireguard-go keepalived ansible-core
         mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage isolinux zip lintian gcovr
 LIST

@@ -8,15 +8,23 @@ sf_library(sf_cli
   artifact.cc
   blob.cc
   completion.cc
+  document.cc
   download.cc
+  export.cc
   group.cc
   instance.cc
   instance_request.cc
   interface.cc
   inventory.cc
+  json_reader.cc
+  lab_export.cc
   lab_file.cc
+  lab_lock.cc
   lab_objects.cc
   lab_plan.cc
+  lab_report.cc
+  lab_run.cc
+  lab_trial.cc
   label.cc
   local.cc
   login.cc
@@ -39,7 +47,8 @@ sf_library(sf_cli
   unpack.cc
   upload.cc
   verb.cc
-  yaml.cc)
+  yaml_reader.cc
+  yaml_writer.cc)
 target_link_libraries(sf_cli PUBLIC sf_common sf_protocols sf_types PRIVATE PkgConfig::ARCHIVE PkgConfig::SODIUM PkgConfig::YAML)
 
 add_executable(sf main.cc)

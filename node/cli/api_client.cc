@@ -103,6 +103,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view pa
     }
     // The API also answers "not yet" for an object in error, where waiting does not help.
     if (answer.error().reason == Reason::kInError) return answer;
+    if (caller_waits_ != nullptr && caller_waits_(answer.error())) return answer;
     const std::string& why = answer.error().message;
     if (attempt == 3 && ::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "sf: waiting: {}\n", why);
     std::this_thread::sleep_for(kTooEarlyInterval);
@@ -118,9 +119,11 @@ Result<json> ApiClient::Ask(std::string_view method, std::string_view path, cons
 }
 
 Result<json> ApiClient::AskNewerNode(std::string_view method, std::string_view path,
-                                     const json& body) {
+                                     const json& body, CallerWaits caller_waits) {
   needs_newer_node_ = true;
+  caller_waits_ = caller_waits;
   auto answer = Ask(method, path, body);
+  caller_waits_ = nullptr;
   needs_newer_node_ = false;
   return answer;
 }
@@ -228,8 +231,8 @@ Result<std::string> ApiClient::CallOnce(std::string_view method, std::string_vie
   constexpr std::size_t kPatientAttempts = 3;
   const std::size_t nodes = settings_.others.size() + 1;
   const std::string key = method == "POST" && path == "/instances" ? MakeUuid() : "";
-  const bool harmless =
-      method.empty() || method == "GET" || path.ends_with("/lease") || path.ends_with("/ticket");
+  const bool harmless = method.empty() || method == "GET" || path.ends_with("/lease") ||
+                        path.ends_with("/ticket") || path == "/dry-run" || path == "/apply-lock";
   bool arrived = false;
   std::size_t refusals = 0;
   for (std::size_t attempt = 1;; ++attempt) {

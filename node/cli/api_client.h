@@ -35,9 +35,12 @@ class ApiClient {
   Result<nlohmann::json> Ask(std::string_view method, std::string_view path,
                              const nlohmann::json& body = nullptr);
 
+  /// Says of a "too early" whether the caller waits for that by itself.
+  using CallerWaits = bool (*)(const Error&);
   /// The same for a call that an older node would misread. It is never sent to one.
   Result<nlohmann::json> AskNewerNode(std::string_view method, std::string_view path,
-                                      const nlohmann::json& body);
+                                      const nlohmann::json& body,
+                                      CallerWaits caller_waits = nullptr);
   /// Whether the node is among those of older_nodes.h.
   Result<bool> NodeIsOlder();
 
@@ -90,6 +93,7 @@ class ApiClient {
   std::vector<std::string> nodes_;
   bool older_ = false;  ///< the present node has release 0.2.0 or before
   bool needs_newer_node_ = false;
+  CallerWaits caller_waits_ = nullptr;
   bool idempotent_ = false;  ///< the present node obeys Idempotency-Key
   bool hurried_ = false;     ///< other nodes have not been tried yet
 };

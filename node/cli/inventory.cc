@@ -9,7 +9,7 @@
 #include "node/cli/ssh.h"
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
-#include "node/cli/yaml.h"
+#include "node/cli/yaml_writer.h"
 #include "node/types/instance_view.h"
 
 namespace sf::cli {

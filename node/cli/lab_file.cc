@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/lab_file.h"
 
+#include <fmt/ranges.h>
+
 #include <set>
+#include <vector>
 
 #include "node/base/json_text.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
+#include "node/cli/ports.h"
 #include "node/cli/verb.h"
 #include "node/types/group.h"
 #include "node/types/instance.h"
@@ -46,11 +50,20 @@ Result<json> LabSchema(json api) {
 Result<std::int64_t> ToInteger(const std::string& field, const std::string& text, bool in_video) {
   if (field == "memory" && !in_video) return Size(field, text, kMegabyte);
   if (field == "size" || field == "spare_disk") return Size(field, text, kGigabyte);
-  return field == "delete_after" ? Seconds(field, text) : WholeNumber(field, text);
+  if (field == "delete_after") return text == "never" ? 0 : Seconds(field, text);
+  return WholeNumber(field, text);
+}
+
+/// "disk[0]" for the first entry of the list `disk`.
+std::string NameOf(const Pointer& at) {
+  if (at.empty()) return "the file";
+  if (!ToNumber<std::size_t>(at.back())) return at.back();
+  return fmt::format("{}[{}]", at.parent_pointer().back(), at.back());
 }
 
 Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) {
-  const std::string& field = at.back();
+  const std::string field = NameOf(at);
+  if (value.is_null()) return Fail(Code::kInvalid, "{} is empty", field);
   if (value.is_structured()) return Fail(Code::kInvalid, "{} takes one value", field);
   const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
   if (schema["type"] == "boolean") {
@@ -68,6 +81,78 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
   return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
 }
 
+/// Replaces the short forms that only files have by the fields of the API. Checker reports values
+/// that have neither form.
+struct ShortForms {
+  Document& file;
+
+  /// The places of the entries of the list at `at`.
+  std::vector<Pointer> EntriesOf(const Pointer& at) const {
+    std::vector<Pointer> entries;
+    if (!file.root.contains(at) || !file.root[at].is_array()) return entries;
+    for (std::size_t i = 0; i < file.root[at].size(); ++i) entries.push_back(at / i);
+    return entries;
+  }
+
+  static bool IsWord(const json& value) { return value.is_string() || value.is_number(); }
+
+  Result<void> Rename(const Pointer& at, const std::string& from, const std::string& to) const {
+    if (!file.root.contains(at / from)) return {};
+    if (file.root.contains(at / to))
+      return file.Mistake(at / from,
+                          fmt::format("{} and {} are the same field; keep one", from, to));
+    file.RenameField(at, from, to);
+    return {};
+  }
+
+  Result<void> ExpandPorts(const Pointer& owner) const {
+    for (const Pointer& at : EntriesOf(owner / "ports")) {
+      json& port = file.root[at];
+      if (!IsWord(port)) continue;
+      const auto request = PortRequest(port.is_string() ? port.get<std::string>() : port.dump());
+      if (!request) return file.Mistake(at, request.error().message);
+      port = *request;
+    }
+    return {};
+  }
+
+  Result<void> ExpandInterfaces(const Pointer& machine) const {
+    TRY(Rename(machine, "networks", "network"));
+    for (const Pointer& at : EntriesOf(machine / "network")) {
+      if (IsWord(file.root[at])) file.root[at] = {{"network_uuid", file.root[at]}};
+      TRY(Rename(at, "name", "network_uuid"));
+    }
+    return {};
+  }
+
+  Result<void> Expand() const {
+    for (const Pointer& at : EntriesOf(Pointer("/networks"))) {
+      json& network = file.root[at];
+      if (IsWord(network)) network = {{"name", network}};
+      if (network.is_object() && !network.contains("netblock")) network["netblock"] = kAnyNetblock;
+    }
+    for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
+      TRY(ExpandInterfaces(at));
+      TRY(ExpandPorts(at));
+    }
+    for (const Pointer& at : EntriesOf(Pointer("/groups"))) {
+      TRY(ExpandInterfaces(at / "instance"));
+      TRY(ExpandPorts(at));
+    }
+    return {};
+  }
+};
+
+std::string UnknownField(const std::string& field, const json& known) {
+  constexpr std::size_t kFarOff = 3;
+  std::vector<std::string> names;
+  for (const auto& each : known.items()) names.push_back(each.key());
+  const std::string near = NearestWord(names, Lowered(field), kFarOff);
+  if (!near.empty()) return fmt::format("the field {} is unknown; did you mean {}?", field, near);
+  return fmt::format("the field {} is unknown; here you can have {}", field,
+                     fmt::join(names, ", "));
+}
+
 struct Checker {
   Document& file;
   const json& api;
@@ -79,7 +164,8 @@ struct Checker {
     const std::string type = TextAt(schema, "type");
     if (type == "object") return CheckFields(value, schema, at);
     if (type == "array") {
-      if (!value.is_array()) return file.Mistake(at, at.back() + " must be a list");
+      if (!value.is_array())
+        return file.Mistake(at, NameOf(at) + " must be a list, as in [one, two]");
       for (std::size_t i = 0; i < value.size(); ++i) TRY(Check(value[i], schema["items"], at / i));
       return {};
     }
@@ -90,16 +176,15 @@ struct Checker {
   }
 
   Result<void> CheckFields(json& value, const json& schema, const Pointer& at) const {
-    if (!value.is_object()) return file.Mistake(at, "expected fields here, as in 'name: value'");
+    if (!value.is_object())
+      return file.Mistake(at, NameOf(at) + " must have fields, as in 'name: value'");
     if (!schema.contains("properties")) return {};
     const json& known = schema["properties"];
+    // Such fields hold anchors, as in a file of Docker Compose.
+    std::erase_if(value.get_ref<json::object_t&>(),
+                  [](const auto& field) { return field.first.starts_with("x-"); });
     for (const auto& [field, part] : value.items()) {
-      if (!known.contains(field)) {
-        std::vector<std::string> names;
-        for (const auto& each : known.items()) names.push_back(each.key());
-        return file.Mistake(at / field, fmt::format("the field {} is unknown; did you mean {}?",
-                                                    field, NearestWord(names, Lowered(field))));
-      }
+      if (!known.contains(field)) return file.Mistake(at / field, UnknownField(field, known));
       if (!part.is_null()) TRY(Check(part, known[field], at / field));
     }
     for (const std::string field : schema.value("required", json::array())) {
@@ -150,6 +235,8 @@ struct References {
 
 Result<void> CheckLab(Document& file, const json& api) {
   json& root = file.root;
+  if (root.is_null()) return file.Mistake(Pointer(), "the file is empty");
+  TRY(ShortForms{file}.Expand());
   TRY((Checker{file, api}.Check(root, TRY(LabSchema(api)), Pointer())));
   References references{file};
   for (std::size_t i = 0; i < root["networks"].size(); ++i)
@@ -158,7 +245,8 @@ Result<void> CheckLab(Document& file, const json& api) {
     for (std::size_t i = 0; i < root[kind].size(); ++i) {
       json& entry = root[kind][i];
       const Pointer at = Pointer() / kind / i;
-      TRY(references.Once(at, "the name " + TextAt(entry, "name")));
+      TRY(references.Once(at, fmt::format("{} {}", kind == "groups" ? "group" : "instance",
+                                          TextAt(entry, "name"))));
       TRY(kind == "groups" ? references.CheckMachine(entry["instance"], at / "instance")
                            : references.CheckMachine(entry, at));
     }

@@ -1,103 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/lab_objects.h"
 
-#include <algorithm>
+#include <utility>
 
+#include "node/cli/api_client.h"
 #include "node/types/codec.h"
 
 namespace sf::cli {
 namespace {
 
-using nlohmann::json;
-
-/// A file names networks, because its copy in another namespace has other UUIDs.
-std::string NameOfNetwork(const LabObjects& present, const std::string& ref) {
-  const auto found = std::ranges::find(present.networks, ref, &NetworkView::uuid);
-  return found == present.networks.end() ? ref : found->name;
-}
-
-PortCreate RequestFor(const PublishedPort& port) {
-  return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to)};
-}
-
-/// The long form needs CPUs and memory even if they are the defaults.
-template <class Machine>
-json MachineEntry(const Machine& machine) {
-  json entry = ToApi(machine, Spelling::kShortest);
-  entry["cpus"] = machine.cpus;
-  entry["memory"] = machine.memory_mb;
-  return entry;
-}
-
-json EntryFor(const NetworkView& view, const std::vector<DnsEntry>& dns) {
-  NetworkCreate request;
-  static_cast<NetworkSettings&>(request) = static_cast<const NetworkSettings&>(view);
-  request.metadata.erase(kOwner);
-  request.dns = dns;
-  return ToApi(request, Spelling::kShortest);
-}
-
-// A MAC address is left out, because the file may be for another namespace.
-json EntryFor(const InstanceView& view, const LabObjects& present) {
-  InstanceCreate request;
-  static_cast<InstanceSettings&>(request) = static_cast<const InstanceSettings&>(view);
-  request.name = view.name;
-  request.disks = view.disk_spec;
-  request.force = view.memory_mb < kLeastMemoryMb;
-  request.metadata = view.metadata;
-  request.metadata.erase(kOwner);
-  request.delete_after_s = view.delete_after_s;
-  request.placed_on = view.requested_placement;
-  for (const InterfaceView& nic : view.interfaces) {
-    const std::string network = NameOfNetwork(present, nic.network_uuid);
-    request.interfaces.push_back({.network = network,
-                                  .address = nic.ipv4.value_or(kNoAddress),
-                                  .model = nic.model,
-                                  .floating = nic.floating.has_value(),
-                                  .open_ports = nic.open_ports});
-    for (const PublishedPort& port : nic.published) {
-      request.ports.push_back(
-          {RequestFor(port), view.interfaces.size() > 1 ? std::optional(network) : std::nullopt});
-    }
-  }
-  return MachineEntry(request);
-}
-
-json EntryFor(const GroupView& view, const LabObjects& present) {
-  GroupCreate request;
-  static_cast<GroupSettings&>(request) = static_cast<const GroupSettings&>(view);
-  request.metadata.erase(kOwner);
-  if (view.ready != kReadyWhenCreated) request.ready = view.ready;
-  for (const PublishedPort& port : view.published) request.ports.push_back(RequestFor(port));
-  if (auto member = ReadAnswer<MemberCreate>(view.instance)) {
-    for (InterfaceCreate& nic : member->interfaces)
-      nic.network = NameOfNetwork(present, nic.network);
-    request.instance = MachineEntry(*member);
-  }
-  return ToApi(request, Spelling::kShortest);
+template <class View>
+Result<std::vector<View>> ListInNamespace(ApiClient& client, const char* path) {
+  auto all = TRY(ReadAnswer<std::vector<View>>(
+      TRY(client.Ask("GET", path, {{"namespace", client.name_space()}}))));
+  std::erase_if(all,
+                [&client](const View& view) { return view.name_space != client.name_space(); });
+  return all;
 }
 
 }  // namespace
 
-json ToLab(const LabObjects& present, const std::map<std::string, std::vector<DnsEntry>>& dns,
-           const std::string& name) {
-  json lab = {{"name", name}};
-  const auto add = [&lab](const char* list, const json& metadata, const json& entry) {
-    lab[list].push_back(entry);
-    if (OwnerIn(metadata).is_string()) lab["name"] = OwnerIn(metadata);
-  };
-  for (const NetworkView& network : present.networks) {
-    const auto records = dns.find(network.uuid);
-    add("networks", network.metadata,
-        EntryFor(network, records == dns.end() ? std::vector<DnsEntry>() : records->second));
+std::string LabObjects::NameOfNetwork(const std::string& ref) const {
+  const auto found = network_names.find(ref);
+  return found == network_names.end() ? ref : found->second;
+}
+
+Result<LabObjects> ReadNamespace(ApiClient& client) {
+  LabObjects present;
+  for (NetworkView& network : TRY(ListInNamespace<NetworkView>(client, "/networks"))) {
+    present.network_names[network.uuid] = network.name;
+    if (network.state == NetworkState::kCreated) present.networks.push_back(std::move(network));
   }
-  for (const InstanceView& instance : present.instances) {
-    if (!instance.lease && !instance.group_uuid)
-      add("instances", instance.metadata, EntryFor(instance, present));
+  // Groups come first, so that the instances include all members that a group has lost.
+  present.groups = TRY(ListInNamespace<GroupView>(client, "/groups"));
+  for (InstanceView& instance : TRY(ListInNamespace<InstanceView>(client, "/instances"))) {
+    (IsEnding(instance.state) ? present.leaving : present.instances).push_back(std::move(instance));
   }
-  for (const GroupView& group : present.groups)
-    add("groups", group.metadata, EntryFor(group, present));
-  return lab;
+  return present;
+}
+
+std::string DescribeOwner(const nlohmann::json& owner) {
+  if (owner.is_null()) return "was not made by a file";
+  return "belongs to the file " + (owner.is_string() ? owner.get<std::string>() : ToText(owner));
+}
+
+std::string ShortMemory(std::int64_t megabytes) {
+  constexpr std::int64_t kInGigabyte = 1024;
+  return megabytes % kInGigabyte == 0 ? fmt::format("{}G", megabytes / kInGigabyte)
+                                      : fmt::format("{}M", megabytes);
+}
+
+std::string ShortTime(std::int64_t seconds) {
+  if (seconds == 0) return "never";
+  for (const auto& [letter, unit] : {std::pair('d', 24 * 3600), {'h', 3600}, {'m', 60}}) {
+    if (seconds % unit == 0) return fmt::format("{}{}", seconds / unit, letter);
+  }
+  return fmt::format("{}s", seconds);
 }
 
 }  // namespace sf::cli

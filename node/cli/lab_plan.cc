@@ -37,7 +37,7 @@ Candidates CandidatesOf(ObjectKind kind, const LabObjects& present) {
 }
 
 void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& present,
-                    const std::string& name_space, std::vector<LabStep>& steps) {
+                    const LabWish& wish, LabSteps& all) {
   const json& lab = file.root.at("name");
   Candidates own;
   Candidates others;
@@ -50,120 +50,129 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
     LabStep made{.step = {.kind = kind},
                  .name = TextAt(entries[i], "name"),
                  .at = Document::Pointer() / list / i,
-                 .position = steps.size()};
-    json owner = lab;
-    if (const auto found = own.extract(made.name)) {
-      made.step.uuid = found.mapped().uuid;
-    } else if (const auto other = others.find(made.name); other != others.end()) {
-      made.step.uuid = other->second.uuid;
-      made.is_foreign = true;
-      owner = other->second.owner;
+                 .position = all.steps.size()};
+    Candidates& among = own.contains(made.name) ? own : others;
+    if (among.contains(made.name)) {
+      const Candidate found = among.extract(among.lower_bound(made.name)).mapped();
+      made.step.uuid = found.uuid;
+      made.owner = found.owner;
+      made.is_foreign = found.owner != lab && !wish.adopts;
     }
-    json& request = made.step.request = entries[i];
-    request["namespace"] = name_space;
-    if (!owner.is_null()) request["metadata"][kOwner] = owner;
-    steps.push_back(std::move(made));
+    if (!wish.deletes_all) {
+      json& request = made.step.request = entries[i];
+      request["namespace"] = wish.name_space;
+      const json& owner = made.is_foreign ? made.owner : lab;
+      if (!owner.is_null()) request["metadata"][kOwner] = owner;
+    } else if (made.is_foreign) {
+      all.warnings.push_back(fmt::format("{} stays, because it {}; --adopt would delete it, too",
+                                         made.object(), DescribeOwner(made.owner)));
+    }
+    if (!wish.deletes_all || (made.step.uuid && !made.is_foreign))
+      all.steps.push_back(std::move(made));
   }
   for (const auto& [name, candidate] : own) {
-    steps.push_back(
-        {.step = {.kind = kind, .uuid = candidate.uuid}, .name = name, .position = steps.size()});
+    all.steps.push_back({.step = {.kind = kind, .uuid = candidate.uuid},
+                         .name = name,
+                         .owner = candidate.owner,
+                         .position = all.steps.size()});
   }
 }
 
-/// Instances with a fixed address come before others, which take any free one.
-enum class Phase : std::uint8_t { kDeleteMachine, kDeleteNetwork, kNetwork, kFixedAddress, kOther };
+/// The interfaces that the request of an instance, or that for the members of a group, asks for.
+std::vector<InterfaceCreate> InterfacesIn(const json& machine) {
+  const json long_form = InLongForm(machine).value_or(json::object());
+  return ReadAnswer<std::vector<InterfaceCreate>>(long_form.value("network", json::array()))
+      .value_or(std::vector<InterfaceCreate>());
+}
 
-Phase PhaseOf(const LabStep& lab_step) {
-  const DryRunStep& step = lab_step.step;
-  if (step.kind == ObjectKind::kNetwork)
-    return lab_step.deletes() ? Phase::kDeleteNetwork : Phase::kNetwork;
-  if (lab_step.deletes()) return Phase::kDeleteMachine;
-  const auto machine = ReadAnswer<MemberCreate>(step.request.value("instance", step.request));
+std::vector<InterfaceCreate> InterfacesOf(const LabStep& lab_step) {
+  if (lab_step.deletes() || lab_step.is_network()) return {};
+  const json& request = lab_step.step.request;
+  return InterfacesIn(lab_step.step.kind == ObjectKind::kGroup ? request.at("instance") : request);
+}
+
+enum class Phase : std::uint8_t {
+  kDeleteMachineFirst,
+  kDeleteNetworkFirst,
+  kNetwork,
+  kFixedAddress,
+  kNewMachine,
+  kOtherMachine,
+  kDeleteMachine,
+  kDeleteNetwork
+};
+
+Phase PhaseOf(const LabStep& step, Deletions deletions) {
+  if (step.deletes() && deletions == Deletions::kFirst)
+    return step.is_network() ? Phase::kDeleteNetworkFirst : Phase::kDeleteMachineFirst;
+  if (step.deletes()) return step.is_network() ? Phase::kDeleteNetwork : Phase::kDeleteMachine;
+  if (step.is_network()) return Phase::kNetwork;
   const auto is_fixed = [](const InterfaceCreate& nic) { return nic.address.has_value(); };
-  return machine && std::ranges::any_of(machine->interfaces, is_fixed) ? Phase::kFixedAddress
-                                                                       : Phase::kOther;
+  if (std::ranges::any_of(InterfacesOf(step), is_fixed)) return Phase::kFixedAddress;
+  return step.step.uuid ? Phase::kOtherMachine : Phase::kNewMachine;
 }
 
-/// The fields of the file that differ: "instance" stands for "instance.memory".
-std::set<std::string> FieldsOf(const ChangeView& change) {
-  std::set<std::string> fields;
-  for (const Difference& difference : change.differences)
-    fields.insert(difference.field.substr(0, difference.field.find('.')));
-  return fields;
+bool NamesNetwork(const std::vector<InterfaceCreate>& interfaces, const LabStep& network) {
+  return std::ranges::any_of(interfaces, [&network](const InterfaceCreate& nic) {
+    return nic.network == network.name || nic.network == network.step.uuid;
+  });
 }
 
-std::string LineOf(const LabStep& step) {
-  const ChangeVerdict verdict = step.change.verdict;
-  const auto fields = FieldsOf(step.change);
-  return fmt::format(
-      "{} {} {}{}{}", verdict == ChangeVerdict::kInPlace ? "change" : ToString(verdict),
-      ToString(step.step.kind), step.name, fields.empty() ? "" : ": ", fmt::join(fields, ", "));
-}
-
-/// The instances in the network `uuid` that the file `lab` would leave behind in it.
-std::vector<std::string> OtherUsersOf(const std::string& uuid, const json& lab,
-                                      const LabObjects& present) {
+/// The instances and groups in `network` that the plan does not move or delete.
+std::vector<std::string> OtherUsersOf(const LabStep& network, const LabObjects& present,
+                                      const std::vector<LabStep>& steps) {
+  std::set<std::string> own;
+  for (const LabStep& step : steps) {
+    if (step.step.uuid && !step.is_foreign) own.insert(*step.step.uuid);
+  }
   std::vector<std::string> users;
   for (const InstanceView& instance : present.instances) {
-    const auto group =
-        std::ranges::find(present.groups, instance.group_uuid.value_or(""), &GroupView::uuid);
-    const json owner = OwnerIn(group == present.groups.end() ? instance.metadata : group->metadata);
-    if (owner != lab &&
-        std::ranges::count(instance.interfaces, uuid, &InterfaceView::network_uuid) > 0)
+    if (!own.contains(instance.group_uuid.value_or(instance.uuid)) &&
+        std::ranges::count(instance.interfaces, network.step.uuid, &InterfaceView::network_uuid) >
+            0)
       users.push_back(instance.name);
+  }
+  for (const GroupView& group : present.groups) {
+    if (!own.contains(group.uuid) && group.members.empty() &&
+        NamesNetwork(InterfacesIn(group.instance), network))
+      users.push_back("group " + group.name);
   }
   return users;
 }
 
-Result<void> CheckConcernsNoOthers(const Document& file, const LabObjects& present,
-                                   const LabStep& step) {
+Result<void> CheckNetworkMayEnd(const Document& file, const LabObjects& present,
+                                const std::vector<LabStep>& steps, const LabStep& network) {
+  if (const auto users = OtherUsersOf(network, present, steps); !users.empty()) {
+    return file.Mistake(
+        network.at,
+        fmt::format("{} would be {}, but these instances of others use it: {}", network.object(),
+                    network.deletes() ? "deleted" : "replaced", fmt::join(users, ", ")));
+  }
+  const auto has_its_name = [&network](const LabStep& step) {
+    return step.is_network() && !step.deletes() && step.name == network.name;
+  };
+  if (std::ranges::any_of(steps, has_its_name)) return {};
+  for (const LabStep& step : steps) {
+    if (!NamesNetwork(InterfacesOf(step), network)) continue;
+    return file.Mistake(step.at, fmt::format("{} uses {}, which is no longer in the file",
+                                             step.object(), network.object()));
+  }
+  return {};
+}
+
+Result<void> CheckForeignIsUnchanged(const Document& file, const LabStep& step) {
   auto fields = FieldsOf(step.change);
   fields.erase("state");
-  if (step.is_foreign && !fields.empty()) {
-    return file.Mistake(
-        step.at, fmt::format("{0} {1} exists, differs in {2}, and was not made by this file; to "
-                             "hand it over, run: sf {0} set-metadata {1} {3} {4}",
-                             ToString(step.step.kind), step.name, fmt::join(fields, ", "), kOwner,
-                             TextAt(file.root, "name")));
-  }
-  if (step.step.kind != ObjectKind::kNetwork || step.change.verdict != ChangeVerdict::kReplace)
-    return {};
-  const auto users = OtherUsersOf(step.change.uuid, file.root.at("name"), present);
-  if (users.empty()) return {};
+  if (fields.empty()) return {};
   return file.Mistake(
-      step.at, fmt::format("network {} would be replaced, but these instances of others use it: {}",
-                           step.name, fmt::join(users, ", ")));
+      step.at,
+      fmt::format("{} exists, differs in {}, and was not made by this file{}; to take it over, "
+                  "add --adopt",
+                  step.object(), fmt::join(fields, ", "),
+                  step.owner.is_null() ? "" : ": it " + DescribeOwner(step.owner)));
 }
 
-}  // namespace
-
-std::vector<LabStep> StepsFor(const Document& file, const LabObjects& present,
-                              const std::string& name_space) {
-  std::vector<LabStep> steps;
-  for (const auto& kind : NamesOf(ObjectKind()))
-    AddStepsOfKind(kind.value, file, present, name_space, steps);
-  std::multimap<Phase, LabStep> by_phase;
-  for (const LabStep& step : steps) by_phase.emplace(PhaseOf(step), step);
-  steps.clear();
-  for (auto& entry : by_phase) steps.push_back(std::move(entry.second));
-  return steps;
-}
-
-Result<Plan> PlanLab(const Document& file, const LabObjects& present,
-                     const std::vector<LabStep>& tried) {
-  Plan plan;
-  std::map<std::size_t, std::string> lines;
-  for (const LabStep& step : tried) {
-    TRY(CheckConcernsNoOthers(file, present, step));
-    if (step.is_foreign || step.change.verdict == ChangeVerdict::kUnchanged) continue;
-    lines[step.position] = LineOf(step);
-    plan.loses_disks = plan.loses_disks || step.change.loses_disks;
-    plan.steps.push_back(step);
-  }
-  for (auto& line : lines) plan.lines.push_back(std::move(line.second));
-  return plan;
-}
-
+/// The place in the file of `field`, a field of the request of `step`, such as "disk[0].bus".
 Document::Pointer PlaceOf(const LabStep& step, const std::string& field) {
   Document::Pointer place = step.at;
   std::string part;
@@ -175,6 +184,53 @@ Document::Pointer PlaceOf(const LabStep& step, const std::string& field) {
     }
   }
   return place;
+}
+
+}  // namespace
+
+LabSteps StepsFor(const Document& file, const LabObjects& present, const LabWish& wish) {
+  LabSteps all;
+  for (const auto& kind : NamesOf(ObjectKind()))
+    AddStepsOfKind(kind.value, file, present, wish, all);
+  return all;
+}
+
+std::vector<LabStep> InOrder(std::vector<LabStep> steps, Deletions deletions) {
+  std::multimap<Phase, LabStep> by_phase;
+  for (LabStep& step : steps) {
+    const Phase phase = PhaseOf(step, deletions);
+    by_phase.emplace(phase, std::move(step));
+  }
+  steps.clear();
+  for (auto& entry : by_phase) steps.push_back(std::move(entry.second));
+  return steps;
+}
+
+Result<Plan> PlanLab(const Document& file, const LabObjects& present,
+                     const std::vector<LabStep>& tried) {
+  Plan plan;
+  for (const LabStep& step : tried) {
+    if (step.is_foreign) TRY(CheckForeignIsUnchanged(file, step));
+    if (step.is_foreign || step.change.verdict == ChangeVerdict::kUnchanged) continue;
+    if (step.is_network() && (step.deletes() || step.change.verdict == ChangeVerdict::kReplace))
+      TRY(CheckNetworkMayEnd(file, present, tried, step));
+    plan.loses_disks = plan.loses_disks || step.change.loses_disks;
+    plan.steps.push_back(step);
+  }
+  return plan;
+}
+
+std::set<std::string> FieldsOf(const ChangeView& change) {
+  std::set<std::string> fields;
+  for (const Difference& difference : change.differences)
+    fields.insert(difference.field.substr(0, difference.field.find('.')));
+  return fields;
+}
+
+tl::unexpected<Error> InFile(const Document& file, const LabStep& step, const Error& error) {
+  auto mistake = file.Mistake(PlaceOf(step, error.field), error.message,
+                              error.reason == Reason::kInvalid ? Code::kInvalid : error.code);
+  return Because(error.reason, InField(error.field, std::move(mistake)));
 }
 
 }  // namespace sf::cli

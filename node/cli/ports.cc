@@ -19,15 +19,16 @@ static std::string WithoutProtocol(const std::string& typed) {
   return port.substr(0, port.rfind('/'));
 }
 
-/// "443" or "443:8443".
-Result<json> PublishRequest(const Arguments& given) {
-  const std::string ports = WithoutProtocol(Text(given, "port"));
+Result<json> PortRequest(const std::string& typed) {
+  const std::string ports = WithoutProtocol(typed);
   const std::size_t colon = std::min(ports.find(':'), ports.size());
   json request = {{"port", nullptr}};
   request["port"] = TRY(WholeNumber("port", ports.substr(0, colon)));
   if (colon < ports.size()) request["to"] = TRY(WholeNumber("port", ports.substr(colon + 1)));
   return request;
 }
+
+Result<json> PublishRequest(const Arguments& given) { return PortRequest(Text(given, "port")); }
 
 std::vector<Verb> PortVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};

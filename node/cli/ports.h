@@ -18,4 +18,7 @@ Parameter OpenPortsFlag();
 /// Its field for the API; {} without the flag.
 Result<nlohmann::json> OpenPortsRequest(const Arguments& given);
 
+/// The request for a published port that was typed as "443" or "443:8443".
+Result<nlohmann::json> PortRequest(const std::string& typed);
+
 }  // namespace sf::cli

@@ -71,7 +71,7 @@ EVERYWHERE = ("compute/", "images/", "net/", "node/", "templates/", "gossip/tran
 DOORS = {
     "CLI/": ("node/options/command_line.", "node/cli/main."),
     "archive": ("images/archive.", "net/services_image.", "node/cli/unpack."),
-    "yaml-cpp/": ("node/cli/yaml.",),
+    "yaml.h": ("node/cli/yaml_reader.", "node/cli/yaml_writer."),
     "cppconn/": ("node/store/sql/connection.",),
     "curl/": ("node/protocols/curl_handle.",),
     "fmt/": EVERYWHERE,

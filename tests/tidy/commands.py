@@ -15,6 +15,7 @@ FOLLOWED = {
     "Ansible": "tests/functional/command_line/test_apply.py",
     "A class": "tests/functional/command_line/test_apply.py",
     "A web service": "tests/functional/command_line/test_apply.py",
+    "A first file": "tests/functional/command_line/test_lab_files.py",
     "A namespace as a file": "tests/functional/command_line/test_apply.py",
     "HTTPS": "tests/functional/access/test_tls.py",
     "Backup and restore": "tests/functional/database/test_backup.py",

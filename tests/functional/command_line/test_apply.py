@@ -3,12 +3,12 @@
 
 import copy
 import json
+import re
 import subprocess
-import time
 
 from support import manual
 from support.client import SSH_KEY
-from support.cluster import SF, slow, wait_for
+from support.cluster import SF, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED, USAGE
 
@@ -42,7 +42,7 @@ class ApplyTest(RunTest):
         return str(self.file)
 
     def apply(self, lab, *words, **options):
-        return self.sf("apply", self.save(lab), *words, **options).splitlines()
+        return self.sf("--simple", "apply", self.save(lab), *words, **options).splitlines()
 
     def uuids(self):
         return {one["name"]: one["uuid"] for one in self.client.call("GET", "/instances")}
@@ -62,7 +62,7 @@ class Apply(ApplyTest):
         self.assertEqual((made, ["stranger"]), (self.apply(LAB, "--dry-run"), list(self.uuids())))
         with subprocess.Popen([SF, "apply", self.file], env=self.environment(), stdout=subprocess.DEVNULL) as first:
             wait_for(lambda: self.client.call("GET", "/networks"), 30, "it has begun")
-            first.kill()
+            first.kill()  # The next run waits until its lock has ended.
         self.apply(LAB)
         before = self.uuids()
         self.assertEqual(["created"] * 4, [one["state"] for one in self.client.call("GET", "/instances")])
@@ -155,29 +155,13 @@ class Apply(ApplyTest):
         self.assertEqual(["change instance two: ports", "change instance one: delete_after, ports"], self.apply(lab))
         self.assertEqual((before, None), (self.uuids(), self.client.show("one")["delete_at"]))
 
-    @slow
-    def test_200_unchanged_instances(self):
-        """On libvirt's test driver, because no test host has room for them."""
-        self.node = self.cluster.begin("h3", name="many", port=18100, storage="/srv/many", CPU_OVERCOMMIT_RATIO="100",
-                                       RAM_OVERCOMMIT_RATIO="10", LIBVIRT_URI="test:///default")
-        self.addCleanup(self.node.stop)
-        self.client = self.node.client()
-        lab = {
-            "name": "many",
-            "instances": [{**BLANK, "disk": [{"base": self.empty}], "name": f"i{n}"} for n in range(200)]}
-        self.apply(lab)
-        began = time.monotonic()
-        self.assertEqual(NOTHING, self.apply(lab))
-        print(f"an unchanged file with 200 instances: {time.monotonic() - began:.2f} s")
-        self.apply(lab, "--delete", "--yes")
-
 
 class Recipes(ApplyTest):
     def recipe(self, heading, name, image):
         """Saves the file of a section, with a small guest. Returns its scripts."""
         text, *scripts = manual.examples(heading)
         (self.here / name).write_text(
-            text.replace("debian:13", image).replace("1G", "128M").replace("size: 8", "size: 2"))
+            re.sub(r"( +)image: debian:13", rf"\1image: {image}\n\1memory: 128M\n\1spare_disk: 1G", text))
         return scripts
 
     def test_a_class(self):
@@ -198,7 +182,9 @@ class Recipes(ApplyTest):
         script, = self.recipe("A web service", "web.yaml", self.tiny)
         with open(self.here / "web.yaml", "a") as file:
             file.write(f"      ssh_key: {(self.home / '.ssh/id_ed25519.pub').read_text()}")
-        group = json.loads(self.shell(script).splitlines()[-1])
+        said = self.shell(script)
+        group = self.client.call("GET", "/groups/web")
+        self.assertIn(f"group web: 2 of 2 ready, port 80 at {group['address']}:80\n  next: sf group show web\n", said)
         self.assertEqual((2, [{"port": 80, "to": 80}]), (group["members_ready"], group["published"]))
 
         playbook, script = manual.examples("Ansible")

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "node/cli/lab_report.h"
 #include "node/cli/older_nodes.h"
 #include "node/types/codec.h"
 #include "tests/catch.h"
@@ -19,7 +20,7 @@ LabObjects PresentLab() {
                           .value(),
           .instances = ReadAnswer<std::vector<InstanceView>>(json::parse(R"([
               {"uuid": "i1", "name": "kept", "metadata": {"sf-apply": "lab"}},
-              {"uuid": "i2", "name": "dropped", "metadata": {"sf-apply": "lab"}},
+              {"uuid": "i2", "name": "dropped", "disks": [{"device": "vda", "size": 8}], "metadata": {"sf-apply": "lab"}},
               {"uuid": "i3", "name": "theirs", "interfaces": [{"network_uuid": "n1"}]},
               {"uuid": "i4", "name": "web-1", "group_uuid": "g1", "metadata": {"sf-apply": "lab"}}])"))
                            .value(),
@@ -32,34 +33,53 @@ Document LabFile() {
       {"name": "kept"}, {"name": "theirs"}, {"name": "new", "network": [{"network_uuid": "front", "address": "10.0.0.5"}]}]})")};
 }
 
-}  // namespace
-
-TEST_CASE("StepsFor: only the file's own objects are deleted, and fixed addresses come first") {
+std::vector<std::string> Summary(const LabWish& wish, Deletions deletions) {
   std::vector<std::string> steps;
-  for (const LabStep& one : StepsFor(LabFile(), PresentLab(), "team")) {
+  for (const LabStep& one : InOrder(StepsFor(LabFile(), PresentLab(), wish).steps, deletions)) {
     const json owner = one.deletes() ? json("deleted")
                                      : OwnerIn(one.step.request.value("metadata", json::object()));
     steps.push_back(fmt::format("{} {} {}", one.name, one.step.uuid.value_or("-"), owner.dump()));
   }
-  CHECK(steps == std::vector<std::string>{R"(dropped i2 "deleted")", R"(front n1 "lab")",
-                                          R"(new - "lab")", R"(kept i1 "lab")", "theirs i3 null"});
+  return steps;
+}
+
+}  // namespace
+
+TEST_CASE("StepsFor: only the file's own objects are deleted, and fixed addresses come first") {
+  CHECK(Summary({}, Deletions::kFirst) ==
+        std::vector<std::string>{R"(dropped i2 "deleted")", R"(front n1 "lab")", R"(new - "lab")",
+                                 R"(kept i1 "lab")", "theirs i3 null"});
+  CHECK(Summary({.name_space = {}, .adopts = true}, Deletions::kLast) ==
+        std::vector<std::string>{R"(front n1 "lab")", R"(new - "lab")", R"(kept i1 "lab")",
+                                 R"(theirs i3 "lab")", R"(dropped i2 "deleted")"});
+  CHECK(Summary({.name_space = {}, .deletes_all = true}, Deletions::kLast) ==
+        std::vector<std::string>{R"(kept i1 "deleted")", R"(dropped i2 "deleted")",
+                                 R"(front n1 "deleted")"});
 }
 
 TEST_CASE("PlanLab: the lines follow the file, and objects of others are never changed") {
-  auto steps = StepsFor(LabFile(), PresentLab(), "team");
+  auto steps = InOrder(StepsFor(LabFile(), PresentLab(), {}).steps, Deletions::kFirst);
   REQUIRE(steps.size() == 5);
   steps[0].change = {{.verdict = ChangeVerdict::kDelete, .loses_disks = true}};
   steps[2].change = {{.verdict = ChangeVerdict::kCreate}};
-  steps[3].change = {{.verdict = ChangeVerdict::kInPlace, .differences = {{"ports", 1, 2, true}}}};
+  steps[3].change = {
+      {.verdict = ChangeVerdict::kInPlace, .differences = {{"delete_after", 0, 7200, true}}}};
   const Plan plan = PlanLab(LabFile(), PresentLab(), steps).value();
-  CHECK(plan.lines == std::vector<std::string>{"change instance kept: ports", "create instance new",
-                                               "delete instance dropped"});
+  std::vector<std::string> lines;
+  for (const PlanEntry& entry : DescribePlan(plan, PresentLab())) {
+    lines.push_back(entry.line);
+    lines.insert(lines.end(), entry.details.begin(), entry.details.end());
+  }
+  CHECK(lines == std::vector<std::string>{"change instance kept: delete_after",
+                                          "delete_after: never -> 2h, counted from now",
+                                          "create instance new", "delete instance dropped",
+                                          "loses disk vda of dropped (8G)"});
   CHECK(plan.loses_disks);
 
   SECTION("an instance of others differs") {
     steps[4].change = steps[3].change;
     CHECK_THAT(PlanLab(LabFile(), PresentLab(), steps).error().message,
-               Catch::Contains("theirs exists, differs in ports"));
+               Catch::Contains("theirs exists, differs in delete_after"));
   }
   SECTION("others use a network that would be replaced") {
     steps[1].change = {{.verdict = ChangeVerdict::kReplace, .uuid = "n1"}};

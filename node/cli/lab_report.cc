@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/lab_report.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "node/base/json_text.h"
+#include "node/base/number.h"
+#include "node/base/text.h"
+#include "node/cli/api_client.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMostNamed = 20;
+
+std::string Joined(const std::vector<std::string>& words, std::string_view separator = ", ") {
+  return words.empty() ? "none" : fmt::format("{}", fmt::join(words, separator));
+}
+
+std::string ShowAny(const json& value) {
+  if (value.is_null()) return "none";
+  return value.is_string() ? value.get<std::string>() : ToText(value);
+}
+
+/// The values of `fields` that `object` has, with blanks between them.
+std::string ShowFields(const json& object, std::initializer_list<const char*> fields) {
+  std::vector<std::string> words;
+  for (const std::string field : fields) {
+    const json value = object.value(field, json());
+    if (!value.is_null()) words.push_back(ShowAny(value) + (field == "size" ? "G" : ""));
+  }
+  return Joined(words, " ");
+}
+
+std::string ShowPort(const json& port) {
+  std::string text = ShowAny(port["port"]);
+  if (port["to"] != port["port"]) text += ":" + ShowAny(port["to"]);
+  const int interface = port.value("interface", 0);
+  return interface == 0 ? text : fmt::format("{} at interface {}", text, interface);
+}
+
+/// Plans end up in the logs of CI services, and user data may have passwords.
+std::string ShowUserData(const json& value) {
+  constexpr std::size_t kDigestBytes = 16;
+  if (!value.is_string()) return "none";
+  const std::string text = DecodeBase64(value.get<std::string>()).value_or("");
+  return fmt::format("{} bytes (digest {:.4})", text.size(), HexDigest(text, kDigestBytes));
+}
+
+/// The end of each key, which has its comment.
+std::string ShowSshKeys(const json& value) {
+  constexpr std::size_t kShown = 24;
+  std::vector<std::string> keys;
+  const std::string text = value.is_string() ? value.get<std::string>() : "";
+  for (std::size_t begin = 0; begin < text.size();) {
+    const std::size_t end = std::min(text.find('\n', begin), text.size());
+    const std::size_t comment = std::min(text.find(' ', text.find(' ', begin) + 1), end);
+    const std::size_t shown = std::max(begin, comment - std::min(comment, kShown / 2));
+    keys.push_back("..." + text.substr(shown, end - shown));
+    begin = end + 1;
+  }
+  return Joined(keys);
+}
+
+class StepDetails {
+ public:
+  StepDetails(const LabStep& step, const LabObjects& present) : step_(step), present_(present) {}
+
+  void AddDifferences(std::vector<std::string>& lines) const {
+    for (const Difference& difference : step_.change.differences) {
+      const std::string field = difference.field.substr(difference.field.find('.') + 1);
+      if (field == "metadata" || field == "dns") {
+        AddChangedKeys(difference, lines);
+        continue;
+      }
+      lines.push_back(fmt::format("{}: {} -> {}{}", difference.field, Show(field, difference.from),
+                                  Show(field, difference.to), Remark(field, difference)));
+    }
+  }
+
+ private:
+  static void AddChangedKeys(const Difference& difference, std::vector<std::string>& lines) {
+    json keys = difference.from;
+    keys.update(difference.to);
+    for (const auto& entry : keys.items()) {
+      const json from = difference.from.value(entry.key(), json());
+      const json to = difference.to.value(entry.key(), json());
+      if (from == to) continue;
+      const std::string what = difference.field == "metadata" && entry.key() == kOwner
+                                   ? "belongs to the file"
+                                   : difference.field + "." + entry.key();
+      lines.push_back(fmt::format("{}: {} -> {}", what, ShowAny(from), ShowAny(to)));
+    }
+  }
+
+  std::string Remark(const std::string& field, const Difference& difference) const {
+    if (field == "delete_after" && difference.to != 0 && difference.in_place)
+      return ", counted from now";
+    const bool changes_others_in_place =
+        step_.change.differences.size() > 1 &&
+        std::ranges::any_of(step_.change.differences, &Difference::in_place);
+    return !difference.in_place && changes_others_in_place ? " (cannot change in place)" : "";
+  }
+
+  /// A network that the plan makes is not among the present ones. The request has its name.
+  std::string ShowInterface(json nic, std::size_t position) const {
+    const std::string ref = TextAt(nic, "network_uuid");
+    if (present_.network_names.contains(ref)) {
+      nic["network_uuid"] = present_.NameOfNetwork(ref);
+    } else {
+      const json& request = step_.step.request;
+      const json asked = request.value("instance", request).value("network", json());
+      nic["network_uuid"] =
+          "the new " + (position < asked.size() ? TextAt(asked[position], "network_uuid")
+                                                : std::string(kDefaultNetwork));
+    }
+    return ShowFields(nic, {"network_uuid", "address", "model"});
+  }
+
+  std::string ShowEntry(const std::string& field, const json& entry, std::size_t position) const {
+    if (field == "network") return ShowInterface(entry, position);
+    if (field == "ports") return ShowPort(entry);
+    if (field == "float") return "interface " + ShowAny(entry);
+    if (field != "disk") return ShowAny(entry);
+    json disk = entry;
+    if (TextAt(disk, "type") == "disk") disk.erase("type");
+    return ShowFields(disk, {"base", "size", "bus", "type"});
+  }
+
+  std::string Show(const std::string& field, const json& value) const {
+    if (field == "memory") return ShortMemory(value);
+    if (field == "spare_disk") return ShowAny(value) + "G";
+    if (field == "delete_after") return ShortTime(value);
+    if (field == "user_data") return ShowUserData(value);
+    if (field == "ssh_key") return ShowSshKeys(value);
+    if (value.is_null() && (field == "open_ports" || field == "reach")) return "all";
+    if (!value.is_array()) return ShowAny(value);
+    std::vector<std::string> entries;
+    for (const json& entry : value) entries.push_back(ShowEntry(field, entry, entries.size()));
+    return Joined(entries);
+  }
+
+  const LabStep& step_;
+  const LabObjects& present_;
+};
+
+void AddDisksOf(const InstanceView& instance, std::vector<std::string>& lines) {
+  for (std::size_t i = 0; i < instance.disks.size(); ++i) {
+    const DiskView& disk = instance.disks[i];
+    std::vector<std::string> facts;
+    if (disk.size_gb > 0) facts.push_back(fmt::format("{}G", disk.size_gb));
+    if (i < instance.disk_spec.size() && !instance.disk_spec[i].base.value_or("").empty())
+      facts.push_back("from " + WithoutQueries(instance.disk_spec[i].base.value_or("")));
+    if (disk.type == "cdrom" || facts.empty()) continue;
+    lines.push_back(
+        fmt::format("loses disk {} of {} ({})", disk.device, instance.name, Joined(facts)));
+  }
+}
+
+/// A group that shrinks keeps the members from NAME-1 on.
+bool EndsMember(const LabStep& group, const InstanceView& member) {
+  if (group.deletes() || ReplacesMembers(group.change)) return true;
+  const auto number = ToNumber<std::int64_t>(member.name.substr(member.name.rfind('-') + 1));
+  return number.value_or(0) > group.step.request.value("keep", GroupSettings().keep);
+}
+
+/// The instances by their own UUID, or by that of their group.
+using InstanceIndex = std::multimap<std::string, const InstanceView*>;
+
+void AddLostDisks(const LabStep& step, const InstanceIndex& index,
+                  std::vector<std::string>& lines) {
+  const auto [first, last] = index.equal_range(step.step.uuid.value_or(""));
+  for (auto entry = first; entry != last; ++entry) {
+    const InstanceView& instance = *entry->second;
+    if (!instance.group_uuid || EndsMember(step, instance)) AddDisksOf(instance, lines);
+  }
+  if (step.change.keeps_old_disks == false)
+    lines.emplace_back("the old disks cannot stay until the new instance has started");
+}
+
+std::string LineOf(const LabStep& step) {
+  const ChangeVerdict verdict = step.change.verdict;
+  const auto fields = FieldsOf(step.change);
+  return fmt::format("{} {}{}{}", verdict == ChangeVerdict::kInPlace ? "change" : ToString(verdict),
+                     step.object(), fields.empty() ? "" : ": ", fmt::join(fields, ", "));
+}
+
+std::set<std::string> NamesIn(const Plan& plan, ObjectKind kind) {
+  std::set<std::string> names;
+  for (const LabStep& step : plan.steps) {
+    if (step.step.kind == kind && !step.deletes()) names.insert(step.name);
+  }
+  return names;
+}
+
+void AddPorts(const std::string& address, const std::vector<PublishedPort>& ports,
+              std::vector<std::string>& facts) {
+  for (const auto& [port, to] : ports)
+    facts.push_back(fmt::format("port {} at {}:{}", to, address, port));
+}
+
+std::string WhereIs(const InstanceView& instance,
+                    const std::map<std::string, std::string>& port_addresses) {
+  std::vector<std::string> facts;
+  if (instance.state != InstanceState::kCreated) facts.emplace_back("starting");
+  for (const InterfaceView& nic : instance.interfaces) {
+    if (nic.ipv4) facts.push_back(*nic.ipv4);
+    if (nic.floating) facts.push_back("floating " + *nic.floating);
+    if (const auto found = port_addresses.find(nic.uuid); found != port_addresses.end())
+      AddPorts(found->second, nic.published, facts);
+  }
+  return fmt::format("instance {}: {}", instance.name,
+                     facts.empty() ? "no address" : Joined(facts));
+}
+
+std::string WhereIs(const GroupView& group) {
+  std::vector<std::string> facts = {fmt::format("{} of {} ready", group.members_ready, group.keep)};
+  if (group.address) AddPorts(*group.address, group.published, facts);
+  return fmt::format("group {}: {}", group.name, Joined(facts));
+}
+
+std::string NextCommand(const InstanceView& instance) {
+  const bool has_address = std::ranges::any_of(
+      instance.interfaces, [](const InterfaceView& nic) { return nic.ipv4.has_value(); });
+  return fmt::format("instance {} {}", instance.ssh_key && has_address ? "ssh" : "console",
+                     instance.name);
+}
+
+}  // namespace
+
+std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present) {
+  InstanceIndex index;
+  for (const InstanceView& instance : present.instances)
+    index.emplace(instance.group_uuid.value_or(instance.uuid), &instance);
+  std::map<std::size_t, PlanEntry> by_position;
+  for (const LabStep& step : plan.steps) {
+    PlanEntry& entry = by_position[step.position];
+    entry.line = LineOf(step);
+    StepDetails(step, present).AddDifferences(entry.details);
+    if (step.change.loses_disks) AddLostDisks(step, index, entry.details);
+  }
+  std::vector<PlanEntry> entries;
+  entries.reserve(by_position.size());
+  for (auto& entry : by_position) entries.push_back(std::move(entry.second));
+  return entries;
+}
+
+std::vector<const InstanceView*> InstancesToName(const Plan& plan, const LabObjects& present) {
+  const auto names = NamesIn(plan, ObjectKind::kInstance);
+  std::vector<const InstanceView*> found;
+  for (const InstanceView& instance : present.instances) {
+    if (found.size() < kMostNamed && !instance.group_uuid && names.contains(instance.name))
+      found.push_back(&instance);
+  }
+  return found;
+}
+
+std::vector<std::string> DescribeOutcome(const Plan& plan, const LabObjects& present,
+                                         const std::map<std::string, std::string>& port_addresses,
+                                         const std::string& sf) {
+  std::vector<std::string> lines;
+  const auto instances = InstancesToName(plan, present);
+  std::string next = instances.empty() ? "" : NextCommand(*instances.front());
+  lines.reserve(instances.size());
+  for (const InstanceView* instance : instances)
+    lines.push_back(WhereIs(*instance, port_addresses));
+  if (const std::size_t all = NamesIn(plan, ObjectKind::kInstance).size(); all > kMostNamed) {
+    lines.push_back(fmt::format("and {} more instances", all - kMostNamed));
+    next = "instance list";
+  }
+  const auto groups = NamesIn(plan, ObjectKind::kGroup);
+  for (const GroupView& group : present.groups) {
+    if (!groups.contains(group.name)) continue;
+    lines.push_back(WhereIs(group));
+    if (next.empty()) next = "group show " + group.name;
+  }
+  if (!next.empty()) lines.push_back(fmt::format("next: {} {}", sf, next));
+  return lines;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/cli/lab_plan.h"
+
+// What `sf apply` tells people before and after a run. Pure.
+namespace sf::cli {
+
+struct PlanEntry {
+  std::string line;                  ///< "replace instance db: memory". Scripts read this form.
+  std::vector<std::string> details;  ///< the old and new values, and each disk that is lost
+};
+
+/// In the order of the file.
+std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present);
+
+/// Where the instances and groups that `plan` has made or changed are reached, and a command to go
+/// on with. `port_addresses` has the addresses of the instances' published ports, by interface.
+/// `sf` is the beginning of a command.
+std::vector<std::string> DescribeOutcome(const Plan& plan, const LabObjects& present,
+                                         const std::map<std::string, std::string>& port_addresses,
+                                         const std::string& sf);
+
+/// The instances that DescribeOutcome() names.
+std::vector<const InstanceView*> InstancesToName(const Plan& plan, const LabObjects& present);
+
+}  // namespace sf::cli

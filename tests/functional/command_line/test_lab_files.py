@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Lab files as people write them, their plans, and their owners. The node has libvirt's test driver, because no case
+needs a guest."""
+
+import json
+import os
+import re
+import subprocess
+import time
+import uuid
+
+import yaml
+
+from support import disk_images, manual
+from support.client import SSH_KEY
+from support.cluster import SF, cluster, slow, wait_for
+from support.three_nodes import ThreeNodes
+
+NOTHING = "nothing to change\n"
+BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
+
+
+class LabFileTest(ThreeNodes):
+    hosts = ("h1",)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.admin = cls.nodes[0].client()
+        cls.image = cluster().images.offer("/lab-files/image", disk_images.qcow2())
+
+    def setUp(self):
+        super().setUp()
+        self.wait_well()
+        self.client = self.new_namespace()
+
+    def new_namespace(self):
+        client = self.nodes[0].client(f"t-{uuid.uuid4().hex[:6]}", "secret")
+        self.admin.call("POST", "/auth/namespaces", {"namespace": client.namespace, "key_name": "k", "key": "secret"})
+        self.addCleanup(client.call, "DELETE", "/instances", {"confirm": True})
+        return client
+
+    def run_sf(self, *words, lab="", client=None):
+        environment = {"HOME": "/nonexistent", "SHAKENFIST_API_URL": self.nodes[0].url, "SHAKENFIST_KEY": "secret",
+                       "SHAKENFIST_NAMESPACE": (client or self.client).namespace}
+        return subprocess.run([SF, *words], input=lab if isinstance(lab, str) else json.dumps(lab), env=environment,
+                              encoding="utf-8", capture_output=True, timeout=3000, check=False)
+
+    def sf(self, *words, **options):
+        done = self.run_sf(*words, **options)
+        self.assertEqual((0, ""), (done.returncode, done.stderr), done.stdout)
+        return done.stdout
+
+    def apply(self, lab, *words, **options):
+        return self.sf("apply", "-", *words, lab=lab, **options)
+
+    def refusal(self, lab, *words):
+        done = self.run_sf("apply", "-", *words, lab=lab)
+        self.assertNotEqual(0, done.returncode, done.stdout)
+        return done.stderr
+
+    def uuids(self):
+        return {one["name"]: one["uuid"] for one in self.client.call("GET", "/instances")}
+
+
+class LabFiles(LabFileTest):
+    prefix, port = "labfiles", 18600
+    options = {"LIBVIRT_URI": "test:///default", "CPU_OVERCOMMIT_RATIO": str(32 / os.cpu_count()),
+               "RAM_OVERCOMMIT_RATIO": "10"}
+
+    def test_the_first_file_of_the_manual(self):
+        def without_addresses(text):
+            return re.sub(r"\d+(\.\d+){3}", "ADDRESS", text)
+
+        lab, _, made, replaced = (text.replace("debian:13", self.image) for text in manual.examples("A first file"))
+        self.assertEqual(without_addresses(made), without_addresses(self.apply(lab)))
+        self.assertEqual(replaced, self.apply(lab.replace("2G", "4G"), "--dry-run"))
+        nic, = self.client.show("db")["interfaces"]
+        self.assertEqual({"name": "db", "image": self.image, "memory": "2G", "ports": [22, "443:8443"],
+                          "networks": [{"name": "front", "address": nic["ipv4"]}]},
+                         yaml.safe_load(self.sf("export"))["instances"][0])
+
+    def test_an_export_makes_a_copy(self):
+        notes = {"end": "abc\r", "two": "a\rb", "csi": "a\u009b31m", "emoji": "😀", ".": "no", "..": "007"}
+        lab = {"name": "lab", "x-common": 1,
+               "networks": [{"name": "front", "metadata": notes, "dns": [{"name": "db", "value": "10.0.0.9"}]}],
+               "instances": [{**BLANK, "name": "one", "ssh_key": SSH_KEY, "user_data": "#!/bin/sh\necho hi\n",
+                              "delete_after": "2h", "networks": [{"name": "front", "float": True, "open_ports": [22]}]}],
+               "groups": [{"name": "web", "ports": ["80:8080"], "instance": {"image": self.image, "memory": "64M"}}]}
+        self.apply(lab)
+        exported = self.sf("export")
+        self.assertEqual(NOTHING, self.apply(exported))
+        read = yaml.safe_load(exported)
+        self.assertEqual((notes, "#!/bin/sh\necho hi\n", "2h", [22], lab["groups"]),
+                         (read["networks"][0]["metadata"], read["instances"][0]["user_data"],
+                          read["instances"][0]["delete_after"], read["instances"][0]["networks"][0]["open_ports"],
+                          read["groups"]))
+        other = self.new_namespace()
+        self.apply(exported, client=other)
+        copied = yaml.safe_load(self.sf("export", client=other))
+        self.assertEqual(read, copied)
+
+        lab["networks"][0]["metadata"] = {}
+        self.apply(lab)
+        self.assertEqual({"sf-apply": "lab"}, self.client.call("GET", "/networks/front/metadata"))
+
+    def test_the_plan_has_values_and_disks(self):
+        lab = {"name": "lab", "instances": [{**BLANK, "name": "db", "disk": [{"size": 1}, {"size": 2}]},
+                                            {**BLANK, "name": "job", "delete_after": "2h"}],
+               "groups": [{"name": "web", "keep": 2, "instance": BLANK}]}
+        self.apply(lab)
+        lab["instances"] = [{**BLANK, "name": "job", "delete_after": "20s"}]
+        lab["groups"][0]["instance"] = {**BLANK, "memory": "96M"}
+        self.assertEqual(["change instance job: delete_after", "    delete_after: 2h -> 20s, counted from now",
+                          "    loses disk vda of job (1G)",
+                          "delete instance db", "    loses disk vda of db (1G)", "    loses disk vdc of db (2G)",
+                          "change group web: instance", "    instance.memory: 64M -> 96M",
+                          "    loses disk vda of web-1 (1G)", "    loses disk vda of web-2 (1G)"],
+                         self.apply(lab, "--dry-run").splitlines())
+
+    def test_a_successor_that_fails_saves_the_other_disks(self):
+        lab = {"name": "lab", "instances": [{**BLANK, "name": name} for name in ("one", "two", "dropped")]}
+        self.apply(lab)
+        before = self.uuids()
+        # The cluster finds out only on the node that this image names a file of the host.
+        hostile = cluster().images.offer("/lab-files/hostile", disk_images.backing_file("/missing"))
+        lab["instances"] = [{**BLANK, "name": "one", "disk": [{"base": hostile}]}, {**BLANK, "name": "two", "cpus": 2}]
+        self.refusal(lab, "--yes")
+        self.assertLessEqual({before["two"], before["dropped"]}, set(self.uuids().values()))
+
+    def test_a_network_that_is_in_use_stays(self):
+        infra = {"name": "infra", "networks": [{"name": "shared", "netblock": "10.3.0.0/24"}]}
+        app = {"name": "app", "networks": ["own"], "instances": [{**BLANK, "name": "db", "networks": ["shared", "own"]}]}
+        self.apply(infra)
+        self.apply(app)
+        infra["networks"][0]["netblock"] = "10.4.0.0/24"
+        self.assertIn("would be replaced, but these instances of others use it: db", self.refusal(infra, "--yes"))
+        self.assertIn("would be deleted, but these instances of others use it: db", self.refusal(infra, "--delete"))
+        self.assertIn("db uses network own, which is no longer in the file", self.refusal({**app, "networks": []}))
+        self.assertEqual(NOTHING, self.apply(app))
+
+    def test_owners(self):
+        lab = {"name": "old", "instances": [{**BLANK, "name": "db"}]}
+        self.apply(lab)
+        self.apply({"name": "infra", "networks": ["shared"]})
+        self.client.wait(self.client.call("POST", "/instances", {**BLANK, "name": "hand"})["uuid"], "created")
+        exported = self.sf("export")
+        self.assertEqual(["# network shared belongs to the file infra", "# instance db belongs to the file old",
+                          "# instance hand was not made by a file"], exported.splitlines()[:3])
+        self.assertEqual((self.client.namespace, NOTHING), (yaml.safe_load(exported)["name"], self.apply(exported)))
+        self.assertEqual(["db"], [one["name"] for one in yaml.safe_load(self.sf("export", "old"))["instances"]])
+
+        lab["name"] = "new"
+        self.assertIn("db stays, because it belongs to the file old", self.run_sf("apply", "-", "--delete", lab=lab).stderr)
+        lab["instances"].append({**BLANK, "name": "hand", "metadata": {"a": "b"}})
+        self.assertIn("add --adopt", self.refusal(lab))
+        before = self.uuids()
+        self.assertIn("    belongs to the file: old -> new\n", self.apply(lab, "--adopt"))
+        self.assertEqual((before, NOTHING), (self.uuids(), self.apply(lab)))
+        self.apply(lab, "--delete", "--yes")
+        self.assertEqual({}, self.uuids())
+
+    def test_the_lock_has_one_holder(self):
+        first, second = ({"holder": str(uuid.uuid4())} for _ in range(2))
+        self.client.call("POST", "/apply-lock", first)
+        self.client.call("DELETE", "/apply-lock", second)
+        self.assertEqual("locked", self.client.call("POST", "/apply-lock", second, expect=409)["reason"])
+        stranger = self.new_namespace()
+        stranger.refused(404, "DELETE", "/apply-lock", {**first, "namespace": self.client.namespace})
+        stranger.call("POST", "/apply-lock", second)
+
+        def end_its_time():
+            self.bed.sql(self.database, "UPDATE apply_locks SET expires_at = 1")
+
+        end_its_time()
+        self.client.call("PUT", "/apply-lock", first)
+        end_its_time()
+        self.client.call("POST", "/apply-lock", second)
+        self.client.call("DELETE", "/apply-lock", second)
+        self.client.refused(409, "PUT", "/apply-lock", first)
+
+
+@slow
+class LargeLabFiles(LabFileTest):
+    prefix, port = "largelab", 18700
+    options = {"LIBVIRT_URI": "test:///default", "CPU_OVERCOMMIT_RATIO": "1000", "RAM_OVERCOMMIT_RATIO": "100"}
+
+    def test_unchanged_instances(self):
+        """Reports the median time of five runs."""
+        for count in (200, 2000):
+            lab = {"name": "many", "networks": [{"name": "front", "netblock": "10.8.0.0/16"}], "instances": [
+                {"name": f"i{number}", "image": self.image, "memory": 16, "spare_disk": 0, "networks": ["front"]}
+                for number in range(count)]}
+            text = yaml.safe_dump(json.loads(json.dumps(lab)))
+            made = self.run_sf("apply", "-", lab=text)
+            self.assertEqual(0, made.returncode, made.stderr)
+            wait_for(lambda: all(one["power_state"] == "on" for one in self.client.call("GET", "/instances")), 60,
+                     "all run")
+            seconds = []
+            for _ in range(5):
+                began = time.monotonic()
+                self.assertEqual(NOTHING, self.apply(text))
+                seconds.append(time.monotonic() - began)
+            print(f"\nan unchanged file with {count} instances: {sorted(seconds)[2]:.2f} s", flush=True)
