@@ -16,6 +16,7 @@ from support.cluster import SYSTEM_KEY
 from model import promises
 from model.group_promises import GroupWatch
 from model.promises import Broken, promise
+from model.refusals import allowed_refusals
 from model.requests import FILES, one_of
 from model.world import World
 
@@ -32,7 +33,7 @@ CIRCUMSTANCES = st.tuples(one_of("ann", "ann", "ann", "bob"), one_of(*["owner"] 
 
 
 class NotPossible(Exception):
-    """The step has no object, or its call was refused."""
+    """The step has no object, or its call was refused. Then it has the answer, the line and the body."""
 
 
 def step(*routes, **arguments):
@@ -117,7 +118,7 @@ class Machine(RuleBasedStateMachine):
             promise(answer.status == (404 if foreign else 403), "only its owner changes an object", answer)
             raise NotPossible
         if answer.status != 200:
-            raise NotPossible(answer)
+            raise NotPossible(answer, self.spelled(line), self.spelled(body))
         return answer.json
 
     def must(self, line, **body):
@@ -166,10 +167,13 @@ class Machine(RuleBasedStateMachine):
         made, began = len(self.calls), time.time()
         try:
             effects = method(self, **chosen)
-        except NotPossible:
+        except NotPossible as refusal:
             if len(self.calls) == made:
                 return
+            before = self.world
             self.look()
+            if refusal.args:
+                self.check_refusal(before, *refusal.args)
             self.calls.pop()  # It has changed nothing, so it explains no later failure.
             COUNTS["refused"] += 1
         else:
@@ -182,6 +186,10 @@ class Machine(RuleBasedStateMachine):
             COUNTS["accepted"] += 1
             if waits:
                 self.settle()
+
+    def check_refusal(self, before, answer, line, body):
+        allowed = allowed_refusals((before, self.world), self.owner, line, body)
+        promise(answer.status in allowed, "a refusal has a cause that the manual names", answer, allowed)
 
     def refresh(self):
         """A node shows the changes of other nodes within two seconds, and after any change of its own."""
