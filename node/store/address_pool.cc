@@ -54,7 +54,7 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
 Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
   const auto rows =
       TRY(session.Query("SELECT namespace, state, netblock, provide_nat, provide_dns, "
-                        "CONCAT(floating_gateway, ' ', routed)"
+                        "CONCAT(floating_gateway, ' ', routed), name"
                         " FROM networks WHERE uuid = ? FOR UPDATE",
                         id));
   if (rows.empty()) return Fail(Code::kNotFound, "network {} not found", id);
@@ -66,7 +66,8 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
                         .state = state,
                         .netblock = netblock,
                         .provide_nat = rows[0].Integer(3) != 0,
-                        .provide_dns = rows[0].Integer(4) != 0};
+                        .provide_dns = rows[0].Integer(4) != 0,
+                        .name = rows[0].Text(6)};
   if (network.state == NetworkState::kDeleted) {
     return Fail(Code::kNotFound, "network {} not found", id);
   }
@@ -86,7 +87,7 @@ Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
   if (!taken && taken.error().code == Code::kConflict) {
     return Because(Reason::kAddressInUse,
                    Fail(Code::kConflict, "the address {} is in use in network {}",
-                        ToString(address), network.uuid));
+                        ToString(address), network.name));
   }
   if (!taken) return tl::unexpected(taken.error());
   return ToString(address);

@@ -21,6 +21,7 @@ struct LockedNetwork {
   /// The gateway's outside addresses, which a large netblock may contain.
   std::set<IpAddress> in_use = {};
   bool provide_dns = false;
+  std::string name = {};  ///< for messages
 };
 
 /// kNotFound if it does not exist or is deleted.

@@ -54,7 +54,7 @@ Result<void> CheckFloats(const LockedNetwork& network) {
   return Fail(
       Code::kInvalid,
       "network {} has no NAT (provide_nat), so its instances cannot have floating addresses",
-      network.uuid);
+      network.name);
 }
 
 Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
@@ -296,8 +296,14 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const Interface interface = TRY(LockInterface(session, id));
     if (!interface.floating.empty()) {
-      return open_ports ? SetFloating(session, id, interface.floating, *open_ports)
-                        : Result<void>();
+      if (!open_ports || *open_ports == interface.open_ports) return {};
+      TRY(SetFloating(session, id, interface.floating, *open_ports));
+      const std::string which =
+          open_ports->empty() ? "all" : fmt::format("{}", fmt::join(*open_ports, ", "));
+      return events_.Add(
+          session, {.object_type = "instance",
+                    .object = interface.instance.value,
+                    .message = fmt::format("open ports of {}: {}", interface.floating, which)});
     }
     if (interface.state == "deleted") return Fail(Code::kConflict, "interface {} is deleted", id);
     if (interface.ipv4.empty()) {
