@@ -34,6 +34,7 @@ Result<Document> ReadLab(ApiClient& client, const std::string& path) {
 struct Prepared {
   LabObjects present;
   Plan plan = {};
+  std::vector<PlanEntry> entries = {};
   std::vector<std::string> warnings = {};
 };
 
@@ -43,6 +44,7 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   const LabSteps steps = StepsFor(file, prepared.present, wish);
   const Trial trial = TRY(TryLab(client, file, steps.steps));
   prepared.plan = TRY(PlanLab(file, prepared.present, trial.steps));
+  prepared.entries = DescribePlan(prepared.plan, prepared.present);
   prepared.warnings = steps.warnings;
   if (!trial.is_whole && !std::ranges::all_of(prepared.plan.steps, &LabStep::deletes)) {
     prepared.warnings.emplace_back(
@@ -82,10 +84,9 @@ Result<Prepared> PrepareInTurn(ApiClient& client, const Document& file, const La
 }
 
 void PrintPlan(const Prepared& prepared, Style style) {
-  const auto entries = DescribePlan(prepared.plan, prepared.present);
   json lines = json::array();
-  std::string text = entries.empty() ? "nothing to change\n" : "";
-  for (const PlanEntry& entry : entries) {
+  std::string text = prepared.entries.empty() ? "nothing to change\n" : "";
+  for (const PlanEntry& entry : prepared.entries) {
     lines.push_back(entry.line);
     text += Printable(entry.line) + "\n";
     if (style == Style::kSimple) continue;
@@ -128,7 +129,14 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
   PrintPlan(prepared, style);
   if (prepared.plan.loses_disks && !Has(given, "yes")) {
     if (::isatty(STDIN_FILENO) != 1) return Fail(Code::kConflict, "this deletes disks; add --yes");
-    TRY(Confirm("This deletes disks."));
+    // The answer may take hours, or never come. So others get their turn, and the plan is made
+    // again.
+    lock.Release();
+    TRY(Confirm(DescribeLoss(prepared.entries, prepared.present)));
+    const auto confirmed = std::move(prepared.entries);
+    prepared = TRY(PrepareInTurn(client, file, wish, lock));
+    if (prepared.entries != confirmed)
+      return Fail(Code::kConflict, "the namespace has changed since this plan; run sf apply again");
   }
   const LabObjects present =
       TRY(RunPlan(client, file, prepared.plan, std::move(prepared.present), lock));

@@ -86,6 +86,7 @@ std::vector<Entry> EntriesFor(const LabObjects& present,
                               const std::map<std::string, std::vector<DnsEntry>>& dns) {
   std::vector<Entry> entries;
   for (const NetworkView& network : present.networks) {
+    if (network.is_built_in()) continue;
     const auto records = dns.find(network.uuid);
     entries.push_back(
         {"network", OwnerIn(network.metadata),

@@ -6,12 +6,14 @@
 #include <set>
 #include <vector>
 
+#include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/ports.h"
+#include "node/cli/terminal.h"
 #include "node/cli/verb.h"
 #include "node/types/group.h"
 #include "node/types/instance.h"
@@ -64,6 +66,8 @@ std::string NameOf(const Pointer& at) {
 Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) {
   const std::string field = NameOf(at);
   if (value.is_null()) return Fail(Code::kInvalid, "{} is empty", field);
+  if (value.is_object() && field == "user_data")
+    return Fail(Code::kInvalid, "user_data is a text; begin it with 'user_data: |'");
   if (value.is_structured()) return Fail(Code::kInvalid, "{} takes one value", field);
   const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
   if (schema["type"] == "boolean") {
@@ -78,6 +82,8 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     if (number >= schema.value("minimum", number)) return number;
     return Fail(Code::kInvalid, "{} is at least {}", field, schema["minimum"].dump());
   }
+  if (field == "user_data" && Exists(text))
+    Warn(fmt::format("user_data is the text '{}', and not the content of that file", text));
   return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
 }
 
@@ -86,10 +92,12 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
 struct ShortForms {
   Document& file;
 
-  /// The places of the entries of the list at `at`.
+  /// The places of the entries of the list at `at`. A single word stands for a list of it.
   std::vector<Pointer> EntriesOf(const Pointer& at) const {
     std::vector<Pointer> entries;
-    if (!file.root.contains(at) || !file.root[at].is_array()) return entries;
+    if (!file.root.contains(at)) return entries;
+    if (IsWord(file.root[at])) file.root[at] = json::array({file.root[at]});
+    if (!file.root[at].is_array()) return entries;
     for (std::size_t i = 0; i < file.root[at].size(); ++i) entries.push_back(at / i);
     return entries;
   }
@@ -144,10 +152,10 @@ struct ShortForms {
 };
 
 std::string UnknownField(const std::string& field, const json& known) {
-  constexpr std::size_t kFarOff = 3;
+  const std::size_t far_off = field.size() < 4 ? 2 : 3;
   std::vector<std::string> names;
   for (const auto& each : known.items()) names.push_back(each.key());
-  const std::string near = NearestWord(names, Lowered(field), kFarOff);
+  const std::string near = NearestWord(names, Lowered(field), far_off);
   if (!near.empty()) return fmt::format("the field {} is unknown; did you mean {}?", field, near);
   return fmt::format("the field {} is unknown; here you can have {}", field,
                      fmt::join(names, ", "));
@@ -189,7 +197,7 @@ struct Checker {
     }
     for (const std::string field : schema.value("required", json::array())) {
       if (const json part = value.value(field, json()); part.empty() || part == json(""))
-        return file.Mistake(at, field + " is missing");
+        return file.Mistake(at, fmt::format("{} is missing in {}", field, NameOf(at)));
     }
     return {};
   }

@@ -25,8 +25,8 @@ Result<void> LabLock::Take() {
                   "with --async block",
                   client_.name_space());
     }
-    if (waiting.elapsed() >= 1s && !std::exchange(has_said, true))
-      Hint("waiting for another run of sf apply, or for one that was interrupted");
+    if (waiting.elapsed() >= 3s && !std::exchange(has_said, true))
+      Warn("waiting for another run of sf apply, or for one that was interrupted");
     TRY(waiting.Pause());
   }
 }

@@ -20,6 +20,7 @@ using nlohmann::json;
 struct Candidate {
   std::string uuid;
   json owner;
+  bool is_built_in = false;
 };
 using Candidates = std::multimap<std::string, Candidate>;  ///< by name
 
@@ -28,7 +29,10 @@ Candidates CandidatesOf(ObjectKind kind, const LabObjects& present) {
   const auto add = [&found](const auto& view) {
     found.emplace(view.name, Candidate{view.uuid, OwnerIn(view.metadata)});
   };
-  if (kind == ObjectKind::kNetwork) std::ranges::for_each(present.networks, add);
+  for (const NetworkView& view : present.networks) {
+    if (kind == ObjectKind::kNetwork)
+      found.emplace(view.name, Candidate{view.uuid, OwnerIn(view.metadata), view.is_built_in()});
+  }
   if (kind == ObjectKind::kGroup) std::ranges::for_each(present.groups, add);
   for (const InstanceView& instance : present.instances) {
     if (kind == ObjectKind::kInstance && !instance.group_uuid) add(instance);
@@ -54,6 +58,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
     Candidates& among = own.contains(made.name) ? own : others;
     if (among.contains(made.name)) {
       const Candidate found = among.extract(among.lower_bound(made.name)).mapped();
+      if (found.is_built_in) continue;  // An older sf has exported it.
       made.step.uuid = found.uuid;
       made.owner = found.owner;
       made.is_foreign = found.owner != lab && !wish.adopts;
@@ -83,12 +88,6 @@ std::vector<InterfaceCreate> InterfacesIn(const json& machine) {
   const json long_form = InLongForm(machine).value_or(json::object());
   return ReadAnswer<std::vector<InterfaceCreate>>(long_form.value("network", json::array()))
       .value_or(std::vector<InterfaceCreate>());
-}
-
-std::vector<InterfaceCreate> InterfacesOf(const LabStep& lab_step) {
-  if (lab_step.deletes() || lab_step.is_network()) return {};
-  const json& request = lab_step.step.request;
-  return InterfacesIn(lab_step.step.kind == ObjectKind::kGroup ? request.at("instance") : request);
 }
 
 enum class Phase : std::uint8_t {
@@ -218,6 +217,12 @@ Result<Plan> PlanLab(const Document& file, const LabObjects& present,
     plan.steps.push_back(step);
   }
   return plan;
+}
+
+std::vector<InterfaceCreate> InterfacesOf(const LabStep& lab_step) {
+  if (lab_step.deletes() || lab_step.is_network()) return {};
+  const json& request = lab_step.step.request;
+  return InterfacesIn(lab_step.step.kind == ObjectKind::kGroup ? request.at("instance") : request);
 }
 
 std::set<std::string> FieldsOf(const ChangeView& change) {

@@ -59,6 +59,9 @@ struct Plan {
 Result<Plan> PlanLab(const Document& file, const LabObjects& present,
                      const std::vector<LabStep>& tried);
 
+/// The interfaces that an entry asks for; for a group, those of each member.
+std::vector<InterfaceCreate> InterfacesOf(const LabStep& lab_step);
+
 /// The fields of the file that differ: "instance" stands for "instance.memory".
 std::set<std::string> FieldsOf(const ChangeView& change);
 

@@ -47,21 +47,29 @@ std::string ShowPort(const json& port) {
 
 /// Plans end up in the logs of CI services, and user data may have passwords.
 std::string ShowUserData(const json& value) {
-  constexpr std::size_t kDigestBytes = 16;
   if (!value.is_string()) return "none";
-  const std::string text = DecodeBase64(value.get<std::string>()).value_or("");
-  return fmt::format("{} bytes (digest {:.4})", text.size(), HexDigest(text, kDigestBytes));
+  return fmt::format("{} bytes", DecodeBase64(value.get<std::string>()).value_or("").size());
+}
+
+std::string FirstDifference(const std::string& from, const std::string& to) {
+  const std::string before = DecodeBase64(from).value_or("");
+  const std::string after = DecodeBase64(to).value_or("");
+  if (Trimmed(before) == Trimmed(after))
+    return ", which differ only in blanks or line ends around the text";
+  const auto differs = std::ranges::mismatch(before, after).in1;
+  return fmt::format(", which first differ in line {}",
+                     std::count(before.begin(), differs, '\n') + 1);
 }
 
 /// The end of each key, which has its comment.
 std::string ShowSshKeys(const json& value) {
-  constexpr std::size_t kShown = 24;
+  constexpr std::size_t kShown = 12;
   std::vector<std::string> keys;
   const std::string text = value.is_string() ? value.get<std::string>() : "";
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
     const std::size_t comment = std::min(text.find(' ', text.find(' ', begin) + 1), end);
-    const std::size_t shown = std::max(begin, comment - std::min(comment, kShown / 2));
+    const std::size_t shown = std::max(begin, comment - std::min(comment, kShown));
     keys.push_back("..." + text.substr(shown, end - shown));
     begin = end + 1;
   }
@@ -95,38 +103,43 @@ class StepDetails {
       const std::string what = difference.field == "metadata" && entry.key() == kOwner
                                    ? "belongs to the file"
                                    : difference.field + "." + entry.key();
-      lines.push_back(fmt::format("{}: {} -> {}", what, ShowAny(from), ShowAny(to)));
+      // The text "12" is not the number 12.
+      const auto show = ShowAny(from) == ShowAny(to) ? ToText : ShowAny;
+      lines.push_back(fmt::format("{}: {} -> {}", what, show(from), show(to)));
     }
   }
 
   std::string Remark(const std::string& field, const Difference& difference) const {
     if (field == "delete_after" && difference.to != 0 && difference.in_place)
-      return ", counted from now";
+      return fmt::format(", so its disks are deleted {} from now", ShortTime(difference.to));
+    if (field == "user_data" && difference.from.is_string() && difference.to.is_string())
+      return FirstDifference(difference.from, difference.to);
     const bool changes_others_in_place =
         step_.change.differences.size() > 1 &&
         std::ranges::any_of(step_.change.differences, &Difference::in_place);
     return !difference.in_place && changes_others_in_place ? " (cannot change in place)" : "";
   }
 
-  /// A network that the plan makes is not among the present ones. The request has its name.
+  /// The network that the file names for the interface at `position`.
+  std::string NetworkInRequest(std::size_t position) const {
+    const auto interfaces = InterfacesOf(step_);
+    return position < interfaces.size() ? interfaces[position].network
+                                        : fmt::format("interface {}", position);
+  }
+
+  /// A network that the plan makes is not among the present ones.
   std::string ShowInterface(json nic, std::size_t position) const {
     const std::string ref = TextAt(nic, "network_uuid");
-    if (present_.network_names.contains(ref)) {
-      nic["network_uuid"] = present_.NameOfNetwork(ref);
-    } else {
-      const json& request = step_.step.request;
-      const json asked = request.value("instance", request).value("network", json());
-      nic["network_uuid"] =
-          "the new " + (position < asked.size() ? TextAt(asked[position], "network_uuid")
-                                                : std::string(kDefaultNetwork));
-    }
+    nic["network_uuid"] = present_.network_names.contains(ref)
+                              ? present_.NameOfNetwork(ref)
+                              : "the new " + NetworkInRequest(position);
     return ShowFields(nic, {"network_uuid", "address", "model"});
   }
 
   std::string ShowEntry(const std::string& field, const json& entry, std::size_t position) const {
     if (field == "network") return ShowInterface(entry, position);
     if (field == "ports") return ShowPort(entry);
-    if (field == "float") return "interface " + ShowAny(entry);
+    if (field == "float") return "in " + NetworkInRequest(entry);
     if (field != "disk") return ShowAny(entry);
     json disk = entry;
     if (TextAt(disk, "type") == "disk") disk.erase("type");
@@ -173,15 +186,16 @@ bool EndsMember(const LabStep& group, const InstanceView& member) {
 /// The instances by their own UUID, or by that of their group.
 using InstanceIndex = std::multimap<std::string, const InstanceView*>;
 
-void AddLostDisks(const LabStep& step, const InstanceIndex& index,
-                  std::vector<std::string>& lines) {
+void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& entry) {
   const auto [first, last] = index.equal_range(step.step.uuid.value_or(""));
-  for (auto entry = first; entry != last; ++entry) {
-    const InstanceView& instance = *entry->second;
-    if (!instance.group_uuid || EndsMember(step, instance)) AddDisksOf(instance, lines);
+  for (auto found = first; found != last; ++found) {
+    const InstanceView& instance = *found->second;
+    if (instance.group_uuid && !EndsMember(step, instance)) continue;
+    AddDisksOf(instance, entry.details);
+    entry.losers.push_back(instance.uuid);
   }
   if (step.change.keeps_old_disks == false)
-    lines.emplace_back("the old disks cannot stay until the new instance has started");
+    entry.details.emplace_back("the old disks cannot stay until the new instance has started");
 }
 
 std::string LineOf(const LabStep& step) {
@@ -243,12 +257,25 @@ std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present)
     PlanEntry& entry = by_position[step.position];
     entry.line = LineOf(step);
     StepDetails(step, present).AddDifferences(entry.details);
-    if (step.change.loses_disks) AddLostDisks(step, index, entry.details);
+    if (step.change.loses_disks) AddLostDisks(step, index, entry);
   }
   std::vector<PlanEntry> entries;
   entries.reserve(by_position.size());
   for (auto& entry : by_position) entries.push_back(std::move(entry.second));
   return entries;
+}
+
+std::string DescribeLoss(const std::vector<PlanEntry>& entries, const LabObjects& present) {
+  std::set<std::string> losers;
+  for (const PlanEntry& entry : entries) losers.insert(entry.losers.begin(), entry.losers.end());
+  std::vector<std::string> names;
+  for (const InstanceView& instance : present.instances) {
+    if (losers.contains(instance.uuid) && names.size() < kMostNamed) names.push_back(instance.name);
+  }
+  if (names.empty()) return "This deletes disks.";
+  if (losers.size() > names.size())
+    names.push_back(fmt::format("and {} more", losers.size() - names.size()));
+  return fmt::format("This deletes the disks of {}.", Joined(names));
 }
 
 std::vector<const InstanceView*> InstancesToName(const Plan& plan, const LabObjects& present) {

@@ -78,7 +78,8 @@ Result<void> CheckFirmware(const InstanceSettings& settings) {
 Result<void> CheckSettings(const MemberCreate& request) {
   if (!request.force && request.memory_mb < kLeastMemoryMb) {
     return WrongField(
-        "memory", "is {} MB, too little for a guest (the unit is MB); send force to use it anyway",
+        "memory",
+        "is {} MB, too little for a guest (the unit is MB); set force to true to use it anyway",
         request.memory_mb);
   }
   if (request.ssh_key) {

@@ -98,6 +98,9 @@ struct NetworkView : NetworkSettings {
   NetworkState state = NetworkState::kCreated;
   std::int64_t version = 0;
   std::optional<std::vector<std::string>> waits_for;
+
+  /// The network of the floating addresses has no mesh, and cannot be changed.
+  bool is_built_in() const { return name == "floating" && vxid == 0; }
 };
 
 void ListApiFields(NetworkView& view, auto field) {

@@ -62,8 +62,9 @@ class Apply(ApplyTest):
         self.assertEqual((made, ["stranger"]), (self.apply(LAB, "--dry-run"), list(self.uuids())))
         with subprocess.Popen([SF, "apply", self.file], env=self.environment(), stdout=subprocess.DEVNULL) as first:
             wait_for(lambda: self.client.call("GET", "/networks"), 30, "it has begun")
-            first.kill()  # The next run waits until its lock has ended.
-        self.apply(LAB)
+            first.kill()
+        # This run may say that it waits until the lock of the first one has ended.
+        self.assertEqual(0, self.run_sf("apply", self.file).returncode)
         before = self.uuids()
         self.assertEqual(["created"] * 4, [one["state"] for one in self.client.call("GET", "/instances")])
         self.assertEqual(NOTHING, self.apply(LAB))

@@ -4,8 +4,10 @@ needs a guest."""
 
 import json
 import os
+import pty
 import re
 import subprocess
+import tempfile
 import time
 import uuid
 
@@ -40,11 +42,14 @@ class LabFileTest(ThreeNodes):
         self.addCleanup(client.call, "DELETE", "/instances", {"confirm": True})
         return client
 
+    def environment(self, client):
+        return {"HOME": "/nonexistent", "SHAKENFIST_API_URL": self.nodes[0].url, "SHAKENFIST_KEY": client.key,
+                "SHAKENFIST_NAMESPACE": client.namespace}
+
     def run_sf(self, *words, lab="", client=None):
-        environment = {"HOME": "/nonexistent", "SHAKENFIST_API_URL": self.nodes[0].url, "SHAKENFIST_KEY": "secret",
-                       "SHAKENFIST_NAMESPACE": (client or self.client).namespace}
-        return subprocess.run([SF, *words], input=lab if isinstance(lab, str) else json.dumps(lab), env=environment,
-                              encoding="utf-8", capture_output=True, timeout=3000, check=False)
+        return subprocess.run([SF, *words], input=lab if isinstance(lab, str) else json.dumps(lab), encoding="utf-8",
+                              env=self.environment(client or self.client), capture_output=True, timeout=3000,
+                              check=False)
 
     def sf(self, *words, **options):
         done = self.run_sf(*words, **options)
@@ -85,7 +90,8 @@ class LabFiles(LabFileTest):
         lab = {"name": "lab", "x-common": 1,
                "networks": [{"name": "front", "metadata": notes, "dns": [{"name": "db", "value": "10.0.0.9"}]}],
                "instances": [{**BLANK, "name": "one", "ssh_key": SSH_KEY, "user_data": "#!/bin/sh\necho hi\n",
-                              "delete_after": "2h", "networks": [{"name": "front", "float": True, "open_ports": [22]}]}],
+                              "delete_after": "2h",
+                              "networks": [{"name": "front", "float": True, "open_ports": [22]}]}],
                "groups": [{"name": "web", "ports": ["80:8080"], "instance": {"image": self.image, "memory": "64M"}}]}
         self.apply(lab)
         exported = self.sf("export")
@@ -101,7 +107,9 @@ class LabFiles(LabFileTest):
         self.assertEqual(read, copied)
 
         lab["networks"][0]["metadata"] = {}
-        self.apply(lab)
+        lab["instances"][0]["networks"][0]["open_ports"] = [80, 443]
+        self.assertIn("    open_ports: 22 -> 80, 443\n", self.apply(lab))
+        self.assertRegex(self.client.history("one"), "open ports of [0-9.]+: 80, 443")
         self.assertEqual({"sf-apply": "lab"}, self.client.call("GET", "/networks/front/metadata"))
 
     def test_the_plan_has_values_and_disks(self):
@@ -111,7 +119,8 @@ class LabFiles(LabFileTest):
         self.apply(lab)
         lab["instances"] = [{**BLANK, "name": "job", "delete_after": "20s"}]
         lab["groups"][0]["instance"] = {**BLANK, "memory": "96M"}
-        self.assertEqual(["change instance job: delete_after", "    delete_after: 2h -> 20s, counted from now",
+        self.assertEqual(["change instance job: delete_after",
+                          "    delete_after: 2h -> 20s, so its disks are deleted 20s from now",
                           "    loses disk vda of job (1G)",
                           "delete instance db", "    loses disk vda of db (1G)", "    loses disk vdc of db (2G)",
                           "change group web: instance", "    instance.memory: 64M -> 96M",
@@ -122,15 +131,19 @@ class LabFiles(LabFileTest):
         lab = {"name": "lab", "instances": [{**BLANK, "name": name} for name in ("one", "two", "dropped")]}
         self.apply(lab)
         before = self.uuids()
-        # The cluster finds out only on the node that this image names a file of the host.
-        hostile = cluster().images.offer("/lab-files/hostile", disk_images.backing_file("/missing"))
-        lab["instances"] = [{**BLANK, "name": "one", "disk": [{"base": hostile}]}, {**BLANK, "name": "two", "cpus": 2}]
-        self.refusal(lab, "--yes")
+        upload = self.client.call("POST", "/upload")["uuid"]
+        self.client.request("POST", f"/upload/{upload}", b"too short", {"Content-Type": "application/octet-stream"})
+        blob = self.client.call("POST", "/artifacts/upload/nvram", {"upload_uuid": upload})["blob_uuid"]
+        # Only the node that builds an instance finds out that this is no NVRAM.
+        lab["instances"] = [{**BLANK, "name": "one", "uefi": True, "nvram_template": f"sf://blob/{blob}"},
+                            {**BLANK, "name": "two", "cpus": 2}]
+        self.assertIn("stopped after 1 of 3 steps", self.refusal(lab, "--yes", "--async", "continue"))
         self.assertLessEqual({before["two"], before["dropped"]}, set(self.uuids().values()))
 
     def test_a_network_that_is_in_use_stays(self):
         infra = {"name": "infra", "networks": [{"name": "shared", "netblock": "10.3.0.0/24"}]}
-        app = {"name": "app", "networks": ["own"], "instances": [{**BLANK, "name": "db", "networks": ["shared", "own"]}]}
+        app = {"name": "app", "networks": ["own"],
+               "instances": [{**BLANK, "name": "db", "networks": ["shared", "own"]}]}
         self.apply(infra)
         self.apply(app)
         infra["networks"][0]["netblock"] = "10.4.0.0/24"
@@ -151,7 +164,8 @@ class LabFiles(LabFileTest):
         self.assertEqual(["db"], [one["name"] for one in yaml.safe_load(self.sf("export", "old"))["instances"]])
 
         lab["name"] = "new"
-        self.assertIn("db stays, because it belongs to the file old", self.run_sf("apply", "-", "--delete", lab=lab).stderr)
+        self.assertIn("db stays, because it belongs to the file old",
+                      self.run_sf("apply", "-", "--delete", lab=lab).stderr)
         lab["instances"].append({**BLANK, "name": "hand", "metadata": {"a": "b"}})
         self.assertIn("add --adopt", self.refusal(lab))
         before = self.uuids()
@@ -159,6 +173,32 @@ class LabFiles(LabFileTest):
         self.assertEqual((before, NOTHING), (self.uuids(), self.apply(lab)))
         self.apply(lab, "--delete", "--yes")
         self.assertEqual({}, self.uuids())
+
+    def test_the_export_of_system_changes_nothing(self):
+        self.assertNotIn("floating", self.sf("export", client=self.admin))
+        floating = {"name": "floating", "netblock": self.admin.call("GET", "/networks/floating")["netblock"]}
+        self.assertEqual(NOTHING, self.apply({"name": "system", "networks": [floating]}, client=self.admin))
+
+    def test_only_an_answer_to_the_present_plan_counts(self):
+        lab = {"name": "lab", "instances": [{**BLANK, "name": "db"}]}
+        self.apply(lab)
+        file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        file.write("name: lab")
+        file.flush()
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"y\n")  # This is typed too early.
+        with subprocess.Popen([SF, "apply", file.name], env=self.environment(self.client), stdin=terminal, text=True,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
+            self.addCleanup(process.kill)
+            question = "This deletes the disks of db. Go on? [y/N]: "
+            self.assertEqual(question, process.stderr.read(len(question)))
+            lab["instances"].append({**BLANK, "name": "new"})
+            self.apply(lab)
+            os.write(keyboard, b"y\n")
+            self.assertIn("has changed since this plan", process.stderr.read())
+        self.assertEqual({"db", "new"}, set(self.uuids()))
 
     def test_the_lock_has_one_holder(self):
         first, second = ({"holder": str(uuid.uuid4())} for _ in range(2))

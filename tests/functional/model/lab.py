@@ -30,7 +30,8 @@ def own_host(name):
 # ---- edits ---------------------------------------------------------------------------------------
 
 def new_instance(rng, lab):
-    nics = [{"network": name, "host": None} for name in rng.sample(sorted(lab["networks"]), min(1, len(lab["networks"])))]
+    networks = sorted(lab["networks"])
+    nics = [{"network": name, "host": None} for name in rng.sample(networks, min(1, len(networks)))]
     return {"cpus": 1, "memory": 64, "size": 1, "image": None, "key": rng.random() < 0.5, "nics": nics,
             "float": False, "ports": [], "note": None, "lifetime": rng.choice((0, 0, 3600))}
 
@@ -133,7 +134,8 @@ class Speller:
     def instance(self, lab, name, instance):
         nics = [self.interface(lab, nic, instance["float"] and not position)
                 for position, nic in enumerate(instance["nics"])]
-        entry = {"name": name, "cpus": instance["cpus"], **self.disk(instance), self.either("network", "networks"): nics,
+        entry = {"name": name, "cpus": instance["cpus"], **self.disk(instance),
+                 self.either("network", "networks"): nics,
                  "memory": self.rng.choice((instance["memory"], f"{instance['memory']}M"))}
         if instance["key"]:
             entry["ssh_key"] = SSH_KEY + self.rng.choice(("", "\n"))

@@ -31,7 +31,7 @@ Run = collections.namedtuple("Run", "status output errors")
 
 
 class LabHistory:
-    """`counts` has the steps: edits, changes by hand, and runs of sf. `broken` has the rules that the last round broke."""
+    """`counts` has the steps: edits, changes by hand, and runs of sf. `broken` has the rules that did not hold."""
 
     def __init__(self, nodes, seed, counts, program=SF):
         self.nodes, self.counts, self.program = nodes, counts, program
@@ -46,7 +46,8 @@ class LabHistory:
         self.log, self.broken = [f"SF_SEED={seed}"], {}
 
     def __enter__(self):
-        self.admin.call("POST", "/auth/namespaces", {"namespace": self.client.namespace, "key_name": "k", "key": "secret"})
+        self.admin.call("POST", "/auth/namespaces",
+                        {"namespace": self.client.namespace, "key_name": "k", "key": "secret"})
         self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": model.MOST_CPUS})
         return self
 
@@ -56,11 +57,13 @@ class LabHistory:
         self.client.call("DELETE", "/networks", {"confirm": True})
 
     def story(self):
-        return "\n".join((self.log[0], *self.log[1:][-30:], *(f"BROKEN: {rule}: {facts}" for rule, facts in self.broken.items())))
+        broken = (f"BROKEN: {rule}: {facts}" for rule, facts in self.broken.items())
+        return "\n".join((self.log[0], *self.log[1:][-30:], *broken))
 
     def is_lost(self):
         """Whether the namespace is no longer what the model takes it for."""
-        return bool(set(self.broken) & {NO_TWINS, REFUSAL_KEEPS_DISKS, REFUSAL_CHANGES_NOTHING, IS_APPLIED, SAME_VERDICT})
+        return any(rule in self.broken
+                   for rule in (NO_TWINS, REFUSAL_KEEPS_DISKS, REFUSAL_CHANGES_NOTHING, IS_APPLIED, SAME_VERDICT))
 
     def check(self, holds, rule, *facts):
         if not holds:
@@ -271,6 +274,8 @@ class LabHistory:
     def check_deadline(self, lifetime, old, new, began):
         if old and self.applied["instances"][new["name"]]["lifetime"] == lifetime:
             holds = new["delete_at"] == old["delete_at"]
+        elif lifetime:
+            holds = began - 1 < (new["delete_at"] or 0) - lifetime < time.time() + 1
         else:
-            holds = began - 1 < (new["delete_at"] or 0) - lifetime < time.time() + 1 if lifetime else not new["delete_at"]
+            holds = not new["delete_at"]
         self.check(holds, DEADLINE_FOLLOWS_FILE, new["name"], new["delete_at"])

@@ -70,10 +70,11 @@ TEST_CASE("PlanLab: the lines follow the file, and objects of others are never c
     lines.push_back(entry.line);
     lines.insert(lines.end(), entry.details.begin(), entry.details.end());
   }
-  CHECK(lines == std::vector<std::string>{"change instance kept: delete_after",
-                                          "delete_after: never -> 2h, counted from now",
-                                          "create instance new", "delete instance dropped",
-                                          "loses disk vda of dropped (8G)"});
+  CHECK(lines ==
+        std::vector<std::string>{"change instance kept: delete_after",
+                                 "delete_after: never -> 2h, so its disks are deleted 2h from now",
+                                 "create instance new", "delete instance dropped",
+                                 "loses disk vda of dropped (8G)"});
   CHECK(plan.loses_disks);
 
   SECTION("an instance of others differs") {
