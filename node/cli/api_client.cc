@@ -238,6 +238,10 @@ Result<std::string> ApiClient::CallOnce(std::string_view method, std::string_vie
   for (std::size_t attempt = 1;; ++attempt) {
     hurried_ = nodes > 1 && attempt <= nodes;
     auto answer = CallHere(method, path, content, key, arrived);
+    if (!answer && needs_newer_node_ && older_ && !token_.empty() && attempt < nodes) {
+      NextNode();
+      continue;
+    }
     if (answer || answer.error().code != Code::kUnavailable || nodes == 1) return answer;
     const bool stays = arrived && !harmless && (key.empty() || (!token_.empty() && !idempotent_));
     if (!token_.empty() && ++refusals == kPatientAttempts) return answer;

@@ -37,7 +37,7 @@ class ApiClient {
 
   /// Says of a "too early" whether the caller waits for that by itself.
   using CallerWaits = bool (*)(const Error&);
-  /// The same for a call that an older node would misread. It is never sent to one.
+  /// The same for a call that an older node would misread. It goes to the first node that is newer.
   Result<nlohmann::json> AskNewerNode(std::string_view method, std::string_view path,
                                       const nlohmann::json& body,
                                       CallerWaits caller_waits = nullptr);

@@ -17,6 +17,7 @@
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
 #include "node/cli/yaml_reader.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
@@ -27,7 +28,7 @@ Result<Document> ReadLab(ApiClient& client, const std::string& path) {
   const auto bytes = ReadWhole(path == "-" ? "/dev/stdin" : path, kLargestDocument);
   if (!bytes) return Fail(Code::kInvalid, "{}", bytes.error().message);
   Document file = TRY(ParseYaml(path, *bytes));
-  TRY(CheckLab(file, TRY(client.Ask("GET", "/openapi.json"))));
+  TRY(CheckLab(file, TRY(client.AskNewerNode("GET", "/openapi.json", nullptr))));
   return file;
 }
 

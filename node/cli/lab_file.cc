@@ -28,12 +28,8 @@ using Pointer = Document::Pointer;
 json ListOf(json schema) { return {{"type", "array"}, {"items", std::move(schema)}}; }
 
 /// A file has the requests that create objects.
-Result<json> LabSchema(json api) {
+json LabSchema(json api) {
   json& schemas = api["components"]["schemas"];
-  if (!schemas.contains(std::string(InstanceCreate::kSchema)))
-    return Fail(Code::kConflict,
-                "this node has an older release, which sf apply cannot use: upgrade it, or use the "
-                "sf of its release");
   const auto list = [&](std::string_view name) {
     json schema = schemas[std::string(name)];
     for (const char* const other : {"namespace", "dry_run", "lease"})
@@ -245,7 +241,7 @@ Result<void> CheckLab(Document& file, const json& api) {
   json& root = file.root;
   if (root.is_null()) return file.Mistake(Pointer(), "the file is empty");
   TRY(ShortForms{file}.Expand());
-  TRY((Checker{file, api}.Check(root, TRY(LabSchema(api)), Pointer())));
+  TRY((Checker{file, api}.Check(root, LabSchema(api), Pointer())));
   References references{file};
   for (std::size_t i = 0; i < root["networks"].size(); ++i)
     TRY(references.CheckNetwork(root["networks"][i], Pointer("/networks") / i));

@@ -8,6 +8,7 @@
 #include "node/cli/terminal.h"
 #include "node/types/apply_lock.h"
 #include "node/types/codec.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 

@@ -10,6 +10,7 @@
 
 #include "node/base/json_text.h"
 #include "node/types/codec.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {

@@ -3,30 +3,40 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <span>
 #include <utility>
 
 #include "node/base/number.h"
 #include "node/cli/progress.h"
 #include "node/types/codec.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
 
 using nlohmann::json;
 
+bool IsAboutImage(const Error& error) {
+  return error.field.ends_with(".base") || error.field.ends_with(".image");
+}
+
 bool WaitsForImage(const Error& error) {
-  return error.reason == Reason::kNotReady &&
-         (error.field.ends_with(".base") || error.field.ends_with(".image"));
+  return error.reason == Reason::kNotReady && IsAboutImage(error);
 }
 
 /// The node ends a download that makes no progress, so this wait has an end.
 Result<json> AskForDryRun(ApiClient& client, const Document& file, const json& body) {
   const Backoff waiting;
   Progress progress(client);
+  // A node reports the failure of an earlier download, which may be old, and then tries again. So a
+  // refusal for an image counts only when it comes for the second time.
+  std::set<std::string> refused;
   while (true) {
     auto answer = client.AskNewerNode("POST", "/dry-run", body, WaitsForImage);
-    if (answer || !WaitsForImage(answer.error())) return answer;
+    if (answer || !IsAboutImage(answer.error())) return answer;
+    if (!WaitsForImage(answer.error()) && !refused.insert(answer.error().field).second)
+      return answer;
     progress.Show({{"name", file.path}, {"state", "an image is being fetched"}});
     TRY(waiting.Pause());
   }

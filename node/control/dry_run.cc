@@ -14,6 +14,7 @@
 #include "node/control/groups.h"
 #include "node/control/instance_change.h"
 #include "node/control/instance_create.h"
+#include "node/control/instance_request.h"
 #include "node/control/networks.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
@@ -50,9 +51,17 @@ Result<ChangeView> TryNetworkStep(Context& context, const Request& request,
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid};
 }
 
+Result<void> CheckImagesOf(Context& context, const Request& request) {
+  Instance wanted = TRY(ParseInstanceRequest(request.body, request.caller));
+  TRY(ResolveBases(context, request.caller, wanted));
+  return CheckImages(context, wanted);
+}
+
 /// A real create learns of a bad image only on its node, when other steps may have deleted disks.
 Result<void> TryNewInstance(Context& context, const Request& request) {
-  const auto usable = CheckImages(context, TRY(CreateInstance(context, request)).instance);
+  // This comes first, because a create forgets why the last fetch of its image has failed.
+  const auto usable = CheckImagesOf(context, request);
+  TRY(CreateInstance(context, request));
   if (usable) return {};
   return tl::unexpected(InTermsOf(request.body, usable.error()));
 }

@@ -140,6 +140,16 @@ class LabFiles(LabFileTest):
         self.assertIn("stopped after 1 of 3 steps", self.refusal(lab, "--yes", "--async", "continue"))
         self.assertLessEqual({before["two"], before["dropped"]}, set(self.uuids().values()))
 
+    def test_the_image_of_a_new_instance_is_checked_each_time(self):
+        self.apply({"name": "lab", "instances": [{**BLANK, "name": "old"}]})
+        lab = {"name": "lab", "instances": [{"name": "new", "image": self.image + "-late"}]}
+        for _ in range(2):
+            self.assertIn("404", self.refusal(lab, "--yes"))
+        self.assertEqual(["old"], list(self.uuids()))
+        cluster().images.offer("/lab-files/image-late", disk_images.qcow2())
+        self.apply(lab, "--yes")
+        self.assertEqual(["new"], list(self.uuids()))
+
     def test_a_network_that_is_in_use_stays(self):
         infra = {"name": "infra", "networks": [{"name": "shared", "netblock": "10.3.0.0/24"}]}
         app = {"name": "app", "networks": ["own"],

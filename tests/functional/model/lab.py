@@ -32,8 +32,9 @@ def own_host(name):
 def new_instance(rng, lab):
     networks = sorted(lab["networks"])
     nics = [{"network": name, "host": None} for name in rng.sample(networks, min(1, len(networks)))]
-    return {"cpus": 1, "memory": 64, "size": 1, "image": None, "key": rng.random() < 0.5, "nics": nics,
-            "float": False, "ports": [], "note": None, "lifetime": rng.choice((0, 0, 3600))}
+    return {"cpus": 1, "memory": 64, "size": 1, "image": rng.choice((*[None] * 7, "good", "good", "missing")),
+            "key": rng.random() < 0.5, "nics": nics, "float": False,
+            "ports": [], "note": None, "lifetime": rng.choice((0, 0, 3600))}
 
 
 def edit_network(rng, lab):
