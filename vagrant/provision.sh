@@ -90,10 +90,11 @@ LIST
       ;;
       test)
         packages page
+        echo libyaml-cpp-dev # The tests of upgrades build older releases, which need it.
         tr -s ' \n' '\n' <<'LIST'
         clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
-        libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh isc-dhcp-client iperf3
-        wireguard-go keepalived ansible-core
+        libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh
+        isc-dhcp-client iperf3 wireguard-go keepalived ansible-core
         mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage isolinux zip lintian gcovr
 LIST
       ;;

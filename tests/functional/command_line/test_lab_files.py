@@ -6,6 +6,7 @@ import json
 import os
 import pty
 import re
+import statistics
 import subprocess
 import tempfile
 import time
@@ -15,7 +16,8 @@ import yaml
 
 from support import disk_images, manual
 from support.client import SSH_KEY
-from support.cluster import SF, cluster, slow, wait_for
+from support.cluster import SF, cluster, slow
+from support.crowd import Crowd
 from support.three_nodes import ThreeNodes
 
 NOTHING = "nothing to change\n"
@@ -233,22 +235,27 @@ class LabFiles(LabFileTest):
 @slow
 class LargeLabFiles(LabFileTest):
     prefix, port = "largelab", 18700
-    options = {"LIBVIRT_URI": "test:///default", "CPU_OVERCOMMIT_RATIO": "1000", "RAM_OVERCOMMIT_RATIO": "100"}
+    options = {"LIBVIRT_URI": "test:///default", "NODE_LOST_GRACE": "86400"}
+
+    def lab(self, count):
+        instances = [{"name": f"vm-{number}", "image": self.image, "networks": ["front"]} for number in range(count)]
+        return yaml.safe_dump({"name": "many", "networks": [{"name": "front", "netblock": "10.0.0.0/16"}],
+                               "instances": instances})
 
     def test_unchanged_instances(self):
-        """Reports the median time of five runs."""
-        for count in (200, 2000):
-            lab = {"name": "many", "networks": [{"name": "front", "netblock": "10.8.0.0/16"}], "instances": [
-                {"name": f"i{number}", "image": self.image, "memory": 16, "spare_disk": 0, "networks": ["front"]}
-                for number in range(count)]}
-            text = yaml.safe_dump(json.loads(json.dumps(lab)))
-            made = self.run_sf("apply", "-", lab=text)
-            self.assertEqual(0, made.returncode, made.stderr)
-            wait_for(lambda: all(one["power_state"] == "on" for one in self.client.call("GET", "/instances")), 60,
-                     "all run")
-            seconds = []
+        """Reports the median of five runs. No test host has room for so many instances, so their rows are copies."""
+        node, = self.nodes
+        self.apply(self.lab(1))
+        first, crowd = self.client.show("vm-0"), Crowd(node)
+        for have, count in ((1, 200), (200, 2000)):
+            node.stop()
+            if have == 1:
+                crowd.send_far(first)
+            crowd.copy_instances(first, (have, count - 1))
+            node.start()
+            lab, seconds = self.lab(count), []
             for _ in range(5):
                 began = time.monotonic()
-                self.assertEqual(NOTHING, self.apply(text))
+                self.assertEqual(NOTHING, self.apply(lab))
                 seconds.append(time.monotonic() - began)
-            print(f"\nan unchanged file with {count} instances: {sorted(seconds)[2]:.2f} s", flush=True)
+            print(f"\nan unchanged file with {count} instances: {statistics.median(seconds):.2f} s", flush=True)
