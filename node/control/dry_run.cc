@@ -79,14 +79,14 @@ Result<ChangeView> TryInstanceStep(Context& context, const Request& request,
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
 }
 
-/// A group makes its members later. Plain instances stand in for those that it gains, so that
+/// A group makes its members later. Plain instances stand in for numbers `first` to `last`, so that
 /// images, room, limits and addresses are checked now.
 Result<void> TryNewMembers(Context& context, const Request& request, const Group& group,
-                           std::int64_t staying) {
-  for (std::int64_t number = staying + 1; number <= group.keep; ++number) {
+                           std::int64_t first, std::int64_t last) {
+  for (std::int64_t number = first; number <= last; ++number) {
     Instance member = TRY(DescribeMember(context, group, number));
     member.member = {};
-    if (number == staying + 1) {
+    if (number == first) {
       const auto usable = CheckImages(context, member);
       if (!usable) return InMember(request.body, usable.error());
     }
@@ -98,25 +98,29 @@ Result<void> TryNewMembers(Context& context, const Request& request, const Group
   return {};
 }
 
-/// Also takes the steps that the group would take afterwards: it ends and makes members.
+/// Also takes the steps that the group would take afterwards, in its order: it makes the members
+/// that it gains while the old ones still have their room.
 Result<ChangeView> TryGroupChange(Context& context, const Request& request, const Group& before) {
   ChangeView change = TRY(ChangeGroup(context, request, before));
   if (change.verdict == ChangeVerdict::kUnchanged) return change;
   const Group group = TRY(context.store.groups.Find(before.uuid));
-  const std::int64_t staying = ReplacesMembers(change) ? 0 : std::min(before.keep, group.keep);
+  TRY(TryNewMembers(context, request, group, before.keep + 1, group.keep));
+  const std::int64_t kept = std::min(before.keep, group.keep);
+  const std::int64_t staying = ReplacesMembers(change) ? 0 : kept;
   for (const Instance& member :
        TRY(context.store.instances.List({.group = group.uuid, .with_deleted = true}))) {
     if (MemberNumber(group, member.spec.name) <= staying) continue;
     if (member.state != InstanceState::kDeleted) TRY(PretendDeleted(context, member));
     TRY(context.store.groups.Vacate(member.uuid));
   }
-  TRY(TryNewMembers(context, request, group, staying));
+  TRY(TryNewMembers(context, request, group, staying + 1, kept));
   return change;
 }
 
 Result<ChangeView> TryGroupStep(Context& context, const Request& request, const DryRunStep& step) {
   if (!step.uuid) {
-    TRY(TryNewMembers(context, request, TRY(CreateGroup(context, request)), 0));
+    const Group group = TRY(CreateGroup(context, request));
+    TRY(TryNewMembers(context, request, group, 1, group.keep));
     return ChangeView{.verdict = ChangeVerdict::kCreate};
   }
   const Group group =

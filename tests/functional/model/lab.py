@@ -214,6 +214,13 @@ def obstacle(applied, lab, strangers_network):
     return next((why for why, applies in checks.items() if applies), None)
 
 
+def may_lack_room(applied, lab):
+    """A group that grows makes its new members while the old, larger ones are there. Whether that fits depends on the
+    order of the other steps, which the manual leaves open."""
+    old, new = applied["groups"].get("web"), lab["groups"].get("web")
+    return bool(old and new) and 0 < old["keep"] < new["keep"] and new["cpus"] < old["cpus"]
+
+
 def needs_successor(applied, lab, name, addresses):
     """Whether an instance that is in both files cannot change in place. It has `addresses` now."""
     old, new = applied["instances"][name], lab["instances"][name]

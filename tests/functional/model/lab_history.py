@@ -186,6 +186,8 @@ class LabHistory:
         before, began = self.look(), time.time()
         dry_run = self.apply(text, "--dry-run")
         self.check(self.versions(before) == self.versions(self.look()), "a dry run changes nothing")
+        if model.may_lack_room(self.applied, lab) and "limit for cpus" in dry_run.errors:
+            obstacle = "the old members take the room"
         self.check((dry_run.status != 0) == bool(obstacle), "the dry run refuses what cannot work, and only that")
         if obstacle:
             self.refuse(text, before, dry_run)
