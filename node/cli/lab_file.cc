@@ -28,10 +28,10 @@ using Pointer = Document::Pointer;
 json ListOf(json schema) { return {{"type", "array"}, {"items", std::move(schema)}}; }
 
 /// A file has the requests that create objects.
-json LabSchema(json api) {
-  json& schemas = api["components"]["schemas"];
+json LabSchema(const json& api) {
+  const json& schemas = api.at("components").at("schemas");
   const auto list = [&](std::string_view name) {
-    json schema = schemas[std::string(name)];
+    json schema = schemas.at(std::string(name));
     for (const char* const other : {"namespace", "dry_run", "lease"})
       schema["properties"].erase(other);
     return ListOf(schema);
