@@ -89,6 +89,8 @@ class Rights(ThreeNodes):
 
     def rows(self):
         """Checksums of all tables that a caller could have changed."""
+        wait_for(lambda: not self.bed.sql(self.database, "SELECT uuid FROM artifacts WHERE fetch_node <> ''"), 60,
+                 "the fetches that earlier calls have asked for have ended")
         living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies")
         tables = [row[0] for row in self.bed.sql(self.database, "SHOW TABLES")]
         tables = [t for t in tables if t not in living]
@@ -264,6 +266,8 @@ class Rights(ThreeNodes):
             ("POST", "/groups"): {"keep": 0, "instance": {
                 "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
             ("POST", "/groups/{ref}"): {"keep": 0},
+            ("POST", "/dry-run"): {"steps": [{"kind": "instance", "request": {
+                "name": "box", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}}]},
             ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
             ("POST", "/artifacts"): {"url": self.image},
             ("POST", "/instances/{ref}/interfaces"): {

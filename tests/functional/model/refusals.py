@@ -182,6 +182,8 @@ CAUSES = (
     ("its instance has another power state", (409,), lambda call: call.instance and call.verb in POWER_BEFORE
      and call.instance["power_state"] not in POWER_BEFORE[call.verb]),
     ("its instance has no lease", (409,), lambda call: call.verb == "lease"),
+    ("an earlier snapshot may be under way", (409,), lambda call: call.verb == "snapshot" and any(
+        call.key in one["source_url"] for one in call.world["artifacts"].values())),
     ("it is not confirmed", (400,), lambda call: call.body.get("confirm") is False),
     ("a network does not exist", (404,), lambda call: None in call.networks()),
     ("a network is being deleted", (404, 406, 409), lambda call: any(
