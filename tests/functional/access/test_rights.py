@@ -266,8 +266,6 @@ class Rights(ThreeNodes):
             ("POST", "/groups"): {"keep": 0, "instance": {
                 "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
             ("POST", "/groups/{ref}"): {"keep": 0},
-            ("POST", "/dry-run"): {"steps": [{"kind": "instance", "request": {
-                "name": "box", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}}]},
             ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
             ("POST", "/artifacts"): {"url": self.image},
             ("POST", "/instances/{ref}/interfaces"): {
