@@ -7,7 +7,7 @@
 
 #include "node/cli/lab_plan.h"
 
-// What `sf apply` tells people before and after a run. Pure.
+// These functions write the plan and the outcome that `sf apply` prints. They make no call.
 namespace sf::cli {
 
 struct PlanEntry {

@@ -10,8 +10,8 @@ namespace sf::cli {
 /// Takes the steps of `plan`, which was made for `present`, and releases `lock`. Then waits for all
 /// objects of the file, as --async says, and returns the namespace.
 ///
-/// Steps that lose no disk run side by side. One that does begins when all before it have
-/// succeeded, so a failure ends the run before any further disk is deleted.
+/// It starts steps that lose no disk without waiting for them. Before a step that loses a disk, it
+/// waits until all earlier steps have succeeded. So it deletes no further disk after a failure.
 Result<LabObjects> RunPlan(ApiClient& client, const Document& file, const Plan& plan,
                            LabObjects present, LabLock& lock);
 
