@@ -255,6 +255,12 @@ Result<void> GuestNics::Keep(std::span<const GuestNic> nics, const Present& pres
     if (!wanted.contains(name)) chains.insert(name);
   }
   const std::lock_guard lock(mutex_);
+  if (!taps.empty()) {  // Remove() may have removed some since they were read.
+    const auto left = ReadTaps(TRY(TRY(Netlink::Open()).Links()));
+    std::erase_if(taps, [&left](const Link& tap) {
+      return !left.contains(tap.name) || left.at(tap.name).index != tap.index;
+    });
+  }
   const bool unused_table = present.table && nics.empty();
   if (!taps.empty() || !chains.empty() || unused_table) TRY(RemoveAll(taps, chains));
   return MakeAll(nics);

@@ -305,8 +305,11 @@ TEST_CASE("GuestNics: unwanted NICs are removed, and with the last one the table
     REQUIRE(nics.Keep({}, before));
     CHECK(nics.Read().value().taps.size() == 3);
 
+    const auto with_all = nics.Read().value();
     REQUIRE(nics.Remove(all[0].instance));
     REQUIRE(nics.Remove(all[0].instance));
+    // A pass may have read the tap before its instance was removed.
+    REQUIRE(nics.Keep({&all[1], 2}, with_all));
     CHECK(nics.Read().value().taps.size() == 2);
     CHECK(nics.Read().value().chains.size() == 2);
     REQUIRE(nics.Keep({&all[1], 1}, nics.Read().value()));
