@@ -57,6 +57,11 @@ sanitized() {
     setarch --addr-no-randomize "$@"
 }
 
+make_guests() {
+  tests/guests/tiny && tests/guests/tiny cirros && tests/guests/debian 13 &&
+    if [ -n "${SF_LONG:-}" ]; then tests/guests/debian 12; fi
+}
+
 # Makes this many test hosts, linked to this machine, and sets the environment for the tests.
 bed() {
   "$hosts" up -n "$1" --docker --link
@@ -118,7 +123,7 @@ stage_build() {
   local targets=(unit_tests sim_tests sim_seeds)
   if will_run functional; then
     targets+=(host_tests functional_programs)
-    { tests/guests/tiny && tests/guests/debian && tests/mysql && tests/promtool; } &
+    { make_guests && tests/mysql && tests/promtool; } &
   fi
   local status=0
   build "$preset" "${targets[@]}" || status=$?
@@ -210,8 +215,7 @@ stage_installation() { tests/package/installation; }
 # SF_MODULES: only these.
 stage_functional() {
   build "$preset" functional_programs
-  tests/guests/tiny
-  [ -n "${SF_MODULES-}" ] || tests/guests/debian
+  if [ -n "${SF_MODULES-}" ]; then tests/guests/tiny; else make_guests; fi
   # shellcheck disable=SC2086  # a list of words
   SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" ${SF_MODULES-}
 }
