@@ -5,6 +5,8 @@
 #include <fstream>
 #include <system_error>
 
+#include "node/base/file.h"
+
 namespace sf::compute {
 namespace {
 
@@ -42,6 +44,23 @@ Result<std::string> ReadConsole(const fs::path& log, std::int64_t length) {
     tail.insert(0, TRY(ReadTail(path, missing)));
   }
   return tail;
+}
+
+std::uintmax_t ConsoleTail::Size() const {
+  std::error_code missing;
+  const std::uintmax_t size = fs::file_size(log_, missing);
+  return missing ? 0 : size;
+}
+
+std::string ConsoleTail::Read() {
+  constexpr std::uintmax_t kMostBytes = 2 << 20;  // virtlogd rotates the log at this size.
+  const std::uintmax_t size = Size();
+  if (size < offset_) offset_ = 0;
+  if (size == offset_) return {};
+  const std::uintmax_t count = std::min(size - offset_, kMostBytes);
+  offset_ = size;
+  const auto file = File::OpenForReading(log_);
+  return file ? file->ReadAt(size - count, count).value_or("") : "";
 }
 
 Result<void> TruncateConsole(const fs::path& log) {

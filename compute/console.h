@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <utility>
 
 #include "node/base/result.h"
 
@@ -18,6 +19,26 @@ constexpr std::int64_t kMaxConsoleRead = 16 << 20;
 ///
 /// Thread: worker. If the log is rotated meanwhile, a part may be repeated or missing.
 Result<std::string> ReadConsole(const std::filesystem::path& log, std::int64_t length);
+
+/// Reads what is added to the log of a console, piece by piece.
+///
+/// Thread: any one.
+class ConsoleTail {
+ public:
+  explicit ConsoleTail(std::filesystem::path log) : log_(std::move(log)) {}
+
+  /// The text since the last call. Of a flood it returns only the end. The lines that were written
+  /// just before a rotation of the log may be missing.
+  std::string Read();
+  /// The next Read() begins behind all that was written so far.
+  void Skip() { offset_ = Size(); }
+
+ private:
+  std::uintmax_t Size() const;
+
+  const std::filesystem::path log_;
+  std::uintmax_t offset_ = 0;
+};
 
 /// Deletes everything written so far. virtlogd may have the log open, because it appends.
 Result<void> TruncateConsole(const std::filesystem::path& log);

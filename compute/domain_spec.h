@@ -64,7 +64,8 @@ struct DomainSpec {
   std::string video_model = "cirrus";
   int video_memory_kib = 16384;
   std::vector<SideChannel> side_channels;
-  bool new_devices = false;  ///< a tablet, a balloon, and Hyper-V's enlightenments
+  bool new_devices = false;  ///< a tablet and a balloon
+  bool hyperv = false;       ///< Hyper-V's enlightenments, under KVM
   int iops = 0;              ///< limit for all disks together; 0: none
 };
 

@@ -84,6 +84,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"virt_type", kvm ? "kvm" : "qemu"},
       {"kvm", kvm},
       {"new_devices", spec.new_devices},
+      {"hyperv", spec.hyperv},
       {"name", DomainName(spec.cluster_id, spec.id)},
       {"uuid", spec.id.value},
       {"title", spec.title},
@@ -144,7 +145,7 @@ Result<void> CheckDomainTemplate(const Templates& templates) {
   const DomainSpec least;
   DomainSpec most;
   most.virt_type = VirtType::kKvm;
-  most.uefi = most.new_devices = true;
+  most.uefi = most.new_devices = most.hyperv = true;
   most.disks = {{"/scsi", "raw", {"sda", Bus::kScsi, DiskType::kDisk}, true},
                 {"/usb", "raw", {"sdb", Bus::kUsb, DiskType::kDisk}}};
   most.disks[0].backing = "/image";

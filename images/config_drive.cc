@@ -3,12 +3,14 @@
 
 #include <sodium.h>
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <utility>
 
 #include "images/archive.h"
 #include "node/base/check.h"
+#include "templates/builtin_texts.h"
 
 namespace sf::images {
 namespace {
@@ -41,9 +43,11 @@ json MetaData(const ConfigDriveSpec& spec) {
                    {"project_id", spec.owner.value},
                    {"random_seed", RandomSeed()},
                    {"meta", spec.metadata}};
-  // One entry per key, because readers use only one key of an entry.
+  // One entry per key, because readers use only one key of an entry. cirros joins the entries as
+  // they are, so each ends its line.
   for (std::size_t i = 0; i < spec.ssh_keys.size(); ++i) {
-    document["public_keys"][i == 0 ? "mykey" : fmt::format("mykey{}", i + 1)] = spec.ssh_keys[i];
+    document["public_keys"][i == 0 ? "mykey" : fmt::format("mykey{}", i + 1)] =
+        spec.ssh_keys[i] + "\n";
   }
   return document;
 }
@@ -94,12 +98,25 @@ json NetworkData(const ConfigDriveSpec& spec) {
   return {{"links", links}, {"networks", networks}, {"services", services}};
 }
 
+std::string GuestText(std::string_view name) {
+  return std::string(std::ranges::find(GuestTexts(), name, &BuiltinText::name)->text);
+}
+
+/// Only a boothook runs at each boot, and survives user data with commands of its own.
+json VendorData(const ConfigDriveSpec& spec) {
+  if (!spec.has_agent) return json::object();
+  constexpr std::string_view kPlace = "@guest_agent.py@\n";
+  std::string hook = GuestText("guest_agent.sh");
+  hook.replace(hook.find(kPlace), kPlace.size(), GuestText("guest_agent.py"));
+  return {{"cloud-init", "#cloud-boothook\n" + hook}};
+}
+
 }  // namespace
 
 Result<void> WriteConfigDrive(const std::filesystem::path& path, const ConfigDriveSpec& spec) {
   std::map<std::string, std::string> texts = {{"meta_data.json", Dump(MetaData(spec))},
                                               {"network_data.json", Dump(NetworkData(spec))},
-                                              {"vendor_data.json", "{}"},
+                                              {"vendor_data.json", Dump(VendorData(spec))},
                                               {"vendor_data2.json", "{}"}};
   if (spec.user_data) texts["user_data"] = *spec.user_data;
   // cloud-init looks for the newest version that it knows, and other readers for "latest".

@@ -37,6 +37,7 @@ struct ConfigDriveSpec {
   nlohmann::json metadata = nlohmann::json::object();
   std::vector<ConfigDriveInterface> interfaces;
   std::vector<std::string> dns_servers;
+  bool has_agent = false;  ///< Its vendor data starts templates/guest_agent.py.
 };
 
 /// Writes the drive (OpenStack's layout, volume label config-2). Replaces a file at `path`.

@@ -86,18 +86,4 @@ Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {
   return keys;
 }
 
-std::string CommandToAddKeys(const std::vector<std::string>& keys) {
-  std::string words;
-  for (const std::string& key : keys) words += ' ' + ShellQuoted(key);
-  // Images make their first user with the ID 1000, as Debian does.
-  return R"sh(set -e; umask 077
-entry=$(grep -m 1 '^[^:]*:[^:]*:1000:' /etc/passwd || grep -m 1 '^[^:]*:[^:]*:0:' /etc/passwd)
-folder=$(echo "$entry" | cut -d: -f6)/.ssh
-mkdir -p "$folder"
-printf '\n%s')sh" +
-         words + R"sh( '' >>"$folder/authorized_keys"
-chown -R "$(echo "$entry" | cut -d: -f3,4)" "$folder"
-if command -v restorecon >/dev/null; then restorecon -R "$folder"; fi)sh";
-}
-
 }  // namespace sf::images

@@ -14,8 +14,4 @@ namespace sf::images {
 /// contains no part of it.
 Result<std::vector<std::string>> ReadSshKeys(std::string_view text);
 
-/// A command for the shell of a guest, run by root. The keys may then log in as the user that the
-/// image was made with, or as root if it has none.
-std::string CommandToAddKeys(const std::vector<std::string>& keys);
-
 }  // namespace sf::images

@@ -25,5 +25,8 @@ set(dashboard ${CMAKE_CURRENT_BINARY_DIR}/dashboard_texts.cc)
 file(GLOB dashboard_paths CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/dashboard/*.*)
 embed(DashboardTexts ${dashboard} ${dashboard_paths})
 
-sf_library(sf_templates render.cc xml_text.cc ${builtin} ${fixed} ${dashboard})
+set(guest ${CMAKE_CURRENT_BINARY_DIR}/guest_texts.cc)
+embed(GuestTexts ${guest} ${CMAKE_CURRENT_SOURCE_DIR}/guest_agent.py ${CMAKE_CURRENT_SOURCE_DIR}/guest_agent.sh)
+
+sf_library(sf_templates render.cc xml_text.cc ${builtin} ${fixed} ${dashboard} ${guest})
 target_link_libraries(sf_templates PUBLIC sf_base)

@@ -20,4 +20,7 @@ std::span<const BuiltinText> FixedTexts();
 /// The files in dashboard/. They are not templates: browsers get them unchanged.
 std::span<const BuiltinText> DashboardTexts();
 
+/// The agent for guests, and the script that starts it.
+std::span<const BuiltinText> GuestTexts();
+
 }  // namespace sf

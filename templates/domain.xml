@@ -42,8 +42,8 @@
   <features>
     <acpi/>
     <apic/>
-    {{#new_devices}}
-    <!-- Windows is much quicker with these, and Linux ignores them. -->
+    {{#hyperv}}
+    <!-- Windows is much quicker with these. Other systems would take the machine for one of Hyper-V. -->
     <hyperv>
       <relaxed state='on'/>
       <vapic state='on'/>
@@ -55,7 +55,7 @@
       <tlbflush state='on'/>
       <ipi state='on'/>
     </hyperv>
-    {{/new_devices}}
+    {{/hyperv}}
   </features>
   <!-- Guests are not migrated, so they may as well have the whole CPU. One socket with all cores:
        Windows for desktops uses no more than one or two sockets. -->
@@ -85,7 +85,7 @@
     <timer name='rtc' tickpolicy='catchup'/>
     <timer name='pit' tickpolicy='delay'/>
     <timer name='hpet' present='no'/>
-    {{#kvm}}{{#new_devices}}<timer name='hypervclock' present='yes'/>{{/new_devices}}{{/kvm}}
+    {{#kvm}}{{#hyperv}}<timer name='hypervclock' present='yes'/>{{/hyperv}}{{/kvm}}
   </clock>
   <!-- The node decides about a guest that ended; libvirt does not start it again. -->
   <on_poweroff>destroy</on_poweroff>

@@ -72,6 +72,15 @@ DiskView ToView(const InstanceDisk& disk) {
           .snapshot_ignores = disk.type == "cdrom"};
 }
 
+std::optional<LoginView> ToView(const LoginFacts& login, const std::string& power_state) {
+  if (!login.boot) return std::nullopt;
+  const bool runs = power_state == "on" || power_state == "paused";
+  return LoginView{.user = IfSet(login.user),
+                   .host_keys = FindHostKeys(login.host_keys),
+                   .boot = runs ? *login.boot : BootState::kUnknown,
+                   .from_agent = login.from_agent};
+}
+
 json VersionView(const ArtifactVersion& version) {
   return {
       {"uuid", version.blob.uuid.value},
@@ -99,6 +108,8 @@ json View(const Instance& instance) {
   for (const Interface& interface : instance.interfaces)
     view.interfaces.push_back(ToView(interface));
   view.machine_type = spec.secure_boot ? "q35" : "pc";
+  view.has_agent = spec.has_agent;
+  view.login = ToView(instance.login, instance.power_state);
   view.agent_state = instance.agent.state;
   view.agent_start_time = IfSet(instance.agent.start_time);
   view.agent_system_boot_time = IfSet(instance.agent.system_boot_time);
@@ -191,6 +202,7 @@ json View(const Artifact& artifact) {
       {"blob_uuid",
        artifact.versions.empty() ? json(nullptr) : json(artifact.versions.back().blob.uuid.value)},
       {"blobs", std::move(blobs)},
+      {"fetching", artifact.is_fetching},
       {"progress", {{"bytes", artifact.fetched_bytes}, {"total_bytes", artifact.total_bytes}}},
       {"metadata", artifact.metadata},
       {"version", artifact.version},

@@ -10,6 +10,7 @@ sf_library(sf_common
   netblock.cc
   option_text.cc
   release.cc
+  terminal_text.cc
   text.cc
   text_encoding.cc
   typed_value.cc

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/host_check.h"
 
+#include <fcntl.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -134,6 +138,17 @@ std::vector<Finding> CheckDatabase(const Config& config) {
           CheckEncryption(config, nodes)};
 }
 
+/// Whether files in `folder` can bypass the host's cache, as QEMU opens the disks of guests.
+bool AllowsDirectIo(const std::filesystem::path& folder) {
+  std::string path = folder / ".sf-check-XXXXXX";
+  const FileDescriptor file(::mkostemp(path.data(), O_CLOEXEC));
+  if (file.get() < 0) return true;  // Without the right to write, nothing can be said.
+  const FileDescriptor direct(::open(path.c_str(), O_RDWR | O_DIRECT | O_CLOEXEC));
+  const bool is_refused = direct.get() < 0 && errno == EINVAL;
+  ::unlink(path.c_str());
+  return !is_refused;
+}
+
 Finding CheckDisk(const Config& config) {
   // The folder may not exist yet, so its file system is found through its parents.
   std::filesystem::path path = config.storage_path;
@@ -141,6 +156,12 @@ Finding CheckDisk(const Config& config) {
   const auto space = compute::ReadDiskSpace(path);
   if (!space) {
     return {"disk", Verdict::kFailed, space.error().message, "make STORAGE_PATH readable"};
+  }
+  if (!AllowsDirectIo(path)) {
+    return {"disk", Verdict::kFailed,
+            fmt::format("the file system of {} refuses O_DIRECT, so no guest would start",
+                        path.string()),
+            "put STORAGE_PATH on a file system that allows it, such as ext4 or XFS"};
   }
   const std::uint64_t free_gib = space->free_bytes / kGigabyte;
   const std::string text =

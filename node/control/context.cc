@@ -41,7 +41,8 @@ Result<void> Together(Context& context, store::Finish finish,
                    .cluster = context.cluster,
                    .wake = [&concerned](const NodeId& node) { concerned.insert(node); },
                    .fetch_image = fetch_later,
-                   .shares_ports = context.shares_ports};
+                   .shares_ports = context.shares_ports,
+                   .gives_agent = context.gives_agent};
     return body(within);
   });
   for (const auto& [owner, url] : images) TRY(context.fetch_image(owner, url));

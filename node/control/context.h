@@ -33,6 +33,7 @@ struct Context {
   Wake wake = {};
   FetchImage fetch_image = {};
   bool shares_ports = false;  ///< All networks publish their ports at one address.
+  bool gives_agent = true;    ///< GUEST_AGENT
 };
 
 /// A caller's wish.

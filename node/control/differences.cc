@@ -32,6 +32,8 @@ json MeaningOf(const Instance& instance) {
   std::ranges::sort(settings.side_channels);
   const auto& disks = instance.spec.disks;
   if (disks.empty() || disks[0].size_gb > 0 || disks[0].type == "cdrom") settings.spare_disk_gb = 0;
+  settings.agent = instance.spec.has_agent;
+  settings.hyperv = instance.spec.has_hyperv;
   return ToApi(settings);
 }
 
@@ -135,7 +137,9 @@ Instance AsRequested(Instance instance) {
 std::vector<Difference> Compare(const Instance& is, const Instance& wanted, ImageNames names) {
   std::vector<Difference> differences;
   const json before = MeaningOf(is);
-  const json after = MeaningOf(wanted);
+  json after = MeaningOf(wanted);
+  after["agent"] = wanted.spec.agent.value_or(is.spec.has_agent);
+  after["hyperv"] = wanted.spec.hyperv.value_or(is.spec.has_hyperv);
   for (const auto& field : before.items())
     NoteDifference(differences, {field.key(), field.value(), after[field.key()], false});
   if (!HaveSameDisks(is, wanted, names))

@@ -211,6 +211,9 @@ std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
                                               const std::vector<Instance>& members) {
   Instance before = ParseMember(is, is.wanted).value_or(Instance());
   (void)FindNetworks(context, before.spec);  // A network that is gone counts as another one.
+  // If the old request left a choice open, only its members can tell whether they match.
+  before.spec.has_agent = before.spec.agent.value_or(wanted.spec.agent.value_or(false));
+  before.spec.has_hyperv = before.spec.hyperv.value_or(wanted.spec.hyperv.value_or(false));
   auto differences = Compare(before, wanted, ImageNames::kSameWordsSameImage);
   const std::string mark = MarkOf(is.wanted);
   for (const Instance& member : members) {
@@ -223,6 +226,11 @@ std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
     difference.in_place = difference.field == "metadata";
     difference.field = "instance." + difference.field;
   }
+  if (NeedsReplacement(differences)) return differences;
+  if (!before.spec.agent)
+    NoteDifference(differences, {"instance.agent", nullptr, ToApi(wanted.spec.agent), true});
+  if (!before.spec.hyperv)
+    NoteDifference(differences, {"instance.hyperv", nullptr, ToApi(wanted.spec.hyperv), true});
   return differences;
 }
 

@@ -92,6 +92,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
   TRY(CheckNodesKnow(context, wanted));
   const bool all_nodes_know = TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
+  TRY(ChooseDefaults(context, wanted.spec));
   wanted.uuid = InstanceId(MakeUuid());
   wanted.spec.replaces = old.uuid;
   wanted.spec.keeps_old_disks = all_nodes_know && old.was_built();

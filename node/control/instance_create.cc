@@ -12,6 +12,7 @@
 #include "node/control/scheduler.h"
 #include "node/control/upgrade_check.h"
 #include "node/types/error.h"
+#include "node/types/side_channels.h"
 
 namespace sf::control {
 namespace {
@@ -20,6 +21,7 @@ bool HasPorts(const InterfaceSpec& nic) { return nic.open_ports || !nic.publishe
 
 Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
+  TRY(ChooseDefaults(context, wanted.spec));
   wanted.uuid = InstanceId(MakeUuid());
   return FindNetworks(context, wanted.spec);
 }
@@ -57,6 +59,17 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
 }
 
 }  // namespace
+
+Result<void> ChooseDefaults(const Context& context, InstanceSpec& spec) {
+  if (spec.agent == true && !context.gives_agent) {
+    return InField("agent", Fail(Code::kConflict,
+                                 "agent is true, but the operator has switched GUEST_AGENT off"));
+  }
+  spec.has_agent = spec.agent.value_or(context.gives_agent && spec.has_config_drive() &&
+                                       HasAgentChannel(spec.side_channels));
+  spec.has_hyperv = spec.hyperv.value_or(false);
+  return {};
+}
 
 Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
                                   const Caller& caller) {

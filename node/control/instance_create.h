@@ -11,6 +11,9 @@
 
 namespace sf::control {
 
+/// Decides for a new instance what its request has left open.
+Result<void> ChooseDefaults(const Context& context, InstanceSpec& spec);
+
 /// The instance for the body of a POST /instances, with its images and networks looked up.
 Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
                                   const Caller& caller);

@@ -14,6 +14,7 @@
 #include "node/base/text.h"
 #include "node/control/metadata.h"
 #include "node/types/codec.h"
+#include "node/types/side_channels.h"
 
 namespace sf::control {
 namespace {
@@ -94,6 +95,9 @@ Result<void> CheckSettings(const MemberCreate& request) {
   if (!std::ranges::all_of(request.side_channels, IsName)) {
     return WrongField("side_channels", "has an entry that is not a name");
   }
+  if (request.agent == true &&
+      !(request.has_config_drive() && HasAgentChannel(request.side_channels)))
+    return WrongField("agent", "needs a config drive and the side channel sf-agent");
   return CheckFirmware(request);
 }
 
@@ -165,7 +169,7 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
 }
 
 Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
-  return images::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
+  return sf::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
 }
 
 void WarnOfIgnored(const InstanceSpec& spec, std::vector<std::string>& warnings) {

@@ -30,14 +30,20 @@ std::string FieldForNewerNodes(const Instance& wanted) {
   return "";
 }
 
+Result<void> CheckAllKnow(const store::NodeStore& nodes, int step, const std::string& field) {
+  auto known = nodes.CheckAllKnow(step);
+  if (known || known.error().code != Code::kConflict) return known;
+  return Blame(field, known.error());
+}
+
 }  // namespace
 
 Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted) {
+  // An older node gives no instance the agent, and every instance the enlightenments.
+  if (wanted.spec.agent == true) TRY(CheckAllKnow(nodes, store::kLoginSchema, "agent"));
+  if (wanted.spec.hyperv == false) TRY(CheckAllKnow(nodes, store::kLoginSchema, "hyperv"));
   const std::string field = FieldForNewerNodes(wanted);
-  if (field.empty()) return {};
-  auto known = nodes.CheckAllKnow(store::kChangeSchema);
-  if (known || known.error().code != Code::kConflict) return known;
-  return Blame(field, known.error());
+  return field.empty() ? Result<void>() : CheckAllKnow(nodes, store::kChangeSchema, field);
 }
 
 }  // namespace sf

@@ -150,6 +150,7 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
              .blobs = files.blobs,
              .workers = core.workers,
              .prepare = std::bind_front(&reconcile::InstanceBuilder::PrepareStart, &builder),
+             .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents),
              .own_addresses = &ReadOwnAddresses}) {}
 
 ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
@@ -161,7 +162,8 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
               .wake = wake,
               .fetch_image =
                   std::bind_front(control::RequestImage, std::ref(*core.store), core.self, wake),
-              .shares_ports = core.config.publish_address.has_value()},
+              .shares_ports = core.config.publish_address.has_value(),
+              .gives_agent = core.config.guest_agent},
       api({.store = *core.store,
            .rows = core.rows,
            .control = control,

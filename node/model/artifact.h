@@ -45,6 +45,7 @@ struct Artifact {
   bool shared = false;
   std::int64_t max_versions = 3;
   std::int64_t index = 0;          ///< of the newest version; 0 before the first
+  bool is_fetching = false;        ///< A node has yet to answer POST /artifacts for it.
   std::int64_t fetched_bytes = 0;  ///< of the current fetch
   std::int64_t total_bytes = 0;    ///< of the current fetch, 0 if unknown
   nlohmann::json metadata = nlohmann::json::object();

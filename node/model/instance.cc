@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include <algorithm>
-
 #include "node/base/number.h"
 #include "node/types/codec.h"
 
@@ -21,6 +19,8 @@ json ToJson(const InstanceSpec& spec) {
   stored["disks"] = ToApi(spec.disks);
   stored["replaces"] = spec.replaces.value;
   stored["new_devices"] = spec.new_devices;
+  stored["has_agent"] = spec.has_agent;
+  stored["has_hyperv"] = spec.has_hyperv;
   stored["placed_on"] = spec.placed_on ? json(spec.placed_on->value) : json(nullptr);
   if (spec.lifetime_s) stored["delete_after"] = *spec.lifetime_s;
   if (spec.keeps_old_disks) stored["keeps_old_disks"] = true;
@@ -40,6 +40,8 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.disks = TRY(ReadAnswer<std::vector<DiskSpec>>(stored["disks"]));
   spec.replaces = InstanceId(TRY(fields.Text("replaces")).value_or(""));
   spec.new_devices = TRY(fields.Flag("new_devices", false));
+  spec.has_agent = TRY(fields.Flag("has_agent", false));
+  spec.has_hyperv = TRY(fields.Flag("has_hyperv", spec.new_devices));
   if (const auto node = TRY(fields.Text("placed_on"))) spec.placed_on = NodeId(*node);
   spec.lifetime_s = TRY(fields.Integer("delete_after", 0, INT64_MAX));
   spec.keeps_old_disks = TRY(fields.Flag("keeps_old_disks", false));

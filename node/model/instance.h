@@ -12,6 +12,7 @@
 #include "node/base/result.h"
 #include "node/model/interface.h"
 #include "node/types/instance.h"
+#include "node/types/login.h"
 
 namespace sf {
 
@@ -27,6 +28,9 @@ struct InstanceSpec : InstanceSettings {
   /// Whether the predecessor's disks stay until this instance has started.
   bool keeps_old_disks = false;
   bool new_devices = true;  ///< false if an older release made it: see DomainSpec
+  // These were chosen when it was made, by `agent` and `hyperv` or by their defaults.
+  bool has_agent = false;
+  bool has_hyperv = false;
   std::vector<InterfaceSpec> interfaces = {};  ///< not stored: see Instance::interfaces
   std::vector<InstancePortCreate> ports = {};  ///< not stored: see InterfaceSpec::published
   std::int64_t delete_after_s = 0;             ///< not stored: see Instance::delete_at
@@ -59,6 +63,16 @@ struct AgentFacts {
   bool operator==(const AgentFacts&) const = default;
 };
 
+/// The node's record of how to log in to the guest.
+struct LoginFacts {
+  std::optional<BootState> boot;  ///< Unset if its node has an older release.
+  std::string user = {};
+  std::string host_keys = {};  ///< One a line.
+  bool from_agent = false;
+
+  bool operator==(const LoginFacts&) const = default;
+};
+
 /// The place of an instance in a group.
 struct Membership {
   GroupId group;               ///< empty: it is in none
@@ -80,6 +94,7 @@ struct Instance {
   bool power_wanted = true;                     ///< false after its owner switched it off
   std::string power_state = "initial";          ///< as its node last saw it
   AgentFacts agent = {};
+  LoginFacts login = {};
   int console_port = 0;
   int vdi_port = 0;
   std::string request = {};  ///< id of the API call that asked for it, or then for its deletion

@@ -275,6 +275,7 @@ std::map<std::string, std::string> SharedOptions(const Config& config) {
           {"PUBLISH_ADDRESS", publish_address ? ToString(*publish_address) : ""},
           {"NODE_LOST_GRACE", std::to_string(config.node_lost_grace.count())},
           {"GUEST_FLOWS", std::to_string(config.guest_flows)},
+          {"GUEST_AGENT", config.guest_agent ? "true" : "false"},
           {"EVENT_DAYS", std::to_string(config.event_days)},
           {"BLOB_COPIES", std::to_string(config.blob_copies)}};
 }

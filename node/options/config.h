@@ -71,6 +71,7 @@ struct Config {
   int guest_flows = 0;
   std::uint64_t guest_bandwidth = 0;  ///< bytes a second
   int guest_iops = 0;
+  bool guest_agent = true;
 
   VirtTypeChoice virt_type = VirtTypeChoice::kAuto;
   std::string libvirt_uri;

@@ -79,6 +79,15 @@ Setter Choice(Member<T> member, std::vector<std::pair<std::string, T>> choices) 
   };
 }
 
+Setter Switch(Member<bool> member) {
+  return [=](Config& config, const std::string& text) -> Result<void> {
+    const auto is_on = ToFlag(text);
+    if (!is_on) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
+    config.*member = *is_on;
+    return {};
+  };
+}
+
 Result<void> SetLogFormat(Config& config, const std::string& text) {
   const auto is_json = ToFlag(text);
   if (!is_json) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
@@ -439,6 +448,10 @@ std::vector<ConfigOption> InstanceOptions() {
        "Time for which events are kept, also those of deleted objects. It must be the same on all "
        "nodes.",
        "90", Number(&Config::event_days, 1, 3660)},
+      {"GUEST_AGENT", "BOOL",
+       "Whether new instances get the agent with their config drive. It must be the same on all "
+       "nodes.",
+       "true", Switch(&Config::guest_agent)},
       {"AGENT_DEADLINE", "SECONDS",
        "Time limit for the agent in an instance to begin an operation, and again to finish it.",
        "3600", Seconds(&Config::agent_deadline, 1, 86400)},

@@ -6,6 +6,7 @@ sf_library(sf_reconcile
   agents.cc
   blob_copier.cc
   blob_shelf.cc
+  boot_watch.cc
   copy_keeper.cc
   copy_plan.cc
   disposal.cc

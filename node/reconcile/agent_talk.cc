@@ -70,6 +70,12 @@ void AgentTalk::Disconnected() {
   if (power_ == Power::kRunning) facts_.state = AgentFacts::kNoContact;
 }
 
+void AgentTalk::Reset() {
+  heard_ = false;
+  asked_ = {};
+  if (power_ == Power::kRunning) facts_.state = AgentFacts::kNoContact;
+}
+
 void AgentTalk::SetPower(Power power, Time now) {
   if (power == power_) return;
   power_ = power;

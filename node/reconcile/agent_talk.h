@@ -33,6 +33,8 @@ class AgentTalk {
 
   void Connected(Time now);
   void Disconnected();
+  /// The machine was reset. The connection stays, and the agent reports when it starts again.
+  void Reset();
   void SetPower(Power power, Time now);
   /// True if the packet was about the agent itself. Otherwise it answers a request of an operation.
   /// `unix_now`: seconds since the epoch.

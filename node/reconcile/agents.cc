@@ -17,8 +17,10 @@ using nlohmann::json;
 
 constexpr auto kTick = 1s;
 constexpr int kLookTicks = 10;
-/// The row is not written more often than this, however often a guest changes its state.
+/// After a burst, the row is not written more often than this, however often a guest changes its
+/// state.
 constexpr auto kRecordPeriod = 2s;
+constexpr int kRecordBurst = 4;
 
 AgentTalk::Power PowerOf(const InstanceId& id, const Actual& actual) {
   const auto domain = actual.domains.find(id);
@@ -33,15 +35,33 @@ std::vector<AgentGuest> AgentGuests(const Desired& desired, const Actual& actual
                                     const std::filesystem::path& instances_folder) {
   std::vector<AgentGuest> guests;
   for (const Instance& instance : desired.instances) {
-    if (instance.state != InstanceState::kCreated ||
-        !HasAgentChannel(instance.spec.side_channels)) {
-      continue;
-    }
+    if (instance.state != InstanceState::kCreated) continue;
     const compute::InstanceFiles files(instances_folder, instance.uuid);
-    guests.push_back({instance.uuid, files.Channel(kAgentChannel), PowerOf(instance.uuid, actual),
-                      instance.agent});
+    const bool has_port = HasAgentChannel(instance.spec.side_channels);
+    guests.push_back({.id = instance.uuid,
+                      .socket = has_port ? files.Channel(kAgentChannel) : "",
+                      .console_log = files.console_log(),
+                      .power = PowerOf(instance.uuid, actual),
+                      .known = instance.agent,
+                      .known_login = instance.login});
   }
   return guests;
+}
+
+Agents::Session::Session(const AgentGuest& guest)
+    : id(guest.id),
+      socket(guest.socket),
+      power(guest.power),
+      talk(guest.known),
+      boot(guest.known_login, Clock::now()),
+      console(guest.console_log),
+      recorded(guest.known),
+      recorded_login(guest.known_login) {
+  // The log has earlier boots, too. It is read from its beginning only if it may have news.
+  const bool is_off = power == AgentTalk::Power::kOff;
+  if (recorded_login.boot == BootState::kComplete || (is_off && !recorded_login.host_keys.empty()))
+    console.Skip();
+  if (is_off) boot.Reset();
 }
 
 Agents::Agents(Options options)
@@ -67,6 +87,17 @@ void Agents::Follow(std::vector<AgentGuest> guests) {
   loop_.Post([this, guests = std::move(guests)] { OnGuests(guests); });
 }
 
+void Agents::EndBoot(const InstanceId& id, BootState next) {
+  loop_.Post([this, id, next] {
+    Session* const session = Find(id);
+    if (session == nullptr) return;
+    session->recorded_login.boot = next;  // The caller has recorded that.
+    if (next != BootState::kStopping) return OnReset(*session);
+    session->boot.ReadConsole(session->console.Read(), Clock::now());
+    session->boot.ExpectStop(Clock::now());
+  });
+}
+
 Agents::Session* Agents::Find(const InstanceId& id) {
   const auto found = sessions_.find(id);
   return found == sessions_.end() ? nullptr : found->second.get();
@@ -89,8 +120,9 @@ void Agents::OnGuests(const std::vector<AgentGuest>& guests) {
     here.insert(guest.id);
     auto& session = sessions_[guest.id];
     if (!session) session = std::make_unique<Session>(guest);
+    if (session->power != guest.power && guest.power == AgentTalk::Power::kOff) OnReset(*session);
     session->power = guest.power;
-    session->talk.SetPower(guest.power, Clock::now());
+    if (!session->socket.empty()) session->talk.SetPower(guest.power, Clock::now());
   }
   for (const auto& [id, session] : sessions_) {
     if (here.contains(id) || !session->run) continue;
@@ -108,6 +140,9 @@ void Agents::Sweep() {
     if (session->channel) session->channel->Refill();
     session->talk.Tick(now, session->run != nullptr);
     Say(*session);
+    if (session->power != AgentTalk::Power::kOff)
+      session->boot.ReadConsole(session->console.Read(), now);
+    session->boot.Tick(now);
     Record(*session);
     if (session->run && now - session->run_began > deadline_) {
       session->run->Stop(fmt::format("it was not done within {} s", deadline_.count()));
@@ -119,7 +154,7 @@ void Agents::Sweep() {
 
 // QEMU listens for as long as it runs, with or without an agent in the guest.
 void Agents::Connect(Session& session) {
-  if (session.power == AgentTalk::Power::kOff) return;
+  if (session.power == AgentTalk::Power::kOff || session.socket.empty()) return;
   auto connected = compute::AgentChannel::Connect(
       loop_, session.socket,
       {.on_packet = [this, &session](const auto& packet) { OnPacket(session, packet); },
@@ -141,6 +176,10 @@ void Agents::OnPacket(Session& session, const Result<json>& packet) {
   const bool was_ready = session.talk.ready();
   const bool of_itself = packet && session.talk.Hear(*packet, Clock::now(), images::UnixNow());
   Say(session);
+  if (of_itself) {
+    session.boot.Hear(*packet, Clock::now());
+    Record(session);
+  }
   if (!was_ready && session.talk.ready()) {
     log::Debug("an agent is ready instance={}", session.id);
     looking_.Begin();
@@ -158,17 +197,36 @@ void Agents::OnClosed(Session& session) {
   EndRun(session);
 }
 
+void Agents::OnReset(Session& session) {
+  session.boot.ReadConsole(session.console.Read(), Clock::now());
+  session.boot.Reset();
+  session.talk.Reset();
+  if (!session.run) return;
+  session.run->Stop("the connection to the guest was lost");
+  EndRun(session);
+}
+
+// The login comes first, so that the user is known when the agent is ready.
 void Agents::Record(Session& session) {
   const AgentFacts facts = session.talk.facts();
-  if (session.recording || facts == session.recorded || Clock::now() < session.record_from) return;
-  session.recording = SubmitShort([this, id = session.id, facts] {
-    const auto done = store_.instances.RecordAgent(id, facts);
-    loop_.Post([this, id, facts, recorded = done.has_value()] {
+  const LoginFacts login = session.boot.facts();
+  const bool has_new_login = login != session.recorded_login;
+  if (session.recording || (facts == session.recorded && !has_new_login) ||
+      Clock::now() < session.record_from)
+    return;
+  session.recording = SubmitShort([this, id = session.id, facts, login, has_new_login] {
+    const bool recorded = (!has_new_login || store_.instances.RecordLogin(id, login)) &&
+                          store_.instances.RecordAgent(id, facts);
+    loop_.Post([this, id, facts, login, recorded] {
       Session* const found = Find(id);
       if (found == nullptr) return;
       found->recording = false;
-      found->record_from = Clock::now() + kRecordPeriod;
-      if (recorded) found->recorded = facts;
+      found->record_from =
+          std::max(found->record_from, Clock::now() - kRecordBurst * kRecordPeriod) + kRecordPeriod;
+      if (!recorded) return;
+      found->recorded = facts;
+      found->recorded_login = login;
+      Record(*found);
     });
   });
 }
@@ -211,6 +269,7 @@ void Agents::OnNext(const AgentOperation& operation) {
     return;
   }
   if (session == nullptr || !session->operation.empty() || !session->talk.ready()) return;
+  if (session->boot.facts().boot == BootState::kStopping) return;  // It waits for the next boot.
   Begin(*session, operation);
 }
 

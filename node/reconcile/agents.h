@@ -13,24 +13,28 @@
 #include <vector>
 
 #include "compute/agent_channel.h"
+#include "compute/console.h"
 #include "node/base/event_loop.h"
 #include "node/base/periodic_job.h"
 #include "node/base/worker_pool.h"
 #include "node/reconcile/agent_operation_job.h"
 #include "node/reconcile/agent_run.h"
 #include "node/reconcile/agent_talk.h"
+#include "node/reconcile/boot_watch.h"
 #include "node/reconcile/plan.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
 
 namespace sf::reconcile {
 
-/// An instance here whose guest may have an agent.
+/// An instance here that was built.
 struct AgentGuest {
   InstanceId id;
-  std::filesystem::path socket;
+  std::filesystem::path socket;  ///< Empty if it has no port for an agent.
+  std::filesystem::path console_log;
   AgentTalk::Power power = AgentTalk::Power::kOff;
   AgentFacts known;  ///< according to its row
+  LoginFacts known_login;
 };
 
 /// The guests that a pass has found.
@@ -38,7 +42,8 @@ std::vector<AgentGuest> AgentGuests(const Desired& desired, const Actual& actual
                                     const std::filesystem::path& instances_folder);
 
 /// This node's connections to the agents in its guests. Records their state, and has them execute
-/// operations: for each guest one after the other, in order.
+/// operations: for each guest one after the other, in order. Also records how far each guest has
+/// booted and how to log in, from its agent or its console.
 ///
 /// All guests share one thread, with a loop that blocks only for files of operations. Workers use
 /// the database. So a guest that sends much cannot delay gossip or the API, and other guests only
@@ -72,6 +77,8 @@ class Agents {
 
   /// Sets the complete list of guests.
   void Follow(std::vector<AgentGuest> guests);
+  /// A power call has ended the boot of a guest: at once (kUnknown), or by a request (kStopping).
+  void EndBoot(const InstanceId& id, BootState next);
   /// There may be a new operation.
   void Wake() { looking_.Wake(); }
   /// Begins nothing new, and ends waits for other nodes.
@@ -85,15 +92,17 @@ class Agents {
 
   /// The data of one guest. Only the loop uses it.
   struct Session {
-    explicit Session(const AgentGuest& guest)
-        : id(guest.id), socket(guest.socket), talk(guest.known), recorded(guest.known) {}
+    explicit Session(const AgentGuest& guest);
 
     const InstanceId id;
     const std::filesystem::path socket;
     AgentTalk::Power power = AgentTalk::Power::kRunning;
     AgentTalk talk;
+    BootWatch boot;
+    compute::ConsoleTail console;
     std::unique_ptr<compute::AgentChannel> channel;
-    AgentFacts recorded;              ///< what its row says
+    AgentFacts recorded;  ///< what its row says
+    LoginFacts recorded_login;
     bool recording = false;           ///< a worker is writing it
     Clock::time_point record_from;    ///< not before this
     AgentOperationId operation = {};  ///< that is begun, runs or is being ended
@@ -107,6 +116,7 @@ class Agents {
   void Say(Session& session);
   void OnPacket(Session& session, const Result<nlohmann::json>& packet);
   void OnClosed(Session& session);
+  void OnReset(Session& session);
   void Record(Session& session);
 
   Result<std::vector<AgentOperation>> Look();  // worker

@@ -10,7 +10,7 @@
 namespace sf::reconcile {
 namespace {
 
-struct Count {
+struct Tally {
   std::size_t kept = 0;    ///< on nodes that are not lost
   std::size_t givers = 0;  ///< of these, on nodes that are up
   std::size_t coming = 0;
@@ -18,8 +18,8 @@ struct Count {
   std::vector<NodeId> takers = {};
 };
 
-Count CountCopies(const BlobCopies& blob, const std::vector<CopyNode>& nodes) {
-  Count count;
+Tally CountCopies(const BlobCopies& blob, const std::vector<CopyNode>& nodes) {
+  Tally count;
   for (const CopyNode& node : nodes) {
     if (blob.holders.contains(node.name)) {
       ++count.kept;

@@ -104,6 +104,8 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
                      : Result<void>(tl::unexpected(images.error()));
   if (!made && made.error().code == Code::kUnavailable) return made;
   if (!made) {
+    // A deletion takes the NICs away at once, which is no failure. The next plan removes the rest.
+    if (IsEnding(TRY(store_.instances.Find(id)).state)) return {};
     TRY(RemoveFromHost(id, used ? Ending::kBuiltAnew : Ending::kFirstBuildFailed, steps));
     log::Warn("instance failed instance={} error={}", id, made.error().message);
     return store_.instances.Fail(id, made.error().message);
@@ -257,6 +259,7 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
                              .message = "user data: " + note}));
     }
   }
+  drive.has_agent = instance.spec.has_agent;
   drive.metadata = instance.metadata;
   for (const Nic& nic : nics) {
     drive.interfaces.push_back(ToDriveInterface(nic.interface, nic.network, nic.end.mtu));
@@ -323,6 +326,7 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   domain.cpus = static_cast<int>(spec.cpus);
   domain.memory_mib = static_cast<int>(spec.memory_mb);
   domain.new_devices = spec.new_devices;
+  domain.hyperv = spec.has_hyperv;
   domain.iops = settings_.iops;
   domain.machine = spec.secure_boot ? compute::Machine::kQ35 : compute::Machine::kPc;
   domain.uefi = spec.uefi;

@@ -109,13 +109,15 @@ auto PlannedFrom(const std::vector<Instance>& members) {
 /// A member that is ready, or none. Callers do not wait for each other: each gets another one. An
 /// ORDER BY would lock all of them. Others lock members for moments, such as who makes the next
 /// one.
-Result<std::vector<Row>> LockReady(Session& session, const Group& group, const char* agent) {
+Result<std::vector<Row>> LockReady(Session& session, const Group& group, const char* agent,
+                                   std::string_view boot) {
   constexpr int kTries = 50;
   constexpr std::chrono::milliseconds kMoment{10};
-  const std::string ready =
+  const std::string ready = fmt::format(
       "SELECT uuid, name FROM instances WHERE group_uuid = ? AND state = 'created'"
       " AND member_ready AND power_wanted AND power_state = 'on' AND NOT shutdown_requested"
-      " AND made_from = ? AND agent_state LIKE ? LIMIT 1";
+      " AND made_from = ? AND agent_state LIKE ? AND {} LIMIT 1",
+      boot);
   const std::string mark = MarkOf(group.wanted);
   for (int attempt = 1;; ++attempt) {
     auto rows = TRY(session.Query(ready + " FOR UPDATE SKIP LOCKED", group.uuid, mark, agent));
@@ -373,7 +375,10 @@ Result<InstanceId> GroupStore::Take(const Group& group, const std::string& name,
                                     const json& commands, std::int64_t delete_after_s,
                                     bool leased) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
-    const auto rows = TRY(LockReady(session, group, commands.empty() ? "%" : "ready%"));
+    // Only the agent of the config drive is sure to report the end of a boot.
+    const char* const agent = commands.empty() ? "%" : "ready%";
+    auto rows = TRY(LockReady(session, group, agent, "boot_state = 'complete'"));
+    if (rows.empty()) rows = TRY(LockReady(session, group, agent, "NOT login_from_agent"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
     TRY(

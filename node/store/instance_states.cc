@@ -24,7 +24,8 @@ const TransitionRule& RuleOf(Transition transition) {
   using enum InstanceState;
   static const std::map<Transition, TransitionRule> rules = {
       {Transition::kClaim, {{kInitial, kCreating}, kCreating}},
-      {Transition::kBuilt, {{kCreating}, kCreated, "power_state = 'on', error_message = ''"}},
+      {Transition::kBuilt,
+       {{kCreating}, kCreated, "power_state = 'on', error_message = '', boot_state = 'unknown'"}},
       {Transition::kFail, {{kInitial, kCreating, kCreated}, kError, "error_message = ?"}},
       {Transition::kGuestPoweredOff,
        {{kCreated},

@@ -338,6 +338,22 @@ Result<void> InstanceStore::RecordAgent(const InstanceId& id, const AgentFacts& 
   return {};
 }
 
+Result<void> InstanceStore::RecordLogin(const InstanceId& id, const LoginFacts& facts) {
+  TRY(database_.Execute(
+      "UPDATE instances SET boot_state = ?, login_user = ?, host_keys = ?, login_from_agent = ?,"
+      " version = version + 1 WHERE uuid = ? AND state = 'created'",
+      ToString(facts.boot), facts.user, facts.host_keys, facts.from_agent, id));
+  return {};
+}
+
+Result<void> InstanceStore::RecordBoot(const InstanceId& id, BootState boot) {
+  TRY(
+      database_.Execute("UPDATE instances SET boot_state = ?, version = version + 1"
+                        " WHERE uuid = ? AND state = 'created' AND boot_state <> ?",
+                        ToString(boot), id, ToString(boot)));
+  return {};
+}
+
 Result<void> InstanceStore::ReplacePorts(const InstanceId& id) {
   Instance instance = TRY(Find(id));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {

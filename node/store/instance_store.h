@@ -134,6 +134,8 @@ class InstanceStore {
   Result<void> RecordPower(const InstanceId& id, const std::string& power_state, bool switched_off);
   /// Records facts about the agent in it, from its node. Writes only changes.
   Result<void> RecordAgent(const InstanceId& id, const AgentFacts& facts);
+  Result<void> RecordLogin(const InstanceId& id, const LoginFacts& facts);
+  Result<void> RecordBoot(const InstanceId& id, BootState boot);
   /// Assigns new ports, because another program on its node uses the old ones.
   Result<void> ReplacePorts(const InstanceId& id);
   /// Removes up to `limit` instances that were deleted more than `age_s` seconds ago.

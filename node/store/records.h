@@ -45,6 +45,13 @@ inline Result<void> FromText(std::string_view text, std::optional<InstanceState>
 inline std::string_view ToString(const std::optional<InstanceState>& state) {
   return state ? ToString(*state) : "";
 }
+inline Result<void> FromText(std::string_view text, std::optional<BootState>& state) {
+  if (!text.empty()) state = FromName<BootState>(text).value_or(BootState::kUnknown);
+  return {};
+}
+inline std::string_view ToString(const std::optional<BootState>& state) {
+  return state ? ToString(*state) : "";
+}
 inline nlohmann::json Encoded(const InstanceSpec& spec) { return ToJson(spec); }
 inline Result<void> DecodeInto(const nlohmann::json& from, InstanceSpec& spec, std::string_view) {
   spec = TRY(ParseInstanceSpecJson(from.dump()));
@@ -88,6 +95,13 @@ void ListFields(AgentFacts& agent, auto field) {
   field("system_boot_time", agent.system_boot_time, "agent_boot_time");
 }
 
+void ListFields(LoginFacts& login, auto field) {
+  field("boot", login.boot, "boot_state");
+  field("user", login.user, "login_user");
+  field("host_keys", login.host_keys);
+  field("from_agent", login.from_agent, "login_from_agent");
+}
+
 void ListFields(Membership& member, auto field) {
   field("group", member.group, "group_uuid");
   field("made_from", member.made_from);
@@ -109,6 +123,7 @@ void ListFields(Instance& instance, auto field) {
   field("power_wanted", instance.power_wanted);
   field("power_state", instance.power_state);
   field("agent", instance.agent);
+  field("login", instance.login);
   field("console_port", instance.console_port,
         "(SELECT port FROM ports WHERE instance_uuid = i.uuid AND purpose = 'console')");
   field("vdi_port", instance.vdi_port,
@@ -222,6 +237,7 @@ void ListFields(Artifact& artifact, auto field) {
   field("shared", artifact.shared);
   field("max_versions", artifact.max_versions);
   field("last_index", artifact.index);
+  field("fetching", artifact.is_fetching, "(a.fetch_node <> '')");
   field("fetched_bytes", artifact.fetched_bytes);
   field("total_bytes", artifact.total_bytes);
   field("metadata", artifact.metadata);

@@ -19,6 +19,8 @@ inline constexpr int kSchemaVersion = 24;
 /// The step that adds instances.replaced_by. Nodes that know it also know lists of tags in an
 /// affinity, disks from sf://artifact, and the side channel sf-agent2.
 inline constexpr int kChangeSchema = 32;
+/// The step from which on nodes know the fields agent and hyperv of an instance.
+inline constexpr int kLoginSchema = 34;
 
 /// The last step that this program knows.
 int NewestStep();

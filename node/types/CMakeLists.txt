@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # The requests, answers and errors of the HTTP API. The daemon and sf use them.
 sf_library(sf_types
+  console_signs.cc
   error.cc
   instance.cc
   json_fields.cc
+  login.cc
   reach.cc)
 target_link_libraries(sf_types PUBLIC sf_common)

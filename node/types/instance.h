@@ -129,6 +129,9 @@ struct InstanceSettings {
   ConfigDrive config_drive = ConfigDrive::kOpenstackDisk;
   std::vector<std::string> side_channels = {"sf-agent"};
   std::int64_t spare_disk_gb = 0;
+  // If one of these is unset, a new instance gets the default, and an existing one matches.
+  std::optional<bool> agent;
+  std::optional<bool> hyperv;
 
   bool has_config_drive() const { return config_drive != ConfigDrive::kNone; }
 };
@@ -151,6 +154,12 @@ void ListApiFields(InstanceSettings& settings, auto field) {
         {.about = "GB by which the first disk is larger than its image, if it has no size",
          .least = 0,
          .most = kMaxDiskGb});
+  field("agent", settings.agent,
+        {.about = "Whether cloud-init starts the agent of the config drive. Unset: a new instance "
+                  "gets it unless GUEST_AGENT is off, and an existing one stays as it is"});
+  field("hyperv", settings.hyperv,
+        {.about = "Whether the machine has Hyper-V's enlightenments, for Windows. Unset: a new "
+                  "instance has none, and an existing one stays as it is"});
 }
 
 /// The part of a request that all members of a group have in common.

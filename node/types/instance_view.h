@@ -12,6 +12,7 @@
 #include "node/types/field.h"
 #include "node/types/instance.h"
 #include "node/types/interface.h"
+#include "node/types/login.h"
 
 namespace sf {
 
@@ -47,6 +48,8 @@ struct InstanceView : InstanceSettings {
   std::vector<DiskView> disks;
   std::vector<InterfaceView> interfaces;
   std::string machine_type;
+  bool has_agent = false;
+  std::optional<LoginView> login;
   std::string agent_state;
   std::optional<double> agent_start_time;
   std::optional<double> agent_system_boot_time;
@@ -76,6 +79,8 @@ void ListApiFields(InstanceView& view, auto field) {
   field("disks", view.disks, {.about = "The disks as the guest sees them"});
   field("interfaces", view.interfaces, {});
   field("machine_type", view.machine_type, {.about = "pc or q35"});
+  field("has_agent", view.has_agent, {.about = "Whether its config drive has the agent"});
+  field("login", view.login, {.about = "Null before its start, and on nodes of older releases"});
   field("agent_state", view.agent_state,
         {.about = "ready, ready (degraded), or not ready with the reason"});
   field("agent_start_time", view.agent_start_time, {});

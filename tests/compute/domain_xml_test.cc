@@ -111,6 +111,8 @@ TEST_CASE("DomainXml: only new instances get a tablet, a balloon and enlightenme
       "count(//input | //memballoon[@model='virtio'] | //hyperv | //timer[@name='hypervclock'])";
   CHECK(XPath(Xml(spec), added) == "0");
   spec.new_devices = true;
+  CHECK(XPath(Xml(spec), added) == "2");
+  spec.hyperv = true;
   CHECK(XPath(Xml(spec), added) == "4");
   spec.virt_type = VirtType::kQemu;
   CHECK(XPath(Xml(spec), added) == "2");

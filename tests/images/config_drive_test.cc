@@ -41,6 +41,15 @@ ConfigDriveSpec Spec() {
   return spec;
 }
 
+TEST_CASE("ConfigDrive: the agent comes as a boothook that a shell can read") {
+  ConfigDriveSpec spec = Spec();
+  spec.has_agent = true;
+  const std::string hook = json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init");
+  CHECK(hook.starts_with("#cloud-boothook\n#!/bin/sh\n"));
+  CHECK(hook.find("    main()\nEND_OF_AGENT\n") != std::string::npos);
+  CHECK(RunChild({"sh", "-n", "-c", hook}, {}));
+}
+
 TEST_CASE("ConfigDrive: a plain instance gets its name, in both versions of the layout") {
   const Drive drive(Spec());
   for (const char* version : {"latest", "2017-02-22"}) {
@@ -70,7 +79,8 @@ TEST_CASE("ConfigDrive: texts of users arrive unchanged") {
   spec.metadata = {{nasty, nasty}, {"tags", {"a", "b"}}};
   const Drive drive(spec);
   const json meta = json::parse(drive.Read("meta_data.json"));
-  CHECK(meta["public_keys"] == json{{"mykey", spec.ssh_keys[0]}, {"mykey2", spec.ssh_keys[1]}});
+  CHECK(meta["public_keys"] ==
+        json{{"mykey", spec.ssh_keys[0] + "\n"}, {"mykey2", spec.ssh_keys[1] + "\n"}});
   CHECK(meta["meta"] == spec.metadata);
   CHECK((drive.Read("user_data") == *spec.user_data));
 }

@@ -48,14 +48,5 @@ TEST_CASE("SshKeys: the error says what a text is instead of a public key") {
   CHECK_THAT(Refusal("ssh-rsa" + kKey.substr(11)), Contains("line 1"));
 }
 
-TEST_CASE("SshKeys: a shell adds them as they are") {
-  const std::string quoted = kKey + " it's $HOME `id`";
-  const std::string command = CommandToAddKeys({quoted, kOther});
-  // The part that prints them.
-  const std::size_t begin = command.find("printf");
-  const std::string print = command.substr(begin, command.find(" >>") - begin);
-  CHECK(RunChild({"sh", "-c", print}, {}).value() == "\n" + quoted + "\n" + kOther + "\n");
-}
-
 }  // namespace
 }  // namespace sf::images

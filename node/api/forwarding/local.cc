@@ -11,6 +11,7 @@
 #include "compute/instance_files.h"
 #include "images/image_index.h"
 #include "node/base/log.h"
+#include "node/base/terminal_text.h"
 #include "node/model/snapshot.h"
 #include "node/protocols/tcp_port.h"
 
@@ -60,6 +61,12 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
     if (power.wanted == 1) TRY(prepare_(id));
     TRY((hypervisor_.*power.change)(id));
     const compute::DomainState state = TRY(hypervisor_.State(id));
+    // The caller's next read must not show the old boot as complete.
+    if (power.boot) {
+      const BootState boot = IsOff(state) ? BootState::kUnknown : *power.boot;
+      TRY(store_.instances.RecordBoot(id, boot));
+      boot_ends_(id, boot);
+    }
     TRY(store_.instances.RecordPower(id, std::string(ToString(state.power)),
                                      /*switched_off=*/false));
     return store_.events.Add(
@@ -109,7 +116,8 @@ std::string LocalInstances::ConsoleEnd(const InstanceId& instance) const {
       compute::ReadConsole(compute::InstanceFiles(folder_, instance).console_log(), kConsoleEnd);
   if (!end) return {};
   // The first line is incomplete.
-  return end->size() < kConsoleEnd ? *end : end->substr(end->find('\n') + 1);
+  return WithoutTerminalQueries(end->size() < kConsoleEnd ? *end
+                                                          : end->substr(end->find('\n') + 1));
 }
 
 // Without waiting: consoles have to work while the database is away.

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -23,13 +24,14 @@ struct PowerCall {
   Result<void> (compute::Hypervisor::*change)(const InstanceId&);
   /// Whether the owner wants the instance to run afterwards; -1: no change.
   int wanted;
+  std::optional<BootState> boot = {};  ///< What becomes of the present boot; unset: it goes on.
 };
 
 inline constexpr std::array<PowerCall, 7> kPowerCalls = {{
-    {"rebootsoft", &compute::Hypervisor::RebootSoft, -1},
-    {"reboothard", &compute::Hypervisor::RebootHard, -1},
-    {"poweroff", &compute::Hypervisor::PowerOff, 0},
-    {"poweroffsoft", &compute::Hypervisor::ShutDown, -1},
+    {"rebootsoft", &compute::Hypervisor::RebootSoft, -1, BootState::kStopping},
+    {"reboothard", &compute::Hypervisor::RebootHard, -1, BootState::kUnknown},
+    {"poweroff", &compute::Hypervisor::PowerOff, 0, BootState::kUnknown},
+    {"poweroffsoft", &compute::Hypervisor::ShutDown, -1, BootState::kStopping},
     {"poweron", &compute::Hypervisor::PowerOn, 1},
     {"pause", &compute::Hypervisor::Pause, -1},
     {"unpause", &compute::Hypervisor::Unpause, -1},
@@ -44,6 +46,9 @@ class LocalInstances {
   /// Creates missing parts of the host that an instance needs to start.
   using Prepare = std::function<Result<void>(const InstanceId&)>;  // worker
 
+  /// Tells the watcher of a guest what a power call has done to its boot.
+  using BootEnds = std::function<void(const InstanceId&, BootState)>;
+
   /// The addresses that this host has at the moment.
   using OwnAddresses = std::function<std::set<std::string>()>;
 
@@ -56,6 +61,7 @@ class LocalInstances {
     images::BlobFiles& blobs;
     WorkerPool& workers;
     Prepare prepare;
+    BootEnds boot_ends;
     OwnAddresses own_addresses;
   };
 
@@ -68,6 +74,7 @@ class LocalInstances {
         blobs_(options.blobs),
         workers_(options.workers),
         prepare_(std::move(options.prepare)),
+        boot_ends_(std::move(options.boot_ends)),
         own_addresses_(std::move(options.own_addresses)) {}
 
   Result<void> ChangePower(const Instance& instance, const PowerCall& power);
@@ -100,6 +107,7 @@ class LocalInstances {
   images::BlobFiles& blobs_;
   WorkerPool& workers_;
   const Prepare prepare_;
+  const BootEnds boot_ends_;
   const OwnAddresses own_addresses_;
 };
 

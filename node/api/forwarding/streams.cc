@@ -25,6 +25,7 @@ namespace {
 using std::chrono::system_clock;
 
 constexpr std::string_view kTcp = "tcp/";
+constexpr std::chrono::minutes kLongUse{1};
 
 /// The client's address, also if another node has forwarded the call.
 std::string_view ClientOf(const Call& call) {
@@ -61,6 +62,8 @@ struct Streams::Readers {
 };
 
 /// An open stream, from before its connection until after it. Notes both in the instance's events.
+/// Programs open ports often and briefly. So a port counts as opened when bytes have passed, and
+/// its end is noted only after a long use.
 class Streams::Visit {
  public:
   static Result<std::unique_ptr<Visit>> Begin(const Ticket& ticket, LocalInstances& local,
@@ -88,8 +91,8 @@ class Streams::Visit {
         readers_->present.erase(found);
       }
     }
-    if (!connected_) return;
     const auto took = std::chrono::steady_clock::now() - begun_;
+    if (!is_noted_ || (ticket_.to == Ticket::To::kTcp && took < kLongUse)) return;
     Note(fmt::format("closed after {} s", std::chrono::round<std::chrono::seconds>(took).count()));
   }
   Visit(const Visit&) = delete;
@@ -102,9 +105,12 @@ class Streams::Visit {
       TRY(CheckIsReader());
       reader_->socket = FileDescriptor(::fcntl(socket, F_DUPFD_CLOEXEC, 0));
     }
-    connected_ = true;
-    Note("opened by " + ticket_.user);
+    if (ticket_.to != Ticket::To::kTcp) NoteUse();
     return {};
+  }
+
+  void NoteUse() {
+    if (!std::exchange(is_noted_, true)) Note("opened by " + ticket_.user);
   }
 
   /// Why the connection has ended, if somebody has taken over.
@@ -132,7 +138,7 @@ class Streams::Visit {
   const std::shared_ptr<Readers> readers_;
   std::shared_ptr<Readers::Reader> reader_;  // null: this is no console
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
-  bool connected_ = false;
+  bool is_noted_ = false;
 };
 
 /// The connection of a visit.
@@ -144,10 +150,15 @@ class Streams::Visited : public ByteStream {
   int descriptor() const override { return inner_->descriptor(); }
   Result<Arrival> Read(std::string& bytes) override {
     const Arrival arrival = TRY(inner_->Read(bytes));
+    if (arrival == Arrival::kBytes) visit_->NoteUse();
     if (arrival == Arrival::kEnd) TRY(visit_->Ended());
     return arrival;
   }
-  Result<std::size_t> Write(std::string_view bytes) override { return inner_->Write(bytes); }
+  Result<std::size_t> Write(std::string_view bytes) override {
+    const std::size_t count = TRY(inner_->Write(bytes));
+    if (count > 0) visit_->NoteUse();
+    return count;
+  }
   Result<bool> End(std::string_view why) override { return inner_->End(why); }
 
  private:

@@ -127,7 +127,7 @@ class Wishes(NodeTest):
 
         drive = self.node.folder(made["uuid"]) / "config.iso"
         data = json.loads(self.on_drive(drive, "meta_data.json"))
-        self.assertEqual((key.strip(), metadata), (data["public_keys"]["mykey"], data["meta"]))
+        self.assertEqual((key.strip() + "\n", metadata), (data["public_keys"]["mykey"], data["meta"]))
         self.assertEqual(script.encode(), self.on_drive(drive, "user_data"))
 
         ours = (self.node.folder(made["uuid"]) / "domain.xml").read_text()

@@ -85,6 +85,26 @@ class Changes(ThreeNodes):
         self.assertEqual({"cpus": 1, "memory": 1024, "spare_disk": 8, "disk": box["disk_spec"],
                           "network": [{"network_uuid": "default"}]}, group["instance"])
 
+    def test_the_agent_is_chosen_once_and_an_unset_field_matches_either_choice(self):
+        self.assertEqual((400, "invalid", "agent"), self.refusal(
+            self.client.request("POST", "/instances", {**BOX, "agent": True, "side_channels": []})))
+        self.assertFalse(self.create({**BOX, "agent": False})["has_agent"])
+        self.assertEqual(("unchanged", []), self.verdict(BOX))
+        self.assertEqual(("replace", ["agent"]), self.verdict({**BOX, "agent": True, "replace": True, "dry_run": True}))
+        self.assertFalse(self.client.call("POST", "/instances/box/rebuild")["has_agent"])
+
+        member = {key: value for key, value in BOX.items() if key != "name"}
+        self.client.call("POST", "/groups", {"name": "web", "instance": member})
+        wait_for(lambda: self.client.call("GET", "/groups/web")["complete"], 30, "the group is complete")
+        before = self.client.show("web-1")
+        self.assertTrue(before["has_agent"])
+        for agent, verdict in ((True, ("in_place", ["instance.agent"])), (None, ("unchanged", []))):
+            self.assertEqual(verdict, self.verdict({"name": "web", "instance": {**member, "agent": agent}}, "/groups/web"))
+        self.assertEqual([(before["uuid"], "ready")],
+                         [(one["uuid"], one["state"]) for one in self.client.call("GET", "/groups/web")["members"]])
+        self.assertEqual((409, "must_replace", "instance.agent"), self.refusal(
+            self.put({"name": "web", "instance": {**member, "agent": False}}, "/groups/web")))
+
     def test_a_dry_run_finds_what_the_real_call_finds(self):
         self.client.call("POST", "/networks", FRONT)
         fixed = {**BOX, "network": [{"network_uuid": "front", "address": "10.47.0.9"}], "ports": [{"port": 80}]}

@@ -54,6 +54,25 @@ std::string Summary(const Instance& is, const Instance& wanted,
 
 }  // namespace
 
+TEST_CASE("Compare: an unset choice matches either value, and a set one only its own") {
+  Instance is = Running();
+  const bool has = GENERATE(true, false);
+  is.spec.has_agent = is.spec.has_hyperv = has;
+  CHECK(Summary(is, Wanted("{}")).empty());
+  CHECK(Summary(is, Wanted(json{{"agent", has}, {"hyperv", has}}.dump())).empty());
+  CHECK(Summary(is, Wanted(json{{"agent", !has}, {"hyperv", !has}}.dump())) == "agent! hyperv!");
+}
+
+TEST_CASE("InstanceSpec: one of an older release has no agent, and keeps its devices") {
+  const auto stored = [](const std::string& more) {
+    return ParseInstanceSpecJson(R"({"cpus": 1, "memory": 64, "disks": [])" + more + "}").value();
+  };
+  CHECK_FALSE(stored(R"(, "new_devices": true)").has_agent);
+  CHECK(stored(R"(, "new_devices": true)").has_hyperv);
+  CHECK_FALSE(stored("").has_hyperv);
+  CHECK_FALSE(ParseInstanceSpecJson(ToJson(Running().spec).dump()).value().has_hyperv);
+}
+
 TEST_CASE("Compare: other spellings of a request are no difference") {
   const std::string changes = GENERATE(
       std::string("{}"),

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+#include "node/model/instance.h"
+#include "node/types/console_signs.h"
+
+namespace sf::reconcile {
+
+/// Follows the boots of one guest, and learns its user and its host keys. The agent of the config
+/// drive is believed before the console. The user and the keys stay known across boots.
+///
+/// Pure. All input comes from guests and is not trusted.
+class BootWatch {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  /// A guest that has not stopped after this time is taken to have ignored the request.
+  static constexpr std::chrono::seconds kStopPatience{60};
+  /// A guest that has printed its host keys, and nothing for this time, counts as booted.
+  static constexpr std::chrono::seconds kQuietAfterKeys{30};
+
+  BootWatch(LoginFacts known, Time now);
+
+  void ReadConsole(std::string_view text, Time now);
+  /// Takes any packet of any agent.
+  void Hear(const nlohmann::json& packet, Time now);
+  /// The machine was switched off or reset.
+  void Reset();
+  /// The guest was asked to shut down or to reboot.
+  void ExpectStop(Time now);
+  /// Call this every second.
+  void Tick(Time now);
+
+  const LoginFacts& facts() const { return facts_; }
+
+ private:
+  void HearOwnAgent(const nlohmann::json& packet, Time now);
+
+  LoginFacts facts_;
+  ConsoleSigns signs_;
+  bool has_own_agent_ = false;  ///< It has answered in this boot.
+  Time last_text_;
+  Time stop_expected_;
+  BootState if_not_stopped_ = BootState::kUnknown;
+};
+
+}  // namespace sf::reconcile

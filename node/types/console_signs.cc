@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/types/console_signs.h"
+
+#include <algorithm>
+
+namespace sf {
+namespace {
+
+constexpr std::size_t kLongestLine = 4 << 10;
+constexpr std::size_t kLongestKeyList = 16 << 10;
+constexpr std::string_view kPrompt = " login: ";
+
+bool Mentions(std::string_view line, std::string_view words) {
+  return line.find(words) != std::string_view::npos;
+}
+
+/// The user that `line` names, or nothing.
+std::string_view UserIn(std::string_view line) {
+  const bool is_cloud_init = Mentions(line, "Authorized keys from ") ||
+                             Mentions(line, "no authorized SSH keys fingerprints");
+  const std::string_view before = is_cloud_init ? "for user " : "login as '";
+  if (!Mentions(line, before)) return {};
+  line.remove_prefix(line.find(before) + before.size());
+  std::string_view user = line.substr(0, line.find_first_of("+' \r"));
+  if (user.ends_with('.')) user.remove_suffix(1);
+  return IsLoginUser(user) ? user : std::string_view();
+}
+
+}  // namespace
+
+void ConsoleSigns::Read(std::string_view text) {
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find('\n'), text.size());
+    line_ += text.substr(0, std::min(end, kLongestLine - line_.size()));
+    has_prompt_ = has_prompt_ || Mentions(line_, kPrompt);
+    if (end == text.size()) return;
+    ReadLine(line_);
+    line_.clear();
+    text.remove_prefix(end + 1);
+  }
+}
+
+void ConsoleSigns::ReadLine(std::string_view line) {
+  if (Mentions(line, "Cloud-init v. ")) {
+    if (Mentions(line, "running 'init-local'")) has_keys_ = has_user_ = has_finished_ = false;
+    has_cloud_init_ = true;
+    has_finished_ = has_finished_ || Mentions(line, " finished at ");
+  } else if (Mentions(line, "-----BEGIN SSH HOST KEY KEYS-----")) {
+    is_in_keys_ = true;
+    key_lines_.clear();
+  } else if (is_in_keys_ && Mentions(line, "-----END SSH HOST KEY KEYS-----")) {
+    is_in_keys_ = false;
+    has_keys_ = true;
+    host_keys_ = FindHostKeys(key_lines_);
+  } else if (is_in_keys_ && key_lines_.size() < kLongestKeyList) {
+    key_lines_.append(line).append("\n");
+  } else if (const std::string_view user = UserIn(line); !user.empty()) {
+    has_user_ = true;
+    user_ = user;
+  }
+}
+
+// cloud-init prints the host keys as its last act, and a login prompt may come before that. cirros
+// prints them first, and names its user at the prompt.
+BootState ConsoleSigns::boot() const {
+  if (has_cloud_init_)
+    return has_finished_ || has_keys_ ? BootState::kComplete : BootState::kConfiguring;
+  if (has_prompt_ || (has_keys_ && has_user_)) return BootState::kComplete;
+  return has_keys_ ? BootState::kConfiguring : BootState::kUnknown;
+}
+
+}  // namespace sf

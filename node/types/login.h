@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+
+namespace sf {
+
+/// How far the present boot of a guest is.
+enum class BootState : std::uint8_t {
+  kUnknown,      ///< The guest has given no sign since it was started, or it is off.
+  kConfiguring,  ///< cloud-init, or a program in its place, is at work.
+  kComplete,
+  kStopping,  ///< The guest shuts down, or was asked to.
+};
+
+constexpr auto NamesOf(BootState /*any*/) {
+  return std::to_array<Named<BootState>>({{BootState::kUnknown, "unknown"},
+                                          {BootState::kConfiguring, "configuring"},
+                                          {BootState::kComplete, "complete"},
+                                          {BootState::kStopping, "stopping"}});
+}
+
+/// How to log in to an instance.
+struct LoginView {
+  static constexpr std::string_view kSchema = "Login";
+
+  std::optional<std::string> user;
+  std::vector<std::string> host_keys;
+  BootState boot = BootState::kUnknown;
+  bool from_agent = false;
+};
+
+void ListApiFields(LoginView& login, auto field) {
+  field("user", login.user, {.about = "The account for SSH and the console"});
+  field("host_keys", login.host_keys, {.about = "Of its SSH server, like ssh-ed25519 AAAA…"});
+  field("boot", login.boot,
+        {.about = "How far this boot is; unknown while the guest has given no sign, or is off"});
+  field("from_agent", login.from_agent,
+        {.about = "Whether the agent of the config drive has reported this, and not the console"});
+}
+
+// Guests are not trusted, and their words end up in commands and in files of ssh.
+
+/// Whether `text` can be the name of an account, and is harmless as an argument.
+bool IsLoginUser(std::string_view text);
+
+/// The public keys in `text`, each as its type and its base64, without comments.
+std::vector<std::string> FindHostKeys(std::string_view text);
+
+/// A command for the shell of a guest, run by root. The keys may then log in as the user in the
+/// variable SF_LOGIN_USER, which the agent of the config drive sets. Without it, that is the
+/// image's first user, or root.
+std::string CommandToAddKeys(const std::vector<std::string>& keys);
+
+}  // namespace sf

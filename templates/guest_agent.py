@@ -1,0 +1,285 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The agent that an instance gets with its config drive. guest_agent.sh starts it at each boot.
+
+It runs commands and copies files for the node, over the virtio-serial port sf-agent. It also reports the login
+user, the SSH host keys, and when cloud-init is done. It needs only Python 3.6 and its standard library.
+"""
+
+import binascii
+import errno
+import glob
+import json
+import os
+import pwd
+import select
+import signal
+import stat
+import sys
+import threading
+import time
+
+MARKER = b"*SFv001*"
+HEAD_BYTES = len(MARKER) + len("[00000000]")
+MOST_PACKET_BYTES = 8 << 20
+CHUNK_BYTES = 48 << 10
+POLL_SECONDS = 0.2
+# An installed agent has this long to open the port, once the boot is complete.
+GIVE_WAY_SECONDS = 30
+
+PORTS = "/sys/class/virtio-ports"
+CLOUD_INIT = "/run/cloud-init"
+HOST_KEYS = "/etc/ssh/ssh_host_*_key.pub"
+INSTALLED_AGENTS = ("/etc/systemd/system/*.wants/sf-agent*.service", "/etc/runlevels/*/sf-agent*")
+COMMAND_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+
+def read_text(path: str) -> str:
+    """Returns nothing for a file that cannot be read. A user's FIFO in its place must not block the agent."""
+    try:
+        with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb") as file:
+            return (file.read(1 << 20) or b"").decode(errors="replace")
+    except OSError:
+        return ""
+
+
+def read_cloud_init(name: str) -> dict:
+    """The content of one of cloud-init's reports, which is empty until cloud-init has written it."""
+    try:
+        return json.loads(read_text(os.path.join(CLOUD_INIT, name))).get("v1") or {}
+    except ValueError:
+        return {}
+
+
+def login_user() -> str:
+    """The account that has the config drive's key, or else any key. cloud-init's own data names the image's default
+    user also if the user data has replaced it. A key with a forced command only refuses a login as root."""
+    wanted = read_cloud_init("instance-data.json").get("public_ssh_keys") or []
+    words = {word for key in wanted for word in key.split() if word.startswith("AAAA")}
+
+    def rank(account: pwd.struct_passwd) -> tuple:
+        lines = read_text(os.path.join(account.pw_dir, ".ssh/authorized_keys")).splitlines()
+        keys = [line for line in lines if "AAAA" in line and "command=" not in line and not line.startswith("#")]
+        is_person = 1000 <= account.pw_uid < 60000
+        return any(words.intersection(key.split()) for key in keys), bool(keys), is_person, -account.pw_uid
+
+    accounts = [one for one in pwd.getpwall() if not one.pw_shell.endswith(("nologin", "false"))]
+    return max(accounts, key=rank).pw_name if accounts else "root"
+
+
+def boot_time() -> int:
+    return round(time.time() - float(read_text("/proc/uptime").split()[0]))
+
+
+def report() -> dict:
+    """The state of this boot. Until cloud-init's network stage has ended, the users and the host keys may still be
+    those of the instance that the disk was copied from."""
+    result = read_cloud_init("result.json")
+    message = "starting" if not result else "degraded" if result.get("errors") else "running"
+    facts = {"config_drive_agent": True, "result": message == "running", "message": message}
+    if result or (read_cloud_init("status.json").get("init") or {}).get("finished"):
+        facts["login_user"] = login_user()
+        facts["host_keys"] = "\n".join(read_text(path).strip() for path in sorted(glob.glob(HOST_KEYS)))
+    return facts
+
+
+def is_boot_complete() -> bool:
+    return os.path.exists(os.path.join(CLOUD_INIT, "result.json"))
+
+
+def is_other_agent_installed() -> bool:
+    return any(glob.glob(pattern) for pattern in INSTALLED_AGENTS)
+
+
+class Agent:
+    """Answers the node's packets. Commands and downloads run in threads, so one that hangs blocks no other."""
+
+    def __init__(self, port: int) -> None:
+        self.port = port
+        self.sending = threading.Lock()
+        self.received = b""
+        self.reported = {}
+        self.upload = None  # The request and the file of a put-file that is under way.
+
+    def send(self, command: str, request: dict, **fields: object) -> None:
+        body = json.dumps({"command": command, "unique": request.get("unique"), **fields}).encode()
+        if len(body) > MOST_PACKET_BYTES:
+            raise ValueError("the answer is larger than 8 MiB; write the output to a file, and copy that")
+        rest = memoryview(b"%s[%08d]%s" % (MARKER, len(body), body))
+        with self.sending:
+            while rest:
+                rest = rest[os.write(self.port, rest):]
+
+    def answer(self, request: dict, **fields: object) -> None:
+        self.send(request["command"] + "-response", request, **fields)
+
+    def serve(self, gives_way: bool) -> None:
+        """With `gives_way`, it returns when another agent has been installed."""
+        self.send("agent-start", {}, config_drive_agent=True, message="config drive", system_boot_time=boot_time())
+        while not (gives_way and not self.upload and is_other_agent_installed()):
+            while self.reported.get("message", "starting") == "starting" and not self.is_readable(POLL_SECONDS):
+                if is_boot_complete():
+                    self.is_system_running({})
+            data = os.read(self.port, 1 << 16)
+            if not data:  # The node is away, and will not send the rest of a packet.
+                self.received = b""
+                time.sleep(POLL_SECONDS)
+            self.received += data
+            for request in self.take_packets():
+                self.obey(request)
+
+    def is_readable(self, seconds: float) -> bool:
+        return bool(select.select([self.port], [], [], seconds)[0])
+
+    def take_packets(self) -> list:
+        """Removes the complete packets from what was received. Anything else is skipped."""
+        packets = []
+        while MARKER in self.received:
+            self.received = self.received[self.received.index(MARKER):]
+            if len(self.received) < HEAD_BYTES:
+                break
+            try:
+                end = HEAD_BYTES + int(self.received[len(MARKER) + 1:HEAD_BYTES - 1])
+                if len(self.received) < end:
+                    break
+                packets.append(json.loads(self.received[HEAD_BYTES:end].decode()))
+            except ValueError:
+                end = len(MARKER)
+            self.received = self.received[end:]
+        return packets
+
+    def obey(self, request: dict) -> None:
+        command = request.get("command")
+        quick = {"ping": self.ping, "is-system-running": self.is_system_running, "put-file": self.put_file,
+                 "chmod": self.chmod}
+        slow = {"execute": self.execute, "get-file": self.get_file}
+        if command in quick:
+            self.attempt(quick[command], request)
+        elif command in slow:
+            threading.Thread(target=self.attempt, args=(slow[command], request), daemon=True).start()
+        elif command != "pong":
+            self.send("unknown-command", request, message=f"{command} is unknown")
+
+    def attempt(self, handler, request: dict) -> None:
+        try:
+            handler(request)
+        except (OSError, ValueError, KeyError) as error:
+            self.answer(request, result=False, message=str(error))
+
+    def ping(self, request: dict) -> None:
+        self.send("pong", request)
+        if report() != self.reported:
+            self.is_system_running({})
+
+    def is_system_running(self, request: dict) -> None:
+        self.reported = report()
+        self.send("is-system-running-response", request, system_boot_time=boot_time(), **self.reported)
+
+    def execute(self, request: dict) -> None:
+        import subprocess  # Most boots never need it, and it takes long to load without KVM.
+        environment = {"PATH": COMMAND_PATH, "HOME": pwd.getpwuid(os.getuid()).pw_dir, "LANG": "C.UTF-8",
+                       "SF_LOGIN_USER": self.reported.get("login_user", "")}
+        with subprocess.Popen(["/bin/sh", "-c", request["command-line"].encode()], cwd="/", env=environment,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              start_new_session=True) as shell:
+            pipes = {shell.stdout.fileno(): bytearray(), shell.stderr.fileno(): bytearray()}
+            output, errors = pipes.values()
+            while pipes and shell.poll() is None:
+                read_pipes(pipes, POLL_SECONDS)
+            read_pipes(pipes, 0)
+            status = shell.wait()
+            self.answer(request, result=status == 0, stdout=output.decode(errors="replace"),
+                        stderr=errors.decode(errors="replace"),
+                        **{"return-code": status if status >= 0 else 128 - status})
+            # A program that the command has left running would be killed by a write to a closed pipe.
+            while pipes:
+                read_pipes(pipes, None)
+                del output[:], errors[:]
+
+    def put_file(self, request: dict) -> None:
+        """The first packet names the file, the next ones have its chunks, and the last one has none."""
+        if "stat_result" in request:
+            self.upload = None
+            flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NONBLOCK
+            self.upload = request["unique"], open(os.open(request["path"].encode(), flags, 0o600), "wb")
+        elif self.upload and self.upload[0] == request["unique"]:
+            upload, self.upload = self.upload, None  # After an error, the other chunks are ignored.
+            if request["chunk"] is None:
+                upload[1].close()
+                self.answer(request, path=request["path"])
+            else:
+                upload[1].write(binascii.a2b_base64(request["chunk"]))
+                self.upload = upload
+
+    def get_file(self, request: dict) -> None:
+        path = request["path"].encode()
+        if not stat.S_ISREG(os.stat(path).st_mode):
+            raise ValueError(f"{request['path']} is not a file")
+        with open(path, "rb") as file:
+            offset = 0
+            for chunk in iter(lambda: file.read(CHUNK_BYTES), b""):
+                self.answer(request, offset=offset, chunk=binascii.b2a_base64(chunk, newline=False).decode())
+                offset += len(chunk)
+            self.answer(request, offset=offset, chunk=None)
+
+    def chmod(self, request: dict) -> None:
+        path, mode = request["path"].encode(), request["mode"]
+        if isinstance(mode, int):
+            os.chmod(path, stat.S_IMODE(mode))
+        elif os.spawnvpe(os.P_WAIT, "chmod", ["chmod", "--", mode, path], {"PATH": COMMAND_PATH}) != 0:
+            raise ValueError(f"chmod {mode} has failed")
+        self.answer(request, path=request["path"])
+
+
+def read_pipes(pipes: dict, seconds) -> None:
+    """Adds what has arrived to each pipe's buffer, up to the size of a packet. Removes the pipes that have ended."""
+    for pipe in select.select(list(pipes), [], [], seconds)[0]:
+        data = os.read(pipe, 1 << 20)
+        if not data:
+            del pipes[pipe]
+        elif len(pipes[pipe]) <= MOST_PACKET_BYTES:
+            pipes[pipe] += data
+
+
+def open_port() -> int:
+    """Ends the program if there is no port, or if another agent has it. The kernel may still be loading the driver."""
+    for _ in range(int(60 / POLL_SECONDS)):
+        for name in glob.glob(PORTS + "/*/name"):
+            try:
+                if read_text(name).strip() == "sf-agent":
+                    return os.open("/dev/" + name.split("/")[-2], os.O_RDWR)
+            except OSError as error:
+                if error.errno == errno.EBUSY:
+                    sys.exit(0)
+        time.sleep(POLL_SECONDS)
+    sys.exit(0)
+
+
+def announce_stop(agent: Agent) -> None:
+    """Tells the node that the guest shuts down. A node that is away must not delay the shutdown."""
+    sender = threading.Thread(target=agent.send, args=("agent-stop", {}), kwargs={"config_drive_agent": True},
+                              daemon=True)
+    sender.start()
+    sender.join(1)
+    os._exit(0)
+
+
+def serve(gives_way: bool) -> None:
+    agent = Agent(open_port())
+    signal.signal(signal.SIGTERM, lambda *_: announce_stop(agent))
+    agent.serve(gives_way)
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    os.close(agent.port)
+
+
+def main() -> None:
+    if not is_other_agent_installed():
+        serve(gives_way=True)
+    # Only one program can open the port. An installed agent that speaks only vsock leaves it free.
+    while not is_boot_complete():
+        time.sleep(1)
+    time.sleep(GIVE_WAY_SECONDS)
+    serve(gives_way=False)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""templates/guest_agent.py without a guest: it runs in this process, and a pair of sockets is its port. test_cloud_init
+runs it in Debian."""
+
+import base64
+import importlib.util
+import json
+import os
+import pathlib
+import pwd
+import signal
+import socket
+import tempfile
+import threading
+import unittest
+
+from support.cluster import ROOT
+
+KEY = "ssh-ed25519 AAAAdrive me@laptop"
+REFUSAL = f'no-port-forwarding,command="echo Log in as somebody else" {KEY}'
+
+
+class Accounts:
+    """Stands for the module pwd."""
+    getpwuid = staticmethod(pwd.getpwuid)
+    struct_passwd = pwd.struct_passwd
+
+    def __init__(self):
+        self.all = []
+
+    def getpwall(self):
+        return self.all
+
+
+class GuestAgent(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        specification = importlib.util.spec_from_file_location("guest_agent", ROOT / "templates/guest_agent.py")
+        self.module = importlib.util.module_from_spec(specification)
+        specification.loader.exec_module(self.module)
+        self.module.CLOUD_INIT = str(self.folder)
+        self.module.HOST_KEYS = str(self.folder / "host_*.pub")
+        self.module.INSTALLED_AGENTS = (str(self.installed),)
+        self.module.pwd = Accounts()
+
+    @property
+    def installed(self):
+        return self.folder / "sf-agent.service"
+
+    def start(self):
+        self.node, port = map(self.enterContext, socket.socketpair())
+        self.node.settimeout(30)
+        self.answers = self.enterContext(self.node.makefile("rb"))
+        self.thread = threading.Thread(target=self.module.Agent(port.fileno()).serve, args=(True,), daemon=True)
+        self.thread.start()
+        self.addCleanup(self.install_another_agent)
+        self.assertEqual("agent-start", self.receive()["command"])
+
+    def install_another_agent(self):
+        self.installed.touch()
+        self.send("pong")
+        self.thread.join(30)
+        self.assertFalse(self.thread.is_alive(), "the agent does not give way")
+
+    def send(self, command, **fields):
+        body = json.dumps({"command": command, "unique": "u", **fields}).encode()
+        self.node.sendall(b"*SFv001*[%08d]%s" % (len(body), body))
+
+    def receive(self):
+        return json.loads(self.answers.read(int(self.answers.read(18)[9:17])))
+
+    def ask(self, command, **fields):
+        self.send(command, **fields)
+        return self.receive()
+
+    def execute(self, line):
+        return self.ask("execute", **{"command-line": line})
+
+    def cloud_init_writes(self, name, **fields):
+        (self.folder / "new").write_text(json.dumps({"v1": fields}))
+        (self.folder / "new").rename(self.folder / name)
+
+    def account(self, name, uid, keys=None, shell="/bin/sh"):
+        home = self.folder / name
+        (home / ".ssh").mkdir(parents=True)
+        if keys:
+            (home / ".ssh/authorized_keys").write_text(keys + "\n")
+        self.module.pwd.all.append(pwd.struct_passwd((name, "x", uid, uid, "", str(home), shell)))
+
+    def test_it_reports_no_keys_of_a_snapshot_and_tells_the_end_of_the_boot_unasked(self):
+        (self.folder / "host_a.pub").write_text("ssh-ed25519 AAAAparent\n")
+        self.start()
+        self.assertNotIn("host_keys", self.ask("is-system-running"))
+        (self.folder / "host_a.pub").write_text("ssh-ed25519 AAAAown\n")
+        self.cloud_init_writes("status.json", init={"finished": 31.5})
+        answer = self.ask("is-system-running")
+        self.assertEqual(("starting", "ssh-ed25519 AAAAown"), (answer["message"], answer["host_keys"]))
+        self.cloud_init_writes("result.json", errors=["runcmd has failed"])
+        self.assertEqual("degraded", self.receive()["message"])
+
+    def test_the_user_is_the_one_whom_the_key_lets_in(self):
+        self.cloud_init_writes("instance-data.json", public_ssh_keys=[KEY])
+        self.account("root", 0, REFUSAL)
+        self.account("sync", 4)
+        self.account("service", 999, KEY, "/usr/sbin/nologin")
+        self.assertEqual("root", self.module.login_user())
+        for name, uid, keys in (("first", 1000, None), ("alice", 1002, "ssh-rsa AAAAhers"), ("debian", 1003, KEY)):
+            self.account(name, uid, keys)
+            self.assertEqual(name, self.module.login_user())
+
+    def test_commands_end_with_their_shell_whatever_they_leave_or_print(self):
+        self.start()
+        self.node.sendall(b"noise*SFv001*[garbage!]*SFv001*[00000003]{{{")
+        answer = self.execute("printf 'gr\\303\\266\\377'; echo oops >&2; cat; kill -9 $$")
+        self.assertEqual(("grö\ufffd", "oops\n", 137), (answer["stdout"], answer["stderr"], answer["return-code"]))
+        daemon = int(self.execute("sleep 600 & echo $!")["stdout"])
+        os.kill(daemon, signal.SIGKILL)
+        answer = self.execute("head -c 9000000 /dev/zero | tr '\\0' x")
+        self.assertNotIn("return-code", answer)
+        self.assertIn("larger than 8 MiB", answer["message"])
+
+        os.mkfifo(self.folder / "gate")
+        self.send("execute", **{"command-line": f"cat {self.folder}/gate"})
+        self.assertEqual("second\n", self.execute("echo second")["stdout"])
+        (self.folder / "gate").write_text("first")
+        self.assertEqual("first", self.receive()["stdout"])
+
+    def test_files_travel_both_ways_and_errors_name_their_cause(self):
+        self.start()
+        data, path = os.urandom(100_000), str(self.folder / "größe")
+        for place in ("/nowhere/file", path):
+            self.send("put-file", path=place, stat_result={})
+            self.send("put-file", path=place, chunk=base64.b64encode(data).decode())
+            self.send("put-file", path=place, chunk=None)
+        self.assertIn("No such file", self.receive()["message"])
+        self.assertEqual(path, self.receive()["path"])
+        for mode, expected in ((0o100640, 0o640), ("u+x,g=", 0o700)):
+            self.ask("chmod", path=path, mode=mode)
+            self.assertEqual(expected, os.stat(path).st_mode & 0o777)
+        self.send("get-file", path=path)
+        self.assertEqual(data, b"".join(map(base64.b64decode, iter(lambda: self.receive()["chunk"], None))))
+        self.assertIn("is not a file", self.ask("get-file", path="/dev/zero")["message"])

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/boot_watch.h"
+
+#include <string>
+
+#include "tests/catch.h"
+
+namespace sf::reconcile {
+namespace {
+
+using nlohmann::json;
+using namespace std::chrono_literals;
+using enum BootState;
+
+constexpr BootWatch::Time kNow;
+
+std::string Key(char letter) { return "ssh-ed25519 " + std::string(68, letter); }
+
+std::string KeyList(char letter) {
+  return "-----BEGIN SSH HOST KEY KEYS-----\n" + Key(letter) +
+         "\n-----END SSH HOST KEY KEYS-----\n";
+}
+
+json Own(const char* command, json fields = json::object()) {
+  fields.update({{"command", command}, {"config_drive_agent", true}});
+  return fields;
+}
+
+json Done() {
+  return Own("is-system-running-response",
+             {{"result", true}, {"login_user", "alice"}, {"host_keys", Key('A') + " root@box"}});
+}
+
+TEST_CASE("BootWatch: our agent is believed before the console") {
+  BootWatch watch({}, kNow);
+  CHECK(watch.facts() == LoginFacts{kUnknown});
+  watch.Hear(Own("agent-start"), kNow);
+  watch.ReadConsole("login as 'bob'\n" + KeyList('B'), kNow);
+  CHECK(watch.facts() == LoginFacts{kConfiguring, "", "", true});
+  watch.Hear(Done(), kNow);
+  CHECK(watch.facts() == LoginFacts{kComplete, "alice", Key('A'), true});
+}
+
+TEST_CASE("BootWatch: after a reboot, the old boot does not count, and the keys stay") {
+  BootWatch watch({}, kNow);
+  watch.Hear(Done(), kNow);
+  watch.ExpectStop(kNow);
+  watch.Hear(Done(), kNow);
+  CHECK(watch.facts().boot == kStopping);
+  watch.Hear(Own("agent-stop"), kNow);
+  watch.Tick(kNow + BootWatch::kStopPatience);
+  CHECK(watch.facts() == LoginFacts{kUnknown, "alice", Key('A'), true});
+  watch.Hear(Own("agent-start"), kNow);
+  CHECK(watch.facts().boot == kConfiguring);
+  watch.Hear(Own("is-system-running-response", {{"result", false}, {"message", "degraded"}}), kNow);
+  CHECK(watch.facts().boot == kComplete);
+  watch.Reset();
+  CHECK(watch.facts().boot == kUnknown);
+}
+
+TEST_CASE("BootWatch: a guest that ignores the power button is as before") {
+  BootWatch watch({kComplete, "root", Key('A')}, kNow);
+  watch.ExpectStop(kNow);
+  watch.ExpectStop(kNow + 1s);
+  watch.Tick(kNow + BootWatch::kStopPatience);
+  CHECK(watch.facts().boot == kStopping);
+  watch.Tick(kNow + BootWatch::kStopPatience + 1s);
+  CHECK(watch.facts().boot == kComplete);
+}
+
+TEST_CASE("BootWatch: host keys and then silence count as a complete boot") {
+  BootWatch watch({}, kNow);
+  watch.ReadConsole(KeyList('A'), kNow);
+  watch.Tick(kNow + BootWatch::kQuietAfterKeys - 1s);
+  CHECK(watch.facts().boot == kConfiguring);
+  watch.Tick(kNow + BootWatch::kQuietAfterKeys);
+  watch.ReadConsole("more\n", kNow + 1min);
+  CHECK(watch.facts() == LoginFacts{kComplete, "", Key('A')});
+}
+
+TEST_CASE("BootWatch: another agent tells only that the boot is complete") {
+  BootWatch watch({}, kNow);
+  watch.Hear({{"command", "is-system-running-response"}, {"result", false}}, kNow);
+  CHECK(watch.facts().boot == kUnknown);
+  watch.Hear({{"command", "is-system-running-response"}, {"result", true}, {"login_user", "x"}},
+             kNow);
+  CHECK(watch.facts() == LoginFacts{kComplete});
+}
+
+TEST_CASE("BootWatch: hostile words of an agent are not recorded") {
+  BootWatch watch({}, kNow);
+  watch.Hear(Own("is-system-running-response",
+                 {{"login_user", "-oProxyCommand=x"}, {"host_keys", "@revoked * ssh-rsa `id`"}}),
+             kNow);
+  CHECK(watch.facts() == LoginFacts{kConfiguring, "", "", true});
+}
+
+}  // namespace
+}  // namespace sf::reconcile
