@@ -8,14 +8,20 @@ sf_library(sf_cli
   artifact.cc
   blob.cc
   completion.cc
+  copy.cc
   document.cc
   download.cc
+  environment.cc
   export.cc
+  file_tree.cc
+  fresh_machine.cc
   group.cc
+  guest_login.cc
   instance.cc
   instance_request.cc
   interface.cc
   inventory.cc
+  job.cc
   json_reader.cc
   lab_export.cc
   lab_file.cc
@@ -26,6 +32,7 @@ sf_library(sf_cli
   lab_run.cc
   lab_trial.cc
   label.cc
+  leased_machine.cc
   local.cc
   login.cc
   namespace.cc
@@ -40,9 +47,13 @@ sf_library(sf_cli
   run.cc
   settings.cc
   ssh.cc
+  ssh_command.cc
+  ssh_keys.cc
   status.cc
   streams.cc
+  take_member.cc
   terminal.cc
+  transfer.cc
   typed_words.cc
   unpack.cc
   upload.cc

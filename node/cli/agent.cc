@@ -99,7 +99,7 @@ Result<Outcome> Execute(ApiClient& client, const Arguments& given, Style style) 
   const json done = TRY(Do(client, given, "execute", {{"command_line", Text(given, "command")}}));
   if (int waiting = 0; ::isatty(STDIN_FILENO) == 0 &&
                        ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0) {
-    Warn("the agent passes no standard input to its command; sf instance ssh does");
+    Warn("the agent passes no standard input to its command; sf ssh does");
   }
   if (style == Style::kJson) return AsJson(done, style);
   const json result = FirstResult(done);
@@ -158,6 +158,14 @@ Result<void> AwaitKey(ApiClient& client, const Arguments& given, const std::stri
   if (result.value("return-code", json(0)) == 0) return {};
   return Fail(Code::kConflict, "the instance {} is yours, but has not taken the key: {}", uuid,
               TextAt(result, "stderr"));
+}
+
+Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
+                            const std::string& command) {
+  const json result = FirstResult(
+      TRY(Do(client, {{"instance", {instance}}}, "execute", {{"command_line", command}})));
+  if (result.value("return-code", json()) == 0) return {};
+  return Fail(Code::kConflict, "{}", TextAt(result, "stderr"));
 }
 
 std::vector<Verb> AgentVerbs() {

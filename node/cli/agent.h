@@ -10,6 +10,10 @@ namespace sf::cli {
 /// Waits until the agent has added the key that `given` has, to the instance in `answer`.
 Result<void> AwaitKey(ApiClient& client, const Arguments& given, const std::string& answer);
 
+/// Has the agent of an instance run `command` as root. An error unless its status is 0.
+Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
+                            const std::string& command);
+
 /// Verbs that use the agent in an instance. Each waits for its operation, and fails if that fails.
 std::vector<Verb> AgentVerbs();
 

@@ -36,12 +36,6 @@ bool IsPlain(const std::string& name) {
   });
 }
 
-/// Whether `flag` is one of "-n,--network".
-bool Names(const Parameter& parameter, std::string_view flag) {
-  return flag == "--" + parameter.Key() ||
-         (flag.size() == 2 && parameter.name.starts_with(std::string(flag) + ","));
-}
-
 /// The command line before the word to complete.
 struct Given {
   const Noun* noun = nullptr;
@@ -55,7 +49,7 @@ struct Given {
 void TakeFlag(const std::string& word, Given& given) {
   if (given.verb != nullptr) {
     for (const Parameter& parameter : given.verb->parameters) {
-      if (!parameter.IsFlag() || !Names(parameter, word)) continue;
+      if (!parameter.IsFlag() || !parameter.HasName(word)) continue;
       if (parameter.type != Type::kSwitch) given.flag = &parameter;
       return;
     }

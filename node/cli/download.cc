@@ -25,7 +25,7 @@ std::uint64_t SizeOf(const json& blob) {
   return size != blob.end() && size->is_number_unsigned() ? size->get<std::uint64_t>() : 0;
 }
 
-Result<Wanted> ReadAnswer(const json& answer) {
+Result<Wanted> WantedIn(const json& answer) {
   if (!answer.is_object() || !answer.contains("blobs")) {
     return Wanted{TextAt(answer, "uuid"), SizeOf(answer), TextAt(answer, "depends_on")};
   }
@@ -78,7 +78,7 @@ Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::st
 }
 
 Result<void> DownloadBlob(ApiClient& client, const Arguments& given, const std::string& answer) {
-  Wanted wanted = TRY(ReadAnswer(json::parse(answer, nullptr, false)));
+  Wanted wanted = TRY(WantedIn(json::parse(answer, nullptr, false)));
   std::filesystem::path path = Text(given, "destination");
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) path /= wanted.blob;
@@ -89,7 +89,7 @@ Result<void> DownloadBlob(ApiClient& client, const Arguments& given, const std::
   while (!wanted.base.empty()) {
     path.replace_filename(wanted.base);
     if (std::filesystem::exists(path, ignored)) break;
-    wanted = TRY(ReadAnswer(TRY(client.Ask("GET", "/blobs/" + wanted.base))));
+    wanted = TRY(WantedIn(TRY(client.Ask("GET", "/blobs/" + wanted.base))));
     TRY(WriteBlob(client, wanted.blob, path, wanted.bytes));
   }
   return {};

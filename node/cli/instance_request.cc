@@ -13,7 +13,7 @@
 #include "node/base/typed_value.h"
 #include "node/cli/api_client.h"
 #include "node/cli/older_nodes.h"
-#include "node/cli/ssh.h"
+#include "node/cli/ssh_keys.h"
 #include "node/cli/terminal.h"
 #include "node/types/codec.h"
 #include "node/types/instance.h"
@@ -128,7 +128,10 @@ Result<std::string> ReadFile(const std::string& path) {
 Result<json> KeyText(const Arguments& given) {
   if (Has(given, "sshkeydata")) return json(Text(given, "sshkeydata"));
   if (!Has(given, "sshkey")) return json();
-  return json(ToUtf8(TRY(ReadFile(Text(given, "sshkey")))));
+  const std::string text = ToUtf8(TRY(ReadFile(Text(given, "sshkey"))));
+  if (Trimmed(text).empty())
+    return Fail(Code::kInvalid, "{} is empty, and so has no SSH key", Text(given, "sshkey"));
+  return json(text);
 }
 
 Result<json> UserData(const Arguments& given) {
@@ -179,11 +182,12 @@ Result<Arguments> WithFlagsOnly(Arguments given) {
   return given;
 }
 
-void AddSideChannels(const Arguments& given, json& body) {
+void AddAgentFields(const Arguments& given, json& body) {
   if (auto names = All(given, "side-channel"); !names.empty()) {
     std::erase(names, "");
     body["side_channels"] = names;
   }
+  if (Has(given, "agent") || Has(given, "no-agent")) body["agent"] = !Has(given, "no-agent");
 }
 
 }  // namespace
@@ -222,6 +226,9 @@ std::vector<Parameter> InstanceParameters() {
        "name of a virtio-serial port (default: sf-agent; '' for none)",
        {},
        Type::kMany},
+      {"--agent", "start the agent of the config drive (the default)", {}, Type::kSwitch},
+      {"--no-agent", "do not start that agent", {}, Type::kSwitch},
+      {"--hyperv", "give it Hyper-V's enlightenments, for Windows", "hyperv", Type::kSwitch},
       {"--configdrive", "openstack-disk or none"},
       {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
       {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
@@ -251,7 +258,7 @@ Result<json> InstanceRequest(const Arguments& typed) {
   body["user_data"] = TRY(UserData(given));
   if (Has(given, "videospec")) body["video"] = TRY(Video(given));
   body["metadata"] = TRY(Metadata(given));
-  AddSideChannels(given, body);
+  AddAgentFields(given, body);
   if (Has(given, "configdrive")) body["configdrive"] = Text(given, "configdrive");
   if (Has(given, "uefi")) body["uefi"] = true;
   if (Has(given, "secure-boot")) body["secure_boot"] = true;
@@ -282,7 +289,7 @@ Result<json> InstanceChange(const Arguments& given) {
   if (any({"disk", "diskspec"})) body["disk"] = TRY(Disks(given));
   if (any({"sshkey", "sshkeydata"})) body["ssh_key"] = TRY(KeyText(given));
   if (any({"userdata", "encodeduserdata"})) body["user_data"] = TRY(UserData(given));
-  AddSideChannels(given, body);
+  AddAgentFields(given, body);
   if (Has(given, "metadata")) body["metadata"] = TRY(Metadata(given));
   return body;
 }

@@ -6,7 +6,8 @@
 
 #include "node/base/text.h"
 #include "node/cli/api_client.h"
-#include "node/cli/ssh.h"
+#include "node/cli/guest_login.h"
+#include "node/cli/progress.h"
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
 #include "node/cli/yaml_writer.h"
@@ -17,24 +18,53 @@ namespace {
 
 using nlohmann::json;
 
-/// Ansible wants the names of groups to be identifiers, and has two groups of its own.
+/// Ansible wants the names of groups to be identifiers, in any script, and has two groups of its
+/// own.
 std::string GroupName(std::string name) {
   std::ranges::replace_if(
-      name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
+      name, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0; }, '_');
   const bool taken = name == "all" || name == "ungrouped";
-  return taken || name.empty() || std::isdigit(name.front()) != 0 ? "_" + name : name;
+  return taken || name.empty() || std::isdigit(static_cast<unsigned char>(name.front())) != 0
+             ? "_" + name
+             : name;
 }
 
-/// Waits for a guest that boots, if it was told whom to let in.
-SshFacts FactsOf(ApiClient& client, const json& instance) {
-  const bool told = !instance["ssh_key"].is_null() || !instance["user_data"].is_null();
-  const auto console = AwaitBoot(client, instance["uuid"], client.patience(),
-                                 [&](const std::string&) { return !told; });
-  return ReadSshFacts(console.value_or(""));
+bool IsListed(const json& instance) {
+  const InstanceState state = InstanceStateIn(instance);
+  return !IsEnding(state) && state != InstanceState::kError && !instance["interfaces"].empty();
+}
+
+/// The time for which the inventory waits for `guest`. One without a sign may never give any.
+std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
+  constexpr std::chrono::seconds kForFirstSign{10};
+  const json& instance = guest.instance;
+  const bool has_login = !instance["ssh_key"].is_null() || !instance["user_data"].is_null();
+  if (!has_login || !guest.login.host_keys.empty() || guest.login.boot == BootState::kComplete)
+    return {};
+  if (IsUnderConstruction(InstanceStateIn(instance))) return client.patience();
+  if (FromName<PowerState>(TextAt(instance, "power_state")) != PowerState::kOn) return {};
+  return guest.login.boot == BootState::kUnknown ? std::min(kForFirstSign, client.patience())
+                                                 : client.patience();
+}
+
+/// The instances of the namespace. All that boot are awaited together.
+Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
+  for (const Backoff waiting;;) {
+    std::vector<Guest> guests;
+    for (const json& instance :
+         TRY(client.Ask("GET", "/instances", {{"namespace", client.name_space()}}))) {
+      if (IsListed(instance)) guests.push_back({instance, LoginOf(client, instance)});
+    }
+    const auto is_awaited = [&](const Guest& guest) {
+      return waiting.elapsed() < PatienceWith(client, guest);
+    };
+    if (std::ranges::none_of(guests, is_awaited)) return guests;
+    TRY(waiting.Pause());
+  }
 }
 
 /// The arguments of ssh contain no key of the API: the sf that ssh starts finds its own.
-json HostVariables(ApiClient& client, const std::string& uuid, const SshFacts& facts) {
+json HostVariables(ApiClient& client, const std::string& uuid, const LoginView& facts) {
   std::error_code ignored;
   const std::string sf = std::filesystem::read_symlink("/proc/self/exe", ignored);
   std::string words =
@@ -49,8 +79,8 @@ json HostVariables(ApiClient& client, const std::string& uuid, const SshFacts& f
         uuid, *key);
   }
   json variables = {{"ansible_host", uuid}, {"ansible_ssh_common_args", words}};
-  if (!facts.host_keys.empty())
-    variables["ansible_user"] = facts.user.empty() ? "root" : facts.user;
+  if (facts.user || !facts.host_keys.empty())
+    variables["ansible_user"] = facts.user.value_or("root");
   return variables;
 }
 
@@ -60,16 +90,13 @@ Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style s
   for (const json& group : TRY(client.Ask("GET", "/groups", here)))
     groups[group["uuid"]] = group["name"];
   json all = {{"hosts", json::object()}};
-  for (const json& instance : TRY(client.Ask("GET", "/instances", here))) {
+  for (const Guest& guest : TRY(AwaitAll(client))) {
+    const json& instance = guest.instance;
     const std::string uuid = instance["uuid"];
-    const InstanceState state = InstanceStateIn(instance);
-    if (IsEnding(state) || state == InstanceState::kError || instance["interfaces"].empty())
-      continue;
     std::string name = instance["name"];
     if (all["hosts"].contains(name)) name += "-" + uuid.substr(0, 8);
-    const SshFacts facts = FactsOf(client, instance);
-    if (facts.host_keys.empty()) Warn(name + " shows no SSH host keys on its console");
-    all["hosts"][name] = HostVariables(client, uuid, facts);
+    if (guest.login.host_keys.empty()) Warn(name + " shows no SSH host keys");
+    all["hosts"][name] = HostVariables(client, uuid, guest.login);
     json tags = instance["metadata"].value("tags", json::array());
     tags.push_back(groups[instance.value("group_uuid", json())]);
     for (const json& tag : tags) {

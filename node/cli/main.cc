@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstring>
 #include <set>
+#include <span>
 
 #include "node/base/line_end.h"
 #include "node/base/release.h"
@@ -27,15 +28,16 @@ namespace {
 constexpr const char* kFooter =
     R"~(Exit status: 0 done; 1 refused or failed; 2 the command line or a settings file is wrong; 3 no such
 object; 4 not authenticated, or not allowed; 5 the server, or a part of it, does not answer; 6 not
-ready, or not done in time. `run` and `instance execute` exit with the status of their command.
+ready, or not done in time. `run`, `ssh` and `instance execute` exit with the status of their command.
 
 Settings come from the flags, SHAKENFIST_API_URL, _NAMESPACE, _KEY, _CACERT and _ASYNC, ~/.shakenfist
 and /etc/sf/shakenfist.json, in this order. ls, rm and start mean list, delete and poweron.
 
 Example:
   sf login https://192.0.2.11:13000
-  sf run debian:13 -- uname -a
+  sf run debian:13 uname -a
   sf instance create web1 debian:13
+  sf ssh web1
   eval "$(sf completion bash)")~";
 
 /// The titles under which the help lists the verbs of a noun, in this order. The last one gets all
@@ -107,7 +109,7 @@ CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
                                        : parameter.type == Type::kMegabytes ? "SIZE"
                                                                             : "TEXT");
   option->required(parameter.IsRequired());
-  if (parameter.type == Type::kMany) option->take_all();
+  if (parameter.type == Type::kMany || parameter.type == Type::kVariable) option->take_all();
   if (parameter.type == Type::kMany && !flag) option->expected(1, -1)->allow_extra_args();
   return option;
 }
@@ -347,6 +349,25 @@ int ReportUsage(const CLI::App& app, const std::vector<std::string>& words,
                 VerbIn(words));
 }
 
+/// Every user of a machine can list its command lines.
+void EraseVariables(const CommandLine& line, std::span<char*> arguments) {
+  for (const CommandLine::Typed& typed : line.verbs) {
+    for (const auto& [parameter, option] : typed.options) {
+      if (parameter->type != Type::kVariable) continue;
+      for (const std::string& variable : option->results()) {
+        const std::size_t equals = variable.find('=');
+        if (equals == std::string::npos) continue;
+        for (char* const argument : arguments) {
+          const std::string_view word = argument;
+          if (!word.ends_with(variable)) continue;
+          std::fill(argument + word.size() - variable.size() + equals + 1, argument + word.size(),
+                    '*');
+        }
+      }
+    }
+  }
+}
+
 int Main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // `sf ... | head` is no error
   if (argc > 2 && std::string_view(argv[1]) == "complete") {
@@ -366,6 +387,7 @@ int Main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return ReportUsage(app, line.words, error);
   }
+  EraseVariables(line, {argv, argv + argc});
   return Dispatch(app, line);
 }
 

@@ -5,6 +5,7 @@
 
 #include "node/cli/api_client.h"
 #include "node/types/codec.h"
+#include "node/types/console_signs.h"
 #include "node/types/network.h"
 
 namespace sf::cli {
@@ -33,6 +34,17 @@ Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string&
   // Another job may have made it at the same time.
   if (made || is_there() == true) return {};
   return tl::unexpected(made.error());
+}
+
+LoginView LoginOnOlderNode(ApiClient& client, const std::string& instance) {
+  ConsoleSigns signs;
+  signs.Read(
+      client.Call("GET", "/instances/" + instance + "/consoledata", {{"length", -1}}).value_or(""));
+  LoginView login;
+  if (!signs.user().empty()) login.user = signs.user();
+  login.host_keys = signs.host_keys();
+  login.boot = login.host_keys.empty() ? signs.boot() : BootState::kComplete;
+  return login;
 }
 
 }  // namespace sf::cli

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "node/base/result.h"
+#include "node/types/login.h"
 
 // All that sf does in the place of a node of release 0.2.0 or before.
 namespace sf::cli {
@@ -16,5 +17,8 @@ Reason ReasonOfOlderNode(int status, std::string_view message);
 
 /// Makes the network kDefaultNetwork in `name_space` unless it is there, or the node will do it.
 Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string& name_space);
+
+/// The login of an instance whose node reports none, from its console.
+LoginView LoginOnOlderNode(ApiClient& client, const std::string& instance);
 
 }  // namespace sf::cli

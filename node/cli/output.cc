@@ -9,6 +9,7 @@
 #include <ctime>
 
 #include "node/base/json_text.h"
+#include "node/base/terminal_text.h"
 
 namespace sf::cli {
 namespace {
@@ -245,7 +246,7 @@ std::string Render(const View& view, Style style, const std::string& answer) {
   switch (view.kind) {
     case View::Kind::kNothing:
     case View::Kind::kJson: return "";
-    case View::Kind::kText: return answer;
+    case View::Kind::kText: return style.columns > 0 ? WithoutTerminalQueries(answer) : answer;
     case View::Kind::kLines: return RenderLines(parsed);
     case View::Kind::kTable:
       return RenderTable(view.columns, parsed.is_array() ? parsed : json::array(), style);

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/program.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -35,6 +38,39 @@ Result<std::unique_ptr<SecretFile>> SecretFile::Write(const std::string& text,
 }
 
 SecretFile::~SecretFile() { ::unlink(path.c_str()); }
+
+Result<MemoryFile> MemoryFile::Make(std::string_view text) {
+  FileDescriptor file(::memfd_create("sf", MFD_CLOEXEC));
+  if (file.get() < 0 || ::fchmod(file.get(), S_IRUSR | S_IWUSR) != 0 ||
+      !WriteAll(file.get(), text) || ::lseek(file.get(), 0, SEEK_SET) != 0) {
+    return FailErrno("make", "a file in memory");
+  }
+  return MemoryFile(std::move(file));
+}
+
+std::string MemoryFile::Path() const {
+  std::error_code ignored;
+  return fmt::format("{}/fd/{}", std::filesystem::canonical("/proc/self", ignored).string(),
+                     file_.get());
+}
+
+Result<Pipe> MakePipe() {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return FailErrno("make", "a pipe");
+  ::fcntl(ends[1], F_SETPIPE_SZ, 1 << 20);
+  return Pipe{FileDescriptor(ends[0]), FileDescriptor(ends[1])};
+}
+
+bool WriteAll(int descriptor, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t count = ::write(descriptor, bytes.data(), bytes.size());
+    if (count < 0 && errno != EINTR && errno != EAGAIN) return false;
+    if (count > 0) bytes.remove_prefix(static_cast<std::size_t>(count));
+    pollfd writable = {.fd = descriptor, .events = POLLOUT, .revents = 0};
+    if (count < 0) ::poll(&writable, 1, -1);
+  }
+  return true;
+}
 
 Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& words, int input,
                                                 int output) {

@@ -6,9 +6,11 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "node/base/file_descriptor.h"
 #include "node/base/result.h"
 #include "node/cli/api_client.h"
 #include "node/cli/terminal.h"
@@ -31,6 +33,31 @@ class SecretFile {
  private:
   explicit SecretFile(std::string name) : path(std::move(name)) {}
 };
+
+/// A file that is only in memory, so that nothing is left however sf ends. Only this user can read
+/// it.
+class MemoryFile {
+ public:
+  static Result<MemoryFile> Make(std::string_view text = {});
+
+  /// Its position is the beginning of the file, until a program reads from it.
+  int descriptor() const { return file_.get(); }
+  /// Other programs open it by this path. ssh closes the descriptors that it inherits.
+  std::string Path() const;
+
+ private:
+  explicit MemoryFile(FileDescriptor file) : file_(std::move(file)) {}
+
+  FileDescriptor file_;
+};
+
+struct Pipe {
+  FileDescriptor from, to;
+};
+Result<Pipe> MakePipe();
+
+/// Waits while `descriptor` is full. After a failure, errno has the cause.
+bool WriteAll(int descriptor, std::string_view bytes);
 
 /// A program of the PATH. It is ended with this object.
 class Program {

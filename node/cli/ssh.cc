@@ -2,40 +2,31 @@
 #include "node/cli/ssh.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <poll.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <fstream>
-#include <regex>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
 #include <sstream>
+#include <utility>
 
-#include "node/base/json_text.h"
+#include "node/base/file.h"
 #include "node/base/text.h"
-#include "node/base/text_encoding.h"
-#include "node/cli/api_client.h"
-#include "node/cli/program.h"
 #include "node/cli/progress.h"
-#include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
 
-namespace fs = std::filesystem;
-using nlohmann::json;
+/// A script prints this first. Without it, the exit status is that of something else, such as a
+/// forced command that refuses root.
+constexpr std::string_view kBegun = "sf:begun;";
+constexpr std::size_t kLongestGreeting = 64 << 10;
+constexpr std::size_t kLongestLog = 16 << 20;
+constexpr int kBrokenPipe = 128 + SIGPIPE;
 
-fs::path SshFolder() {
-  const char* const home = std::getenv("HOME");
-  return home == nullptr ? fs::path() : fs::path(home) / ".ssh";
-}
-
-/// A path by which other programs open the descriptor. ssh closes those that it inherits.
-std::string ProcPath(const FileDescriptor& file) {
-  std::error_code ignored;
-  return fmt::format("{}/fd/{}", fs::canonical("/proc/self", ignored).string(), file.get());
+bool Mentions(const std::string& log, std::string_view text) {
+  return log.find(text) != std::string::npos;
 }
 
 /// The last message in a log of ssh that is not for debugging.
@@ -52,181 +43,155 @@ std::string LastError(const std::string& log) {
   return last;
 }
 
+/// Passes the output of a script on, without the marker and what the login has printed before it.
+class OutputRelay {
+ public:
+  explicit OutputRelay(int output) : output_(output) {}
+
+  /// Copies `input` until its end. Returns false if the output has no reader any more.
+  Result<bool> Copy(int input, const SshSession::Check& check) {
+    constexpr int kCheckMs = 100;
+    std::string piece(std::size_t{256} << 10, '\0');
+    for (;;) {
+      TRY(check());
+      pollfd readable = {.fd = input, .events = POLLIN, .revents = 0};
+      if (::poll(&readable, 1, kCheckMs) <= 0) continue;
+      const ssize_t count = ::read(input, piece.data(), piece.size());
+      if (count <= 0) return true;
+      if (Pass({piece.data(), static_cast<std::size_t>(count)})) continue;
+      if (errno == EPIPE) return false;
+      return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
+    }
+  }
+
+  bool has_begun() const { return has_begun_; }
+  const std::string& greeting() const { return greeting_; }
+
+ private:
+  bool Pass(std::string_view bytes) {
+    if (has_begun_) return WriteAll(output_, bytes);
+    if (greeting_.size() < kLongestGreeting) greeting_ += bytes;
+    const std::size_t at = greeting_.find(kBegun);
+    has_begun_ = at != std::string::npos;
+    return !has_begun_ || WriteAll(output_, std::string_view(greeting_).substr(at + kBegun.size()));
+  }
+
+  const int output_;
+  bool has_begun_ = false;
+  std::string greeting_;
+};
+
 }  // namespace
 
-Result<SshKey> ReadSshKey(const std::string& file) {
-  const auto text = ReadWhole(file);
-  if (!text) return Fail(Code::kInvalid, "{}", text.error().message);
-  // With a public key, ssh asks the agent.
-  const std::string secret = fs::path(file).replace_extension();
-  return SshKey{Exists(secret) ? secret : file, std::string(Trimmed(ToUtf8(*text)))};
-}
-
-std::vector<SshKey> OwnKeys() {
-  auto files = ListFolder(SshFolder());
-  std::ranges::sort(files, {}, [](const fs::path& file) {
-    const std::string name = file.filename();
-    return std::tuple(name != "id_ed25519.pub", name != "id_ecdsa.pub", name != "id_rsa.pub", name);
-  });
-  std::vector<SshKey> keys;
-  for (const fs::path& file : files) {
-    if (file.extension() != ".pub" || file.string().ends_with("-cert.pub")) continue;
-    if (auto key = ReadSshKey(file)) keys.push_back(*std::move(key));
+// The shells agree on single quotes around printable ASCII without quotes and exclamation marks.
+// printf turns the octal escapes back into all else.
+std::string ForAnyShell(std::string_view script) {
+  std::string escaped;
+  for (const char c : script) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = byte >= ' ' && byte <= '~' &&
+                          std::string_view("'\"\\!$`%").find(c) == std::string_view::npos;
+    escaped += is_plain ? std::string(1, c) : fmt::format("\\{:03o}", byte);
   }
-  return keys;
+  return fmt::format(R"sh(exec sh -c 'eval "$(printf "{}")"')sh", escaped);
 }
 
-// Several jobs may do this at once, so the folder is locked. A private key is never replaced.
-Result<SshKey> EnsureOwnKey() {
-  const fs::path folder = SshFolder();
-  if (folder.empty() || (::mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST))
-    return Fail(Code::kInvalid, "no SSH key can be made in $HOME/.ssh; name a public key with -i");
-  const FileDescriptor lock(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
-  ::flock(lock.get(), LOCK_EX);
-  if (const auto keys = OwnKeys(); !keys.empty()) return keys.front();
-  const fs::path file = folder / "id_ed25519";
-  if (Exists(file))
-    return Fail(Code::kInvalid, "{0}.pub is missing; make it: ssh-keygen -y -f {0} >{0}.pub",
-                file.string());
-  if (TRY(RunProgram({"ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file})) != 0)
-    return Fail(Code::kInternal, "ssh-keygen could not make {}", file.string());
-  fmt::print(stderr, "sf: made the SSH key {}\n", file.string());
-  return ReadSshKey(file.string() + ".pub");
+int NoInput() {
+  static const FileDescriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  return nothing.get();
 }
 
-SshFacts ReadSshFacts(std::string_view console) {
-  static const std::regex keys_pattern(
-      R"((ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d{3}) [A-Za-z0-9+/=]{40,3000})");
-  static const std::regex user_pattern(R"((for user |login as ')([\w-]+(\.[\w-]+)*))");
-  constexpr std::size_t kLongest = 16 << 10;
-  SshFacts facts;
-  // The last ones are valid: a guest may have been made anew, or booted again.
-  const std::size_t end = console.rfind("-----END SSH HOST KEY KEYS-----");
-  const std::size_t begin = console.rfind("-----BEGIN SSH HOST KEY KEYS-----", end);
-  if (begin != std::string_view::npos && end != std::string_view::npos) {
-    const std::string keys(console.substr(begin, std::min(end - begin, kLongest)));
-    for (std::sregex_iterator at(keys.begin(), keys.end(), keys_pattern), none; at != none; ++at) {
-      facts.host_keys.push_back(at->str());
-    }
-  }
-  for (const char* const words :
-       {"login as '", "no authorized SSH keys fingerprints", "Authorized keys from "}) {
-    const std::size_t at = console.rfind(words);
-    const std::string line(at == std::string_view::npos ? "" : console.substr(at, 200));
-    if (std::smatch match; std::regex_search(line, match, user_pattern)) facts.user = match[2];
-  }
-  return facts;
+SshSession::SshSession(std::string uuid, MemoryFile known_hosts, bool trusts_first, Options options)
+    : uuid_(std::move(uuid)),
+      known_hosts_(std::move(known_hosts)),
+      trusts_first_(trusts_first),
+      options_(std::move(options)) {}
+
+Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& guest,
+                                                     Options options) {
+  const std::string uuid = TextAt(guest.instance, "uuid");
+  if (options.user.empty()) options.user = guest.login.user.value_or("root");
+  MemoryFile known_hosts = TRY(MemoryFile::Make(KnownHosts(uuid, guest.login)));
+  std::unique_ptr<SshSession> session(new SshSession(
+      uuid, std::move(known_hosts), guest.login.host_keys.empty(), std::move(options)));
+  session->port_ = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0,
+                                         std::bind_front(&FirstCause::Set, &session->broken_),
+                                         std::move(guest.server)));
+  return session;
 }
 
-std::string KnownHosts(const std::string& alias, const SshFacts& facts) {
-  std::string lines;
-  for (const std::string& key : facts.host_keys) lines += fmt::format("{} {}\n", alias, key);
-  return lines;
+std::vector<std::string> SshSession::Words(const MemoryFile& log, bool terminal) const {
+  std::vector<std::string> words = {
+      "ssh", "-F/dev/null", "-enone", "-E" + log.Path(),
+      // At a higher level, ssh tells a terminal that its connection to 127.0.0.1 is closed.
+      terminal ? "-oLogLevel=ERROR" : "-oLogLevel=DEBUG1", fmt::format("-p{}", port_->port()),
+      "-oHostKeyAlias=" + uuid_, "-oUserKnownHostsFile=" + known_hosts_.Path(),
+      "-oGlobalKnownHostsFile=/dev/null", "-oUpdateHostKeys=no",
+      trusts_first_ ? "-oStrictHostKeyChecking=accept-new" : "-oStrictHostKeyChecking=yes",
+      "-oPreferredAuthentications=publickey", "-oIdentitiesOnly=yes", "-oConnectTimeout=120",
+      "-oServerAliveInterval=15", "-oServerAliveCountMax=8", "-l" + options_.user,
+      terminal ? "-t" : "-T"};
+  for (const std::string& file : options_.identities) words.push_back("-i" + file);
+  words.emplace_back("127.0.0.1");
+  return words;
 }
 
-Result<std::string> AwaitBoot(ApiClient& client, const std::string& uuid,
-                              std::chrono::seconds silence,
-                              const std::function<bool(const std::string&)>& is_up,
-                              std::string* last) {
-  constexpr std::chrono::hours kLongest{1};
-  const Backoff waiting;
-  auto changed = waiting.elapsed();
-  Progress progress(client);
-  std::string console;
-  for (;;) {
-    // The node may be restarting, or may not have built the instance yet.
-    const std::string text =
-        client.Call("GET", fmt::format("/instances/{}/consoledata", uuid), {{"length", -1}})
-            .value_or(console);
-    if (std::exchange(console, text) != text) changed = waiting.elapsed();
-    if (last != nullptr) *last = console;
-    if (!ReadSshFacts(console).host_keys.empty()) return console;
-    auto shown = client.Ask("GET", "/instances/" + uuid);
-    if (!shown && shown.error().code != Code::kUnavailable) return tl::unexpected(shown.error());
-    json instance =
-        shown.value_or(json{{"name", uuid}, {"state", "created"}, {"power_state", "on"}});
-    const std::string name = TextAt(instance, "name"), power = TextAt(instance, "power_state");
-    const InstanceState state = InstanceStateIn(instance);
-    if (IsUnderConstruction(state)) {
-      changed = waiting.elapsed();
-    } else if (state != InstanceState::kCreated || FromName<PowerState>(power) != PowerState::kOn) {
-      const std::string why = TextAt(instance, "error_message");
-      return Fail(
-          Code::kConflict, "{} is {}{}{}", name,
-          state == InstanceState::kCreated ? power : fmt::format("in state {}", ToString(state)),
-          why.empty() ? "" : ": ", why);
-    } else if (is_up(console)) {
-      return console;
-    } else {
-      instance = {{"name", name}, {"state", "waiting for its SSH server"}};
-    }
-    if (waiting.elapsed() - changed >= silence || waiting.elapsed() > kLongest) {
-      return Fail(Code::kNotReady, "{} has not come up, and its console has been silent for {} s",
-                  name, silence.count());
-    }
-    progress.Show(instance);
+Result<int> SshSession::Run(const std::string& script, const Streams& streams) {
+  for (const Backoff waiting;;) {
+    auto status = Try(script, streams);
+    if (status || status.error().code != Code::kNotReady || waiting.elapsed() >= options_.patience)
+      return status;
     TRY(waiting.Pause());
   }
 }
 
-FileDescriptor SshSession::MemoryFile() {
-  return FileDescriptor(::memfd_create("sf", MFD_CLOEXEC));
-}
-
-Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, const Target& target,
-                                                     std::function<Result<void>()> check) {
-  auto session = std::make_unique<SshSession>();
-  session->check_ = std::move(check);
-  session->trusts_first_ = target.facts.host_keys.empty();
-  session->port_ = TRY(LocalPort::Listen(client, target.uuid, "tcp/22", 0,
-                                         std::bind_front(&FirstCause::Set, &session->broken_)));
-  const std::string known_hosts = ProcPath(session->known_hosts_);
-  if (!(std::ofstream(known_hosts) << KnownHosts(target.uuid, target.facts)))
-    return FailErrno("write", known_hosts);
-  session->words_ = {
-      "ssh",
-      "-F/dev/null",
-      "-enone",
-      "-E" + ProcPath(session->log_),
-      "-oLogLevel=DEBUG1",
-      fmt::format("-p{}", session->port_->port()),
-      "-oHostKeyAlias=" + target.uuid,
-      "-oUserKnownHostsFile=" + known_hosts,
-      "-oGlobalKnownHostsFile=/dev/null",
-      "-oUpdateHostKeys=no",
-      session->trusts_first_ ? "-oStrictHostKeyChecking=accept-new" : "-oStrictHostKeyChecking=yes",
-      "-oPreferredAuthentications=publickey",
-      "-oIdentitiesOnly=yes",
-      "-i" + target.identity,
-      "-oConnectTimeout=120",
-      "-oServerAliveInterval=15",
-      "-oServerAliveCountMax=8",
-      "-l" + (target.facts.user.empty() ? "root" : target.facts.user)};
-  return session;
-}
-
-// ssh exits with 255 after its own errors, but so may a command. Only its log tells them apart.
-Result<int> SshSession::Run(const std::string& command, const Streams& streams) {
-  std::vector<std::string> words = words_;
-  words.insert(words.end(), {streams.terminal ? "-t" : "-T", "127.0.0.1", command});
-  if (::ftruncate(log_.get(), 0) != 0) return FailErrno("write", ProcPath(log_));
+Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
+  const auto check = [&]() -> Result<void> {
+    if (streams.check) TRY(streams.check());
+    return options_.check();
+  };
+  const MemoryFile log_file = TRY(MemoryFile::Make());
+  std::vector<std::string> words = Words(log_file, streams.terminal);
+  words.push_back(ForAnyShell(fmt::format("printf '{}'\n{}", kBegun, script)));
   broken_.Take();
-  const int status = TRY(TRY(Program::Start(words, streams.input, streams.output))->Wait(check_));
-  TRY(check_());
-  std::ifstream written(ProcPath(log_));
-  const std::string log(std::istreambuf_iterator<char>(written), {});
-  const auto has = [&log](const std::string& text) { return log.find(text) != std::string::npos; };
-  if (has(fmt::format("debug1: Exit status {}", status))) return status;
+  Pipe pipe = TRY(MakePipe());
+  const auto ssh = TRY(Program::Start(words, streams.input, pipe.to.get()));
+  pipe.to = FileDescriptor();
+  OutputRelay relay(streams.output);
+  if (!TRY(relay.Copy(pipe.from.get(), check))) return kBrokenPipe;
+  const int status = TRY(ssh->Wait(check));
+  TRY(options_.check());
+
+  const std::string log = ReadWhole(log_file.Path(), kLongestLog).value_or("");
+  if (!relay.has_begun()) {
+    if (status == kSshFailed) return WhyNoLogin(log);
+    const std::string_view said = Trimmed(relay.greeting());
+    return Fail(Code::kForbidden,
+                "the guest runs no command for {}; name its user with -l{}{:.300}", options_.user,
+                said.empty() ? "" : ". It says: ", said);
+  }
+  // ssh exits with 255 after its own errors, but so may a script. Only its log tells them apart.
+  const std::string why = broken_.Take();
+  const bool has_ended = streams.terminal
+                             ? status != kSshFailed || (why.empty() && log.empty())
+                             : Mentions(log, fmt::format("debug1: Exit status {}", status));
+  if (has_ended) return status;
+  return Fail(Code::kUnavailable, "the connection broke: {}", why.empty() ? LastError(log) : why);
+}
+
+tl::unexpected<Error> SshSession::WhyNoLogin(const std::string& log) {
   std::string why = broken_.Take();
   if (why.empty()) why = LastError(log);
-  if (has("Entering interactive session"))
+  if (Mentions(log, "Entering interactive session"))
     return Fail(Code::kUnavailable, "the connection broke: {}", why);
-  if (has("Host key verification failed"))
+  if (Mentions(log, "Host key verification failed")) {
     return Fail(Code::kForbidden, "the guest has another host key than {}",
-                trusts_first_ ? "at first" : "its console shows");
-  // Without the console's word, the guest may not have read its keys yet.
-  const bool denied = has("Permission denied") && !trusts_first_;
-  return Fail(denied ? Code::kForbidden : Code::kNotReady, "cannot log in: {}", why);
+                trusts_first_ ? "at first" : "it has reported");
+  }
+  if (!Mentions(log, "Permission denied")) return Fail(Code::kNotReady, "cannot log in: {}", why);
+  // A guest that has reported nothing may not have read its keys yet.
+  return Fail(trusts_first_ ? Code::kNotReady : Code::kUnauthorized,
+              "cannot log in: the guest refuses the key for {}", options_.user);
 }
 
 }  // namespace sf::cli

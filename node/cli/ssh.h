@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <unistd.h>
+
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -8,70 +10,71 @@
 #include <string_view>
 #include <vector>
 
-#include "node/base/file.h"
+#include "node/cli/guest_login.h"
+#include "node/cli/program.h"
 #include "node/cli/streams.h"
 
 namespace sf::cli {
 
-struct SshKey {
-  std::string identity;  ///< the file for ssh -i
-  std::string text;      ///< the public key
-};
+/// ssh ends with this status after its own errors.
+inline constexpr int kSshFailed = 255;
 
-/// `file` has the public key. kInvalid if it cannot be read.
-Result<SshKey> ReadSshKey(const std::string& file);
-/// The keys in ~/.ssh, beginning with those that ssh uses by default.
-std::vector<SshKey> OwnKeys();
-/// The first of them. Makes one if there is none.
-Result<SshKey> EnsureOwnKey();
+/// A command that has sh run `script`. It means the same to sh, fish and csh, one of which is the
+/// user's login shell.
+std::string ForAnyShell(std::string_view script);
 
-/// The host keys and the user that an instance has printed on its console, as cloud-init does.
-struct SshFacts {
-  std::vector<std::string> host_keys;  ///< "ssh-ed25519 AAAA…"
-  std::string user;                    ///< whose authorized keys were set; empty: unknown
-};
-SshFacts ReadSshFacts(std::string_view console);
-/// The lines of a file known_hosts.
-std::string KnownHosts(const std::string& alias, const SshFacts& facts);
-
-/// Waits until an instance runs, and until its console has host keys or `is_up` accepts it. Returns
-/// the console. Gives up when it has been silent for `silence`; `last` then has its text.
-Result<std::string> AwaitBoot(ApiClient& client, const std::string& uuid,
-                              std::chrono::seconds silence,
-                              const std::function<bool(const std::string& console)>& is_up,
-                              std::string* last = nullptr);
-
-/// Runs commands in an instance with ssh, through the API. It uses none of the user's settings for
+/// Runs scripts in an instance with ssh, through the API. It uses none of the user's settings for
 /// ssh, because the guest is not trusted. It leaves no file, however sf ends.
+///
+/// Thread: Run() may be called by several at once.
 class SshSession {
  public:
-  struct Target {
-    std::string uuid;
-    SshFacts facts;  ///< without host keys, the first one is trusted
-    std::string identity;
+  using Check = std::function<Result<void>()>;
+
+  struct Options {
+    std::string user;
+    std::vector<std::string> identities;
+    std::chrono::seconds patience{};         ///< For a server that does not let anybody in yet.
+    Check check = &HeldInterruption::Check;  ///< An error ends a script.
   };
-  static Result<std::unique_ptr<SshSession>> Open(ApiClient& client, const Target& target,
-                                                  std::function<Result<void>()> check);
+  /// Without host keys of `guest`, the first one is trusted. The session takes its connection, and
+  /// uses `client` from another thread while a script runs.
+  static Result<std::unique_ptr<SshSession>> Open(ApiClient& client, Guest& guest, Options options);
 
   struct Streams {
-    int input = -1;  ///< default: those of sf
-    int output = -1;
+    int input = STDIN_FILENO;
+    int output = STDOUT_FILENO;
     bool terminal = false;
+    Check check = {};  ///< For this script only.
   };
-  /// Returns the exit status of `command`, for the user's shell. kNotReady: it has not begun, and
-  /// may be tried again. After any other error it may have run in part.
-  Result<int> Run(const std::string& command, const Streams& streams);
+  /// Returns the exit status of `script`, which runs once at most. If nobody reads its output any
+  /// more, that is the status of a program that SIGPIPE has ended.
+  ///
+  /// kUnauthorized: the guest has refused the key. kUnavailable: the connection broke, and the
+  /// script may have run in part.
+  Result<int> Run(const std::string& script, const Streams& streams);
+
+  void UseIdentity(const std::string& file) { options_.identities = {file}; }
+  void SetPatience(std::chrono::seconds patience) { options_.patience = patience; }
+  const std::string& user() const { return options_.user; }
 
  private:
-  const FileDescriptor known_hosts_ = MemoryFile();
-  const FileDescriptor log_ = MemoryFile();
-  static FileDescriptor MemoryFile();
+  SshSession(std::string uuid, MemoryFile known_hosts, bool trusts_first, Options options);
 
-  std::vector<std::string> words_;
-  std::function<Result<void>()> check_;  ///< an error ends a command
-  bool trusts_first_ = false;
+  std::vector<std::string> Words(const MemoryFile& log, bool terminal) const;
+  /// kNotReady: the script has not begun, and may be tried again.
+  Result<int> Try(const std::string& script, const Streams& streams);
+  tl::unexpected<Error> WhyNoLogin(const std::string& log);
+
+  const std::string uuid_;
+  const MemoryFile known_hosts_;
+  const bool trusts_first_;
+  Options options_;
   FirstCause broken_;
   std::unique_ptr<LocalPort> port_;
 };
+
+/// Standard input for a script that reads none.
+int NoInput();
 
 }  // namespace sf::cli

@@ -18,7 +18,6 @@
 
 #include "node/base/number.h"
 #include "node/cli/program.h"
-#include "node/cli/ssh.h"
 #include "node/cli/terminal.h"
 #include "node/protocols/socket_stream.h"
 
@@ -55,30 +54,6 @@ Result<std::unique_ptr<ByteStream>> OpenStream(ApiClient& client, const std::str
       "POST", PathOf({"POST", "/instances/{instance}/ticket"}, {{"instance", {instance}}}),
       target));
   return client.Open(TextAt(ticket, "path"));
-}
-
-/// A stream opens before the guest has accepted the connection, so only a greeting shows a server.
-bool HasSshServer(ApiClient& client, const std::string& instance) {
-  const auto stream = OpenStream(client, instance, {{"to", "tcp/22"}});
-  std::string greeting;
-  for (int looks = 0; stream && looks < 20 && greeting.empty(); ++looks) {
-    pollfd readable{(*stream)->descriptor(), POLLIN, 0};
-    ::poll(&readable, 1, /*milliseconds*/ 500);
-    const auto arrival = (*stream)->Read(greeting);
-    if (!arrival || *arrival == ByteStream::Arrival::kEnd) break;
-  }
-  return !greeting.empty();
-}
-
-bool WriteAll(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(descriptor, bytes.data(), bytes.size());
-    if (count < 0 && errno != EINTR && errno != EAGAIN) return false;
-    if (count > 0) bytes.remove_prefix(static_cast<std::size_t>(count));
-    pollfd writable = {.fd = descriptor, .events = POLLOUT, .revents = 0};
-    if (count < 0) ::poll(&writable, 1, -1);
-  }
-  return true;
 }
 
 /// Copies standard input to `socket` until its end, until the escape is typed, or until `stop` is
@@ -203,50 +178,6 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
   return Outcome{};
 }
 
-Result<Outcome> Ssh(ApiClient& client, const Arguments& typed, Style) {
-  Arguments given = typed;
-  const std::string& target = Text(typed, "instance");
-  if (const std::size_t at = target.rfind('@'); at != std::string::npos) {
-    given.insert({"login", {target.substr(0, at)}});  // -l wins, as for ssh
-    given["instance"] = {target.substr(at + 1)};
-  }
-  const std::string& instance = Text(given, "instance");
-  const json shown = TRY(client.Ask("GET", PathOf({"GET", "/instances/{instance}"}, given)));
-  const std::string uuid = TextAt(shown, "uuid");
-  // cloud-init prints the host keys some time after the server has started.
-  const auto accepts = [&](const std::string& console) {
-    const bool prints_keys = console.find("Cloud-init v.") != std::string::npos &&
-                             console.find(" finished at ") == std::string::npos;
-    return !prints_keys && HasSshServer(client, uuid);
-  };
-  const auto booted = AwaitBoot(client, uuid, client.patience(), accepts);
-  const SshFacts facts = ReadSshFacts(booted.value_or(""));
-  const std::string known = KnownHosts(uuid, facts);
-  const auto known_hosts = TRY(SecretFile::Write(known, ".hosts"));
-  const auto port = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0));
-  std::vector<std::string> words = {"ssh",
-                                    "-p",
-                                    std::to_string(port->port()),
-                                    "-o",
-                                    "HostName=127.0.0.1",
-                                    "-o",
-                                    "HostKeyAlias=" + uuid};
-  if (known.empty()) {
-    // Without a key on the console, the first connection tells it, as usual.
-    Hint(fmt::format("{} has not printed its host keys on its console", instance));
-    words.insert(words.end(), {"-o", "StrictHostKeyChecking=accept-new"});
-  } else {
-    words.insert(words.end(), {"-o", "StrictHostKeyChecking=yes", "-o",
-                               "UserKnownHostsFile=" + known_hosts->path});
-  }
-  const std::string& user = Has(given, "login") ? Text(given, "login") : facts.user;
-  if (!user.empty()) words.insert(words.end(), {"-l", user});
-  if (Has(given, "identity")) words.insert(words.end(), {"-i", Text(given, "identity")});
-  words.push_back(TextAt(shown, "name"));
-  if (Has(given, "command")) words.push_back(Text(given, "command"));
-  return Outcome{.text = {}, .status = TRY(RunProgram(words))};
-}
-
 Result<Outcome> Screen(ApiClient& client, const Arguments& given, Style) {
   json unused;
   TRY(FindViewer(client, given, unused));
@@ -278,16 +209,6 @@ std::vector<Verb> StreamVerbs() {
                  "console web1",
                  {kInstance, {"--take", "take it over from its present reader", {}, Type::kSwitch}},
                  &Console),
-      StreamVerb(
-          "ssh",
-          "Log in with ssh, without an address or route. It waits for a guest that boots, and "
-          "knows the host keys on its console.",
-          "ssh root@web1 uptime",
-          {kInstance,
-           {"[command]", "to run instead of a shell"},
-           {"-l,--login", "user; by default the one of the image, if the console shows it"},
-           {"-i,--identity", "file with a private key, as for ssh"}},
-          &Ssh),
       StreamVerb("forward",
                  "Lead a local port to a port of an instance. With - as last word, standard input "
                  "and output: for ProxyCommand of ssh.",
@@ -298,6 +219,24 @@ std::vector<Verb> StreamVerbs() {
                  &ForwardPort),
       StreamVerb("screen", "Open the screen with remote-viewer, from any machine.", "screen web1",
                  {kInstance}, &Screen)};
+}
+
+// A stream opens before the guest has accepted the connection, so only a greeting shows a server.
+Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance) {
+  constexpr int kLooks = 60;
+  constexpr int kLookMs = 500;
+  GreetedStream server;
+  server.stream = TRY(OpenStream(client, instance, {{"to", "tcp/22"}}));
+  for (int look = 0; look < kLooks; ++look) {
+    const auto arrival = server.stream->Read(server.greeting);
+    if (!arrival) return Fail(Code::kNotReady, "{}", arrival.error().message);
+    if (!server.greeting.empty()) return server;
+    if (*arrival == ByteStream::Arrival::kEnd) break;
+    TRY(HeldInterruption::Check());
+    pollfd readable{server.stream->descriptor(), POLLIN, 0};
+    ::poll(&readable, 1, kLookMs);
+  }
+  return Fail(Code::kNotReady, "no SSH server answers");
 }
 
 std::string EscapeFilter::Filter(std::string_view typed) {
@@ -322,7 +261,7 @@ std::string EscapeFilter::Filter(std::string_view typed) {
 
 Result<std::unique_ptr<LocalPort>> LocalPort::Listen(ApiClient& client, std::string instance,
                                                      std::string to, std::uint16_t port,
-                                                     Report report) {
+                                                     Report report, GreetedStream first) {
   if (!report)
     report = [](const std::string& why) { fmt::print(stderr, "sf: {}\n", Printable(why)); };
   FileDescriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
@@ -341,17 +280,19 @@ Result<std::unique_ptr<LocalPort>> LocalPort::Listen(ApiClient& client, std::str
   ::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size);
   return std::unique_ptr<LocalPort>(new LocalPort(client, std::move(instance), std::move(to),
                                                   std::move(listener), ntohs(address.sin_port),
-                                                  std::move(report)));
+                                                  std::move(report), std::move(first)));
 }
 
 LocalPort::LocalPort(ApiClient& client, std::string instance, std::string to,
-                     FileDescriptor listener, std::uint16_t port, Report report)
+                     FileDescriptor listener, std::uint16_t port, Report report,
+                     GreetedStream first)
     : client_(client),
       instance_(std::move(instance)),
       to_(std::move(to)),
       listener_(std::move(listener)),
       port_(port),
       report_(std::move(report)),
+      first_(std::move(first)),
       thread_([this] { Serve(); }) {}
 
 LocalPort::~LocalPort() {
@@ -368,7 +309,9 @@ void LocalPort::Serve() {
       return;
     }
     KeepAlive(accepted.get());
-    auto stream = OpenStream(client_, instance_, {{"to", to_}});
+    WriteAll(accepted.get(), std::exchange(first_.greeting, ""));
+    auto stream = first_.stream ? Result<std::unique_ptr<ByteStream>>(std::move(first_.stream))
+                                : OpenStream(client_, instance_, {{"to", to_}});
     if (stream) {
       tunnels_.Add(std::make_unique<LocalEnd>(std::move(accepted), report_), *std::move(stream));
     } else {

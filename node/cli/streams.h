@@ -19,7 +19,7 @@
 
 namespace sf::cli {
 
-/// console, ssh, forward and screen: ways into an instance through the API.
+/// console, forward and screen: ways into an instance through the API.
 std::vector<Verb> StreamVerbs();
 
 /// Why a stream has ended; empty after a regular end.
@@ -56,6 +56,15 @@ class EscapeFilter {
   bool ended_ = false;
 };
 
+/// A stream to a server that speaks first, and what it has said so far.
+struct GreetedStream {
+  std::unique_ptr<ByteStream> stream;
+  std::string greeting;
+};
+
+/// Connects to port 22 of an instance. kNotReady: no server answers there.
+Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance);
+
 /// A port of this machine's loopback address. Each connection to it leads to `to` of an instance,
 /// as in POST /instances/{ref}/ticket. The client is used by a thread of this object.
 class LocalPort {
@@ -63,10 +72,10 @@ class LocalPort {
   using Report = std::function<void(const std::string&)>;
 
   /// `port` 0: any free one. `report` gets the reasons why connections fail; default: they are
-  /// printed.
+  /// printed. The first connection gets `first`, if that has a stream.
   static Result<std::unique_ptr<LocalPort>> Listen(ApiClient& client, std::string instance,
                                                    std::string to, std::uint16_t port,
-                                                   Report report = {});
+                                                   Report report = {}, GreetedStream first = {});
   ~LocalPort();
   LocalPort(const LocalPort&) = delete;
   LocalPort& operator=(const LocalPort&) = delete;
@@ -77,7 +86,7 @@ class LocalPort {
 
  private:
   LocalPort(ApiClient& client, std::string instance, std::string to, FileDescriptor listener,
-            std::uint16_t port, Report report);
+            std::uint16_t port, Report report, GreetedStream first);
   void Serve();
 
   ApiClient& client_;
@@ -86,6 +95,7 @@ class LocalPort {
   const FileDescriptor listener_;
   const std::uint16_t port_;
   const Report report_;
+  GreetedStream first_;
   Tunnels tunnels_;
   std::thread thread_;
 };

@@ -5,6 +5,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <cstring>
@@ -27,6 +28,7 @@ void RestoreTerminal(int signal) {
 }
 
 volatile std::sig_atomic_t interruption = 0;
+std::atomic<bool> is_in_grace = false;
 const char* volatile doing = "";
 
 void Write(const char* text) {
@@ -118,9 +120,12 @@ HeldInterruption::~HeldInterruption() {
 }
 
 Result<void> HeldInterruption::Check() {
-  if (interruption == 0) return {};
+  if (interruption == 0 || is_in_grace) return {};
   return Fail(Code::kConflict, "interrupted");
 }
+
+HeldInterruption::Grace::Grace() { is_in_grace = true; }
+HeldInterruption::Grace::~Grace() { is_in_grace = false; }
 
 void Warn(const std::string& text) { fmt::print(stderr, "sf: warning: {}\n", Printable(text)); }
 

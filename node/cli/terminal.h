@@ -55,6 +55,15 @@ class HeldInterruption {
   /// kConflict after a signal. To be asked between two steps.
   static Result<void> Check();
 
+  /// While this object exists, Check() ignores a signal, so that results can be saved after it.
+  class Grace {
+   public:
+    Grace();
+    ~Grace();
+    Grace(const Grace&) = delete;
+    Grace& operator=(const Grace&) = delete;
+  };
+
  private:
   static constexpr std::array kSignals = {SIGINT, SIGTERM, SIGHUP};
   std::array<void (*)(int), kSignals.size()> before_ = {};

@@ -29,7 +29,7 @@ constexpr std::string_view kSshFlags[] = {"-l", "--login", "-i", "--identity"};
 std::vector<std::size_t> PlacesIn(const Words& words) {
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < words.size(); ++i) {
-    const bool ssh = places.size() == 2 && words[places[1]] == "ssh";
+    const bool ssh = !places.empty() && places.size() <= 2 && words[places.back()] == "ssh";
     if (IsOneOf(kValueFlags, words[i]) || (ssh && IsOneOf(kSshFlags, words[i]))) {
       ++i;
     } else if (!words[i].starts_with('-')) {
@@ -96,6 +96,32 @@ std::string InOtherOrder(std::string_view first, std::string_view second) {
   return fmt::format("sf {} {}", second, VerbMeantBy(first));
 }
 
+/// Whether `word` is a flag of `verb`, or of every command, whose value is the next word.
+bool TakesNextWord(const Verb& verb, const std::string& word) {
+  return IsOneOf(kValueFlags, word) ||
+         std::ranges::any_of(verb.parameters, [&word](const Parameter& one) {
+           return one.IsFlag() && one.type != Type::kSwitch && one.HasName(word);
+         });
+}
+
+/// The position at which the command for `verb` begins in `words`: at "--", or at the first word
+/// that is neither a flag nor an object of the verb. A group takes the place of the image.
+std::size_t CommandBegin(const Verb& verb, const Words& words) {
+  auto objects = std::ranges::count_if(verb.parameters, [](const Parameter& one) {
+    return !one.IsFlag() && one.type != Type::kCommand;
+  });
+  std::size_t i = PlacesIn(words).front() + 1;
+  for (bool has_group = false; i < words.size() && words[i] != "--"; ++i) {
+    has_group = has_group || words[i] == "--from" || words[i].starts_with("--from=");
+    if (TakesNextWord(verb, words[i])) {
+      ++i;
+    } else if (!words[i].starts_with('-') && objects-- <= (has_group ? 1 : 0)) {
+      break;
+    }
+  }
+  return std::min(i, words.size());
+}
+
 }  // namespace
 
 std::string_view VerbMeantBy(std::string_view word) {
@@ -115,12 +141,15 @@ const Verb* VerbIn(const Words& words) {
 
 Words SplitOffCommand(Words& words) {
   const Verb* const verb = VerbIn(words);
-  const auto dashes = std::ranges::find(words, "--");
-  if (verb == nullptr || dashes == words.end() ||
+  if (verb == nullptr ||
       std::ranges::count(verb->parameters, Type::kCommand, &Parameter::type) == 0)
     return {};
-  Words command(dashes + 1, words.end());
-  words.erase(dashes, words.end());
+  const auto begin = words.begin() + static_cast<std::ptrdiff_t>(CommandBegin(*verb, words));
+  Words command(begin != words.end() && *begin == "--" ? begin + 1 : begin, words.end());
+  words.erase(begin, words.end());
+  // These are Docker's words for a terminal. Our -i alone takes a file.
+  std::ranges::replace_if(
+      words, [](const std::string& word) { return word == "-it" || word == "-ti"; }, "-t");
   return command;
 }
 
@@ -134,16 +163,17 @@ std::vector<std::string> ToTableWords(const Words& words) {
     places = PlacesIn(result);
     break;
   }
-  if (places.size() < 2 || FindNoun(result[places[0]]) == nullptr) return result;
-  std::string& verb = result[places[1]];
-  verb = VerbMeantBy(verb);
-  if (places.size() < 4 || result[places[0]] != "instance" ||
-      (verb != "execute" && verb != "ssh")) {
-    return result;
-  }
-  std::size_t begin = places[2] + 1;
-  while (verb == "ssh" && begin + 1 < result.size() && IsOneOf(kSshFlags, result[begin])) {
-    begin += 2;
+  if (places.size() < 2) return result;
+  const bool has_noun = FindNoun(result[places[0]]) != nullptr;
+  const std::size_t at_verb = has_noun ? 1 : 0;
+  std::string& verb = result[places[at_verb]];
+  if (has_noun) verb = VerbMeantBy(verb);
+  const bool has_command = verb == "ssh" || (verb == "execute" && result[places[0]] == "instance");
+  if (!has_command || places.size() < at_verb + 3) return result;
+  std::size_t begin = places[at_verb + 1] + 1;
+  while (verb == "ssh" && begin + 1 < result.size()) {
+    if (result[begin] != "-t" && !IsOneOf(kSshFlags, result[begin])) break;
+    begin += result[begin] == "-t" ? 1U : 2U;
   }
   return WithOneCommand(result, begin);
 }

@@ -16,11 +16,12 @@ struct Verb;
 /// The verb that `words` name; null if there is none.
 const Verb* VerbIn(const std::vector<std::string>& words);
 
-/// Removes "--" and the words after it, if the verb takes them as a command, and returns them.
+/// Removes the command from `words` and returns it, if the verb takes one. It follows "--", or the
+/// objects of the verb.
 std::vector<std::string> SplitOffCommand(std::vector<std::string>& words);
 
 /// Converts `words`, which follow `sf`. Replaces other names of verbs, and `help` by --help. Joins
-/// the words after `instance execute NAME` and `instance ssh NAME` to one command, except for flags
+/// the words after `instance execute NAME` and `ssh NAME` to one command, except for flags
 /// of sf. All words after a "--" belong to the command.
 std::vector<std::string> ToTableWords(const std::vector<std::string>& words);
 

@@ -3,10 +3,19 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
 #include <memory>
+#include <optional>
+#include <set>
+#include <utility>
 
+#include "node/base/file.h"
 #include "node/cli/terminal.h"
 
 namespace sf::cli {
@@ -14,14 +23,23 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The number of names by which `name` lies below `top`; negative if it lies elsewhere.
-std::ptrdiff_t DepthBelow(const fs::path& top, const char* name) {
+constexpr std::size_t kBlock = 256 << 10;
+
+/// `name` relative to `top`, without "." and a slash at its end; unset if it lies elsewhere.
+std::optional<fs::path> Below(const fs::path& top, const char* name) {
   const fs::path path(name == nullptr ? "/" : name);
-  if (path.is_absolute() || std::ranges::count(path, "..") > 0) return -1;
-  const fs::path below = path.lexically_normal().lexically_relative(top);
-  if (below.empty() || *below.begin() == "..") return -1;
-  return std::ranges::count_if(below,
-                               [](const fs::path& part) { return part != "." && !part.empty(); });
+  if (path.is_absolute() || std::ranges::count(path, "..") > 0) return std::nullopt;
+  const fs::path relative = path.lexically_normal().lexically_relative(top);
+  if (relative.empty() || *relative.begin() == "..") return std::nullopt;
+  fs::path below;
+  for (const fs::path& part : relative) {
+    if (part != "." && !part.empty()) below /= part;
+  }
+  return below;
+}
+
+fs::path Joined(const fs::path& top, const fs::path& below) {
+  return below.empty() ? top : (top / below).lexically_normal();
 }
 
 /// ".." may only stand at the beginning: after another link it could lead anywhere.
@@ -34,63 +52,183 @@ bool StaysInside(const fs::path& target, std::ptrdiff_t depth) {
   return target.is_relative() && depth >= 1;
 }
 
-/// Why the entry is left out; null if it is not.
-const char* Objection(archive_entry* entry, const fs::path& top) {
-  const auto depth = DepthBelow(top, archive_entry_pathname(entry));
-  if (depth < 0) return "was not asked for";
-  if (const char* const other = archive_entry_hardlink(entry)) {
-    // A symbolic link would mean something else in another folder.
-    std::error_code ignored;
-    const bool good =
-        DepthBelow(top, other) >= 0 && fs::is_regular_file(fs::symlink_status(other, ignored));
-    return good && archive_entry_size(entry) == 0
-               ? nullptr
-               : "is a hard link to something else than one of these files";
-  }
-  const auto type = archive_entry_filetype(entry);
-  if (type == AE_IFLNK) {
-    const char* const target = archive_entry_symlink(entry);
-    return target != nullptr && StaysInside(target, depth) ? nullptr
-                                                           : "is a link that leaves the path";
-  }
-  return type == AE_IFREG || type == AE_IFDIR ? nullptr : "is a device or a pipe";
-}
-
 std::string ErrorOf(archive* failed) {
   const char* const text = archive_error_string(failed);
   return text == nullptr ? "unknown error" : text;
 }
 
+mode_t Umask() {
+  const mode_t mask = ::umask(0);
+  ::umask(mask);
+  return mask;
+}
+
+/// Writes the entries of one archive.
+class Extractor {
+ public:
+  Extractor(archive* in, const Arrival& arrival) : in_(in), arrival_(arrival) {
+    archive_write_disk_set_options(
+        out_.get(), ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |
+                        ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS);
+  }
+
+  Result<void> Extract(archive_entry* entry) {
+    const char* const packed = archive_entry_pathname(entry);
+    const auto below = Below(arrival_.packed, packed);
+    if (!below) return LeftOut(packed == nullptr ? "" : packed, "was not asked for");
+    const fs::path path = Joined(arrival_.destination, *below);
+    // The working folder keeps its own mode.
+    if (path == "." || IsAsSent(entry, path)) return {};
+    if (const char* const objection = Objection(entry, std::distance(below->begin(), below->end())))
+      return LeftOut(path.string(), objection);
+
+    const bool may_be_as_sent = HasSentSize(entry, path);
+    const bool is_folder = archive_entry_filetype(entry) == AE_IFDIR;
+    archive_entry_set_pathname(entry, path.c_str());
+    archive_entry_set_perm(entry, (ModeOf(entry) & ~umask_) | (is_folder ? S_IRWXU : 0));
+    if (may_be_as_sent) return ExtractIfChanged(entry, path);
+    if (archive_read_extract2(in_, entry, out_.get()) == ARCHIVE_OK) return {};
+    return Fail(Code::kConflict, "{:.200}: {}", path.string(), ErrorOf(in_));
+  }
+
+ private:
+  static mode_t ModeOf(archive_entry* entry) { return archive_entry_perm(entry) & 0777; }
+
+  static tl::unexpected<Error> LeftOut(const std::string& name, const char* objection) {
+    return Fail(Code::kConflict, "{:.200} {}, and was left out", name, objection);
+  }
+
+  FileFacts Sent(const fs::path& path) const {
+    return arrival_.sent != nullptr && arrival_.sent->contains(path) ? arrival_.sent->at(path)
+                                                                     : FileFacts();
+  }
+
+  /// The local path of the file of which `entry` is another name.
+  std::optional<fs::path> HardLinkOf(archive_entry* entry) const {
+    const auto below = Below(arrival_.packed, archive_entry_hardlink(entry));
+    return below ? std::optional(Joined(arrival_.destination, *below)) : std::nullopt;
+  }
+
+  /// Whether its header alone shows that the guest has not changed the entry.
+  bool IsAsSent(archive_entry* entry, const fs::path& path) const {
+    const FileFacts sent = Sent(path);
+    if (const auto other = HardLinkOf(entry))
+      return unchanged_.contains(*other) && Sent(*other) == sent;
+    const char* const target = archive_entry_symlink(entry);
+    switch (archive_entry_filetype(entry)) {
+      case AE_IFLNK:
+        return sent.type == fs::file_type::symlink && target != nullptr && sent.content == target;
+      case AE_IFDIR: return sent.type == fs::file_type::directory && sent.mode == ModeOf(entry);
+      case AE_IFIFO: return sent.type == fs::file_type::fifo;
+      default: return false;
+    }
+  }
+
+  bool HasSentSize(archive_entry* entry, const fs::path& path) const {
+    const FileFacts sent = Sent(path);
+    return archive_entry_filetype(entry) == AE_IFREG && archive_entry_hardlink(entry) == nullptr &&
+           sent.type == fs::file_type::regular && sent.mode == ModeOf(entry) &&
+           std::cmp_equal(sent.size, archive_entry_size(entry));
+  }
+
+  /// Why the entry is left out; null if it is not. Gives a hard link its local target.
+  const char* Objection(archive_entry* entry, std::ptrdiff_t depth) const {
+    if (archive_entry_hardlink(entry) != nullptr) {
+      // A symbolic link would mean something else in another folder.
+      const auto other = HardLinkOf(entry);
+      std::error_code ignored;
+      if (!other || !fs::is_regular_file(fs::symlink_status(*other, ignored)) ||
+          archive_entry_size(entry) != 0)
+        return "is a hard link to something else than one of these files";
+      archive_entry_set_hardlink(entry, other->c_str());
+      return nullptr;
+    }
+    const auto type = archive_entry_filetype(entry);
+    if (type == AE_IFLNK) {
+      const char* const target = archive_entry_symlink(entry);
+      return target != nullptr && StaysInside(target, depth) ? nullptr
+                                                             : "is a link that leaves the path";
+    }
+    return type == AE_IFREG || type == AE_IFDIR ? nullptr : "is a device or a pipe";
+  }
+
+  /// Only the content can tell, so it waits in a temporary file until all of it is compared.
+  Result<void> ExtractIfChanged(archive_entry* entry, const fs::path& path) {
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> waiting(std::tmpfile(), &std::fclose);
+    if (!waiting) return FailErrno("make", "a temporary file");
+    ContentDigest digest;
+    for (la_ssize_t count = 0; (count = archive_read_data(in_, block_.data(), kBlock)) != 0;) {
+      if (count < 0) return Fail(Code::kConflict, "{:.200}: {}", path.string(), ErrorOf(in_));
+      const auto size = static_cast<std::size_t>(count);
+      digest.Add({block_.data(), size});
+      if (std::fwrite(block_.data(), size, 1, waiting.get()) != 1)
+        return FailErrno("write", "a temporary file");
+    }
+    if (digest.Finish() == Sent(path).content) {
+      unchanged_.insert(path);
+      return {};
+    }
+    if (std::fseek(waiting.get(), 0, SEEK_SET) != 0) return FailErrno("write", "a temporary file");
+    archive_entry_sparse_clear(entry);
+    bool is_written = archive_write_header(out_.get(), entry) == ARCHIVE_OK;
+    while (is_written && std::feof(waiting.get()) == 0) {
+      const std::size_t size = std::fread(block_.data(), 1, kBlock, waiting.get());
+      is_written = std::ferror(waiting.get()) == 0 &&
+                   (size == 0 || archive_write_data(out_.get(), block_.data(), size) >= 0);
+    }
+    if (is_written && archive_write_finish_entry(out_.get()) == ARCHIVE_OK) return {};
+    return Fail(Code::kConflict, "{:.200}: {}", path.string(), ErrorOf(out_.get()));
+  }
+
+  archive* const in_;
+  const Arrival& arrival_;
+  const std::unique_ptr<archive, decltype(&archive_write_free)> out_{archive_write_disk_new(),
+                                                                     &archive_write_free};
+  const mode_t umask_ = Umask();
+  std::string block_ = std::string(kBlock, '\0');
+  std::set<fs::path> unchanged_;
+};
+
 }  // namespace
 
-Result<void> Unpack(int descriptor, const fs::path& path) {
-  constexpr std::size_t kBlock = 256 << 10;
+Result<void> CheckDestination(const fs::path& destination) {
+  fs::path folder = ".";
+  fs::path path;
+  for (const fs::path& part : destination) {
+    path /= part;
+    std::error_code missing;
+    const fs::file_status status = fs::symlink_status(path, missing);
+    if (fs::is_symlink(status)) {
+      return Fail(Code::kInvalid, "{} is a link, which sf neither follows nor replaces",
+                  path.string());
+    }
+    if (fs::is_directory(status)) {
+      folder = path;
+    } else if (fs::exists(status) && path != destination) {
+      return Fail(Code::kInvalid, "{} is not a folder", path.string());
+    }
+  }
+  if (::access(folder.c_str(), W_OK) == 0) return {};
+  return Fail(Code::kInvalid, "cannot write to the folder {}: {}", folder.string(),
+              std::strerror(errno));
+}
+
+Result<void> Unpack(int descriptor, const Arrival& arrival) {
   const std::unique_ptr<archive, decltype(&archive_read_free)> in(archive_read_new(),
                                                                   &archive_read_free);
-  const std::unique_ptr<archive, decltype(&archive_write_free)> out(archive_write_disk_new(),
-                                                                    &archive_write_free);
   archive_read_support_format_tar(in.get());
   archive_read_support_format_empty(in.get());
-  archive_write_disk_set_options(
-      out.get(), ARCHIVE_EXTRACT_PERM | ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |
-                     ARCHIVE_EXTRACT_SECURE_NODOTDOT | ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS);
+  Extractor extractor(in.get(), arrival);
   Result<void> all = Fail(Code::kNotFound, "it does not exist");
   int status = archive_read_open_fd(in.get(), descriptor, kBlock);
-  for (archive_entry* entry = nullptr; status >= ARCHIVE_WARN;) {
+  for (bool is_first = true; status >= ARCHIVE_WARN; is_first = false) {
     TRY(HeldInterruption::Check());
+    archive_entry* entry = nullptr;
     status = archive_read_next_header(in.get(), &entry);
     if (status == ARCHIVE_EOF) return all;
     if (status < ARCHIVE_WARN) break;
-    if (!all && all.error().code == Code::kNotFound) all = {};
-    const char* const name = archive_entry_pathname(entry);
-    std::string failure;
-    archive_entry_set_perm(entry, archive_entry_perm(entry) & 0777);
-    if (const char* const objection = Objection(entry, path)) {
-      failure = fmt::format("{:.200} {}, and was left out", name == nullptr ? "" : name, objection);
-    } else if (archive_read_extract2(in.get(), entry, out.get()) != ARCHIVE_OK) {
-      failure = fmt::format("{:.200}: {}", name, ErrorOf(in.get()));
-    }
-    if (all && !failure.empty()) all = Fail(Code::kConflict, "{}", failure);
+    auto extracted = extractor.Extract(entry);
+    if (is_first || all) all = std::move(extracted);
   }
   return Fail(Code::kConflict, "the archive is damaged: {}", ErrorOf(in.get()));
 }

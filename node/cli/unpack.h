@@ -4,15 +4,28 @@
 #include <filesystem>
 
 #include "node/base/result.h"
+#include "node/cli/file_tree.h"
 
 namespace sf::cli {
 
-/// Unpacks an untrusted tar archive of `path` into the working folder. `path` is relative and
-/// normal.
+/// A file or folder that comes from a guest. Both paths are relative and normal.
+struct Arrival {
+  std::filesystem::path packed;       ///< Its path in the archive.
+  std::filesystem::path destination;  ///< Its path below the working folder.
+  /// What the guest got from the working folder. Entries that still match it are skipped, so that
+  /// they do not overwrite newer changes.
+  const FileTree* sent = nullptr;
+};
+
+/// kInvalid if Unpack() could not write `destination`, or would have to follow or replace a link.
+Result<void> CheckDestination(const std::filesystem::path& destination);
+
+/// Unpacks an untrusted tar archive.
 ///
-/// Files, folders and links arrive with their modes and times, but without owners and setuid bits.
-/// No link is followed. Devices, and entries and links that leave `path`, are left out; the error
-/// names the first of them. kNotFound: the archive is empty.
-Result<void> Unpack(int archive, const std::filesystem::path& path);
+/// Files, folders and links arrive with their times, and with their modes less the umask. Owners
+/// and setuid bits are dropped, and folders stay writable. No link is followed. Devices, and
+/// entries and links that leave the path, are left out; the error names the first of them.
+/// kNotFound: the archive is empty.
+Result<void> Unpack(int archive, const Arrival& arrival);
 
 }  // namespace sf::cli

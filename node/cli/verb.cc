@@ -43,6 +43,10 @@ std::string Parameter::Key() const {
   return std::string(key.substr(0, key.find_first_of("] ")));
 }
 
+bool Parameter::HasName(std::string_view flag) const {
+  return flag == "--" + Key() || (flag.size() == 2 && name.starts_with(std::string(flag) + ","));
+}
+
 bool Verb::TakesSeveral() const {
   const auto places = std::ranges::count_if(parameters, std::not_fn(&Parameter::IsFlag));
   return places == 1 && !parameters.front().IsFlag() && parameters.front().IsRequired() &&
@@ -71,8 +75,9 @@ const std::vector<Noun>& Nouns() {
 }
 
 const std::vector<Verb>& Commands() {
-  static const std::vector<Verb> commands = {RunCommand(),   StatusCommand(), EventsCommand(),
-                                             ApplyCommand(), ExportCommand(), InventoryCommand()};
+  static const std::vector<Verb> commands = {RunCommand(),    SshCommand(),      CopyCommand(),
+                                             StatusCommand(), EventsCommand(),   ApplyCommand(),
+                                             ExportCommand(), InventoryCommand()};
   return commands;
 }
 
@@ -195,11 +200,10 @@ static json ReachList(std::string text) {
 }
 
 Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
-  constexpr std::pair<const char*, const char*> kOverridden[] = {{"sshkey", "sshkeydata"},
-                                                                 {"userdata", "encodeduserdata"},
-                                                                 {"soft", "hard"},
-                                                                 {"dhcp", "no-dhcp"},
-                                                                 {"nat", "no-nat"}};
+  constexpr std::pair<const char*, const char*> kOverridden[] = {
+      {"sshkey", "sshkeydata"}, {"userdata", "encodeduserdata"},
+      {"soft", "hard"},         {"dhcp", "no-dhcp"},
+      {"nat", "no-nat"},        {"agent", "no-agent"}};
   for (const auto& [flag, by] : kOverridden) {
     if (Has(arguments, flag) && Has(arguments, by))
       Warn(fmt::format("--{} has no effect together with --{}", flag, by));
@@ -219,6 +223,7 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
       case Type::kSwitch: field = !off; break;
       case Type::kReach: field = ReachList(Text(arguments, key)); break;
       case Type::kCommand:
+      case Type::kVariable:
       case Type::kMany: field = All(arguments, key); break;
     }
   }

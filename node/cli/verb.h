@@ -23,10 +23,11 @@ enum class Type {
   kMegabytes,  ///< a number of megabytes, or a size with a unit: 8G
   kSeconds,    ///< a number of seconds, or a time with a unit: 2h
   kSwitch,
-  kMany,     ///< a flag that may be given several times
-  kReach,    ///< a list with commas; all is null, and none is an empty list
-  kSecret,   ///< "-" reads it from standard input, so that no list of processes shows it
-  kCommand,  ///< the words after "--", as they were typed
+  kMany,      ///< a flag that may be given several times
+  kReach,     ///< a list with commas; all is null, and none is an empty list
+  kVariable,  ///< as kMany, but NAME=VALUE: the value is erased from the command line of sf
+  kSecret,    ///< "-" reads it from standard input, so that no list of processes shows it
+  kCommand,   ///< the words after "--", as they were typed
 };
 
 /// A parameter of a verb. Its name determines its kind: "network" is required, "[length]" is
@@ -39,6 +40,8 @@ struct Parameter {
 
   bool IsFlag() const { return name.starts_with('-'); }
   bool IsRequired() const { return !IsFlag() && !name.starts_with('['); }
+  /// Whether `flag` is one of "-n,--network".
+  bool HasName(std::string_view flag) const;
   /// Its key in Arguments: "network", "length", "all".
   std::string Key() const;
 };
@@ -118,6 +121,8 @@ const std::vector<Noun>& Nouns();
 /// The verbs without a noun, such as `sf run`.
 const std::vector<Verb>& Commands();
 Verb RunCommand();
+Verb SshCommand();
+Verb CopyCommand();
 Verb StatusCommand();
 Verb EventsCommand();
 Verb ApplyCommand();

@@ -81,7 +81,7 @@ class Run(RunTest):
     def test_a_wrong_host_key_is_refused(self):
         status, output, errors = self.on_tiny(*self.script(OWN_SERVER), "--", "echo", "ran")
         self.assertEqual((FAILED, b""), (status, output))
-        self.assertIn("another host key than its console shows", errors)
+        self.assertIn("another host key than it has reported", errors)
 
     def test_a_guest_that_does_not_come_up(self):
         status, _, errors = self.job(self.empty, "--memory", "128", "--name", "silent", "--boot-timeout", "1s")

@@ -1,113 +1,136 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A real Debian with cloud-init reads its name, ssh key and user data from our config drive. With
-what it prints on its console, `sf instance ssh` knows its host key and user."""
+"""A Debian with its own cloud-init, in a network that reaches nothing: the config drive, our agent on it, and the ways
+in. It boots once, as the member of a group, which a runner with an empty home then takes by the manual's recipe."""
 
-import hashlib
 import os
-import pathlib
 import re
-import subprocess
-import tempfile
+import shlex
 
-from support.case import NodeTest, guest, user_data
-from support.cluster import LONG, ROOT, SF, cluster, slow
+from support import manual
+from support.cluster import LONG, ROOT, slow, wait_for
+from support.debian_case import DebianTest
 
-SECONDS = 900  # It boots without KVM while other tests run.
 CONFIG = """#cloud-config
-write_files:
-- path: /run/from-user-data
-  content: cloud-init was here
+user: {name: alice, shell: %s}
+bootcmd: [echo booted >>/run/from-user-data]
+runcmd: [echo ran >>/run/from-user-data]
 """
 COPIED = 100 << 20 if LONG else 5 << 20
-started = {}
-keys = tempfile.TemporaryDirectory()
 
 
-def begin():
-    """Starts the guest, which takes more than a minute to boot."""
-    key = pathlib.Path(keys.name) / "key"
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "me@functional", "-f", key],
-                   check=True)
-    # Not in a namespace whose networks other tests delete.
-    cluster().node.client().call("POST", "/auth/namespaces",
-                                 {"namespace": "debian", "key_name": "k", "key": "secret"})
-    client = cluster().node.client("debian", "secret")
-    url = cluster().images.offer("/debian.qcow2", guest("debian"))
-    client.call("POST", "/networks", {"name": "cloud-init", "netblock": "10.3.0.0/24",
-                                      "provide_dhcp": True, "provide_nat": False, "provide_dns": True})
-    client.call("POST", "/networks/cloud-init/dns", {"name": "peer", "value": "10.3.0.77"})
-    started.update(client.create(
-        "debian-12", memory=512, disk=[{"base": url, "size": 4}], network=[{"network_uuid": "cloud-init"}],
-        ssh_key=key.with_suffix(".pub").read_text(), user_data=user_data(CONFIG)))
+class Debian13(DebianTest):
+    login_shell, other_shell = "/usr/bin/fish", "/usr/bin/tcsh"
 
-
-class CloudInit(NodeTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        begin()
-        cls.addClassCleanup(cls.admin.call, "DELETE", "/auth/namespaces/debian")
-        cls.addClassCleanup(cls.node.client("debian", "secret").call, "DELETE", "/networks/cloud-init")
-        cls.addClassCleanup(cls.admin.delete, started["uuid"])
-        cls.admin.wait(started["uuid"], "created", 120)
-        cls.line = cls.admin.wait_console(started["uuid"], r"DEB BOOTED .*", SECONDS).group()
+        cls.client.call("POST", "/networks", {"name": "shut", "netblock": "10.3.0.0/24", "provide_dhcp": True,
+                                              "provide_nat": False, "provide_dns": True})
+        cls.client.call("POST", "/networks/shut/dns", {"name": "peer", "value": "10.3.0.77"})
+        (cls.folder / "config").write_text(CONFIG % cls.login_shell)
+        create, job = (shlex.join(words) for words in manual.commands("CI jobs"))
+        # The owner's key has none of the names that ssh tries by itself.
+        cls.shell(f"""mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -C me@functional -f .ssh/work
+            {create.replace('debian:13', cls.debian).replace('--keep 3', '--keep 1')} \\
+                --memory 512 -n shut -u ../config --async continue""")
+        member = wait_for(lambda: cls.client.call("GET", "/instances"), 60, "the member exists")[0]["uuid"]
+        cls.wait_login(member, boot="configuring", from_agent=True)
+        cls.early_take = cls.client.request("POST", "/groups/ci/take", {"name": "early"})
+        # Without room in the quota, the group boots no second machine.
+        cls.admin.call("PUT", f"/auth/namespaces/{cls.client.namespace}/limits", {"cpus": 1})
+        cls.job = cls.shell(f"""echo 'mkdir -p build; id -un >build/report; echo "$TOKEN"; cat /run/from-user-data
+            test -e /run/cloud-init/result.json' >ci.sh
+            TOKEN="it's secret" {job.replace(' -- ', ' --keep --name box -e TOKEN -- ')}
+            cat build/report; sf group delete ci""", home="runner")
+        cls.admin.call("PUT", f"/auth/namespaces/{cls.client.namespace}/limits", {"cpus": None})
 
-    def test_cloud_init_took_host_name_key_and_user_data_from_the_config_drive(self):
-        self.assertIn("hostname=debian-12 ", self.line)
-        self.assertIn("key=me@functional ", self.line)
-        self.assertIn("userdata=cloud-init was here ", self.line)
-        self.assertRegex(self.line, r"ds=(openstack|configdrive)")
+    def check_agent(self, name):
+        data = os.urandom(300_000)
+        (self.folder / "data").write_bytes(data)
+        self.assertEqual("root\n", self.shell(f"""sf instance execute {name} id -un; rm -f back
+            sf instance upload {name} ../data /srv/data; sf instance download {name} /srv/data back"""))
+        self.assertEqual(data, (self.folder / "owner/back").read_bytes())
 
-    # ---- ssh ------------------------------------------------------------------------------------
+    def test_the_job_ran_as_the_user_of_the_user_data_when_cloud_init_was_done(self):
+        self.assertEqual((503, "no_member_ready"), (self.early_take.status, self.early_take.json.get("reason")))
+        self.assertRegex(self.job, "\nit's secret\nbooted\nran\nalice\n$")
 
-    def run_here(self, *words):
-        """Runs a program that finds `sf`, its settings, and the key."""
-        environment = {"PATH": f"{SF.parent}:{os.environ['PATH']}", "HOME": keys.name,
-                       "SHAKENFIST_API_URL": self.node.url, "SHAKENFIST_NAMESPACE": "debian",
-                       "SHAKENFIST_KEY": "secret"}
-        done = subprocess.run(words, env=environment, stdin=subprocess.DEVNULL, text=True,
-                              capture_output=True, timeout=600)
-        self.assertEqual(0, done.returncode, f"{words}\n{done.stdout}{done.stderr}")
-        return done.stdout
+    def test_cloud_init_took_host_name_and_key_and_has_no_complaint(self):
+        said = self.shell("""sf instance execute box 'hostname; cat /run/cloud-init/cloud-id ~alice/.ssh/authorized_keys
+            cat /run/cloud-init/status.json'""")
+        self.assertRegex(said, r"\Aci-1\n(openstack|configdrive)\nssh-ed25519 \S+ me@functional\n")
+        self.assertNotRegex(said, "WARNING|ERROR")
 
-    def test_ssh_knows_the_host_key_and_the_user(self):
-        said = self.run_here("sf", "instance", "ssh", "-i", f"{keys.name}/key", "debian-12", "id", "-un")
-        self.assertEqual("debian\n", said)
+    def test_the_api_shows_the_login(self):
+        keys = self.shell("sf instance execute box 'cat /etc/ssh/ssh_host_*_key.pub' | cut -d' ' -f1,2").splitlines()
+        self.assertEqual({"user": "alice", "host_keys": keys, "boot": "complete", "from_agent": True},
+                         self.client.show("box")["login"])
+        self.assertIn("ansible_user: alice\n", self.shell("sf inventory"))
 
-    def test_ssh_takes_a_user_and_adds_no_words_of_its_own(self):
-        ssh = f"sf instance ssh -i {keys.name}/key"
-        for target in ("debian@debian-12", "-l debian nobody@debian-12"):
-            self.assertEqual("debian\n", self.run_here("sh", "-c", f"{ssh} {target} id -un 2>&1"))
+    def test_the_agent_runs_commands_and_copies_files(self):
+        self.check_agent("box")
 
-    @slow
-    def test_sf_run_needs_only_cloud_init_and_openssh(self):
-        self.addCleanup(self.node.client("debian", "secret").call, "DELETE", "/networks/default")
-        said = self.run_here("sh", "-c", f"""cd; mkdir in; echo sent >in/file
-            sf run {started['disk_spec'][0]['base']} --in in --out back -- sh -c 'cp file back; id -un; exit 3'
-            echo $?; cat back""")
-        self.assertEqual("debian\n3\nsent\n", said)
+    def test_ssh_knows_host_key_user_and_key(self):
+        self.assertEqual("alice\n", self.shell("sf ssh box id -un", home="runner"))
+        self.assertEqual("alice\n", self.shell("sf instance ssh -l alice nobody@box id -un"))
+
+    def test_names_resolve_with_and_without_their_domain(self):
+        said = self.shell("sf instance execute box getent hosts peer peer.sf.internal")
+        self.assertEqual([["10.3.0.77", "peer.sf.internal"]] * 2, [line.split()[:2] for line in said.splitlines()])
+
+    def test_a_refused_login_is_no_status_of_a_command(self):
+        said = self.shell("sf cp root@box:/etc/hostname .", status=1)
+        self.assertRegex(said, "runs no command for root.*login as the user .alice")
+
+    def test_a_guest_without_tar_is_named_as_the_cause(self):
+        self.shell("sf instance execute box mv /usr/bin/tar /usr/bin/tar.away")
+        self.addCleanup(self.shell, "sf instance execute box mv /usr/bin/tar.away /usr/bin/tar")
+        self.assertIn("the guest has no program tar", self.shell("sf cp box:/etc/hostname .", status=1))
+
+    def test_cp_and_scp_copy_both_ways(self):
+        (self.folder / "owner/site").mkdir()
+        (self.folder / "owner/site/data").write_bytes(os.urandom(COPIED))
+        proxy = re.search(r"    Host \*\.sf\n(    .*\n)+", (ROOT / "docs/instances.md").read_text())[0]
+        (self.folder / "owner/config").write_text(proxy)
+        self.shell("""sf cp site box:/tmp
+            scp -q -F config -i .ssh/work -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \\
+                alice@box.sf:/tmp/site/data copied
+            cmp site/data copied; sf cp box:/etc/os-release .; grep -q Debian os-release""")
 
     @slow
     def test_ansible_runs_a_module(self):
-        said = self.run_here("sh", "-c", """cd; sf inventory >hosts.yaml
-            LC_ALL=C.UTF-8 ANSIBLE_SSH_ARGS= setsid -w ansible -i hosts.yaml -T 120 --private-key key -a 'id -un' debian-12""")
-        self.assertIn("rc=0 >>\ndebian\n", said)
+        self.assertIn("rc=0 >>\nalice\n", self.shell("""sf inventory >hosts.yaml; export LC_ALL=C.UTF-8
+            ANSIBLE_SSH_ARGS= setsid -w ansible -i hosts.yaml -T 120 --private-key .ssh/work -a 'id -un' box"""))
 
-    def test_names_resolve_with_and_without_their_domain(self):
-        for name in "peer", "peer.sf.internal":
-            said = self.run_here("sf", "instance", "ssh", "-i", f"{keys.name}/key", "debian-12",
-                                 "getent", "hosts", name)
-            self.assertEqual(["10.3.0.77", "peer.sf.internal"], said.split()[:2])
+    @slow
+    def test_then_ssh_waits_for_a_reboot_after_which_the_agent_is_back(self):
+        boot = "sf ssh box cat /proc/sys/kernel/random/boot_id"
+        before, after = self.shell(f"{boot}; sf instance reboot box; {boot}").split()
+        self.assertNotEqual(before, after)
+        self.check_agent("box")
 
-    def test_scp_copies_both_ways(self):
-        folder = pathlib.Path(keys.name)
-        data = os.urandom(COPIED)
-        (folder / "data").write_bytes(data)
-        manual = (ROOT / "docs/instances.md").read_text()
-        (folder / "config").write_text(re.search(r"    Host \*\.sf\n(    .*\n)+", manual)[0])
-        scp = ["scp", "-q", "-F", f"{folder}/config", "-i", f"{folder}/key",
-               "-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null"]
-        self.run_here(*scp, f"{folder}/data", "debian@debian-12.sf:/tmp/data")
-        self.run_here(*scp, "debian@debian-12.sf:/tmp/data", f"{folder}/back")
-        self.assertEqual(hashlib.sha256(data).digest(),
-                         hashlib.sha256((folder / "back").read_bytes()).digest())
+    @slow
+    def test_then_a_snapshot_has_its_own_keys_and_a_user_whom_cloud_init_gives_no_key(self):
+        (self.folder / "other").write_text(f"#cloud-config\nusers: [{{name: bob, shell: {self.other_shell}}}]\n")
+        self.shell("sf instance execute box sync; sf instance snapshot box --label copy")
+        self.addCleanup(self.shell, "sf group delete copies; sf label delete copy")
+        self.shell("sf group create copies label:copy --memory 512 -n shut -u ../other --ready agent", home="nobody")
+        self.check_agent("copies-1")
+        self.assertEqual(set(), set(self.client.show("copies-1")["login"]["host_keys"])
+                         & set(self.client.show("box")["login"]["host_keys"]))
+        self.assertEqual("bob\n", self.shell("""sf run --from copies -l bob --out who -- sh -c 'id -un >who'
+            cat who""", home="second runner"))
+
+
+@slow
+class Debian12(Debian13):
+    release = 12
+    login_shell, other_shell = "/bin/bash", "/bin/sh"
+
+
+@slow
+class WithoutAgent(DebianTest):
+    def test_the_console_names_the_user_also_if_the_first_key_is_trusted(self):
+        self.assertEqual("debian\n3\nsent\n", self.shell(f"""mkdir in; echo sent >in/file
+            sf run {self.debian} --no-agent --trust-first-key --in in --out back -- \\
+                sh -c 'cp file back; id -un; test -e /run/sf-guest-agent.py || exit 3' || echo $?; cat back"""))

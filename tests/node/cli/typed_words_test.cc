@@ -45,6 +45,25 @@ TEST_CASE("ToTableWords: a command for a guest becomes one text with its own fla
         Words{"instance", "ssh", "-l", "me", "web1", "--", "uname -l"});
 }
 
+TEST_CASE("SplitOffCommand: the command of sf run needs no dashes") {
+  const auto split = [](Words words) {
+    const Words command = SplitOffCommand(words);
+    return std::pair(words, command);
+  };
+  CHECK(split({"run", "img", "uname", "-a"}) ==
+        std::pair(Words{"run", "img"}, Words{"uname", "-a"}));
+  CHECK(
+      split({"--json", "run", "-it", "--rm", "-e", "A", "img", "--in", ".", "git", "--", "-it"}) ==
+      std::pair(Words{"--json", "run", "-t", "--rm", "-e", "A", "img", "--in", "."},
+                Words{"git", "--", "-it"}));
+  CHECK(split({"run", "--from", "ci", "id"}) ==
+        std::pair(Words{"run", "--from", "ci"}, Words{"id"}));
+  CHECK(split({"run", "-d", "8@img", "--", "id"}).second == Words{"id"});
+  CHECK(split({"run", "img", "--memory"}).second.empty());
+  CHECK(ToTableWords({"ssh", "-l", "me", "box", "-t", "top", "-d", "1"}) ==
+        Words{"ssh", "-l", "me", "box", "-t", "--", "top -d 1"});
+}
+
 TEST_CASE("DidYouMean: suggests the most similar word for that place") {
   CHECK(DidYouMean({"instances", "list"}, "instances") == "; did you mean instance?");
   CHECK(DidYouMean({"instance", "shwo", "web1"}, "shwo") == "; did you mean show?");

@@ -31,7 +31,7 @@ with tarfile.open(sys.argv[1], "w") as archive:
   REQUIRE(RunProgram(command) == 0);
   const fs::path before = fs::current_path();
   fs::current_path(folder);
-  auto done = Unpack(File::OpenForReading("archive").value().descriptor(), "out");
+  auto done = Unpack(File::OpenForReading("archive").value().descriptor(), {"out", "out"});
   fs::current_path(before);
   return done;
 }

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+// sf cp: files and folders to and from an instance.
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "node/base/file.h"
+#include "node/base/text.h"
+#include "node/cli/transfer.h"
+
+namespace sf::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A word of the command line: PATH, or [USER@]INSTANCE:PATH.
+struct Location {
+  std::optional<std::string> guest;
+  std::string path;
+};
+
+// A word with a slash before its first colon is a local path, as for scp.
+Location ToLocation(const std::string& word) {
+  const std::size_t colon = word.find(':');
+  if (colon == 0 || colon == std::string::npos || word.find('/') < colon) return {{}, word};
+  std::string path = word.substr(colon + 1);
+  // Relative paths begin in the user's home, so the tilde is not needed.
+  if (path == "~" || path.starts_with("~/")) path.replace(0, 1, ".");
+  return {word.substr(0, colon), path.empty() ? "." : path};
+}
+
+/// The name that `path` gets in a folder; "." if only its content is meant.
+fs::path NameOf(fs::path path) {
+  if (!path.has_filename()) path = path.parent_path();
+  return path.filename().empty() || path.filename() == ".." ? "." : path.filename();
+}
+
+/// As a word for the guest's shell, which no program takes for an option.
+std::string Quoted(const fs::path& path) {
+  return ShellQuoted((path.is_absolute() ? path : "." / path).string());
+}
+
+/// With `into_folder`, `destination` is a folder, and is made if it is missing.
+Result<void> Upload(SshSession& ssh, const fs::path& source, const fs::path& destination,
+                    bool into_folder) {
+  const std::string choose = fmt::format(
+      R"(to={}; {}if test -d "$to"; then to=$to/{}; fi)", Quoted(destination),
+      into_folder ? R"(mkdir -p "$to" || exit; )" : "", ShellQuoted(NameOf(source).string()));
+  std::error_code error;
+  if (fs::is_directory(source, error))
+    return SendFolder(ssh, source, choose + R"(; mkdir -p "$to" && cd "$to")");
+
+  // A new file gets the mode of the source, less the umask. One that exists keeps its own.
+  const File file = TRY(File::OpenForReading(source));
+  const auto mode = static_cast<unsigned>(fs::status(source, error).permissions());
+  const std::string script = fmt::format(R"sh({}
+if test -e "$to"; then cat >"$to"; exit; fi
+(umask 077; cat >"$to") && chmod "$(printf %o $((0{:o} & ~0$(umask))))" "$to")sh",
+                                         choose, mode & 0777);
+  if (TRY(ssh.Run(script, {.input = file.descriptor(), .output = STDERR_FILENO})) == 0) return {};
+  return Fail(Code::kConflict, "{} could not write it to {}", ssh.user(), destination.string());
+}
+
+// The path that the user has named is followed on both sides, and no link below it.
+Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& destination) {
+  const fs::path name = NameOf(source);
+  std::error_code error;
+  const bool into_folder = fs::is_directory(destination, error);
+  const fs::path before = fs::current_path(error);
+  const fs::path folder = into_folder ? destination : ("." / destination).parent_path();
+  fs::current_path(folder, error);
+  if (error) return Fail(Code::kInvalid, "{}: {}", folder.string(), error.message());
+
+  const fs::path parent = name == "."             ? source
+                          : source.has_filename() ? source.parent_path()
+                                                  : source.parent_path().parent_path();
+  const std::string pack = fmt::format(
+      R"(if test -d {0}; then cd {1} && tar -cf - {2}/.; elif test -e {0}; then cd {1} && tar -chf - {2}; fi)",
+      Quoted(source), Quoted(parent), Quoted(name));
+  const Arrival arrival{name, into_folder ? name : destination.filename()};
+  auto done = CheckDestination(arrival.destination);
+  if (done) done = Receive(ssh, pack, arrival);
+  fs::current_path(before, error);
+  return done;
+}
+
+/// The instance that the words name. It is on one side only.
+Result<std::string> GuestOf(const std::vector<Location>& sources, const Location& destination) {
+  const std::optional<std::string>& from = sources.front().guest;
+  const auto is_there = [&from](const Location& one) { return one.guest == from; };
+  if (from.has_value() == destination.guest.has_value() || !std::ranges::all_of(sources, is_there))
+    return Fail(Code::kInvalid, "name an instance on one side, as in sf cp notes.txt web1:/tmp");
+  for (const Location& source : sources) {
+    if (!from && !Exists(source.path))
+      return Fail(Code::kInvalid, "{} does not exist", source.path);
+  }
+  return from.value_or(destination.guest.value_or(""));
+}
+
+Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/) {
+  std::vector<Location> sources;
+  for (const std::string& word : All(given, "paths")) sources.push_back(ToLocation(word));
+  if (sources.size() < 2) return Fail(Code::kInvalid, "name a source and a destination");
+  const Location destination = sources.back();
+  sources.pop_back();
+  const auto [user, name] = SplitUser(TRY(GuestOf(sources, destination)));
+
+  Guest guest = TRY(ReachGuest(
+      client, TRY(client.Ask("GET", PathOf({"GET", "/instances/{name}"}, {{"name", {name}}})))));
+  SshSession::Options options{.user = Has(given, "login") ? Text(given, "login") : user,
+                              .identities = All(given, "identity")};
+  if (options.identities.empty()) options.identities = IdentitiesFor(guest);
+  const auto ssh = TRY(SshSession::Open(client, guest, options));
+  const bool into_folder = sources.size() > 1 || destination.path.ends_with('/');
+  if (std::error_code ignored; into_folder && !destination.guest)
+    fs::create_directories(destination.path, ignored);
+  for (const Location& source : sources) {
+    auto done = destination.guest ? Upload(*ssh, source.path, destination.path, into_folder)
+                                  : Download(*ssh, source.path, destination.path);
+    if (done) continue;
+    Error& error = done.error();
+    if (error.code != Code::kUnauthorized)
+      return Fail(error.code, "{}: {}", source.path, error.message);
+    const std::string why = Has(given, "identity") ? "" : WhyNoKeyFits(guest);
+    return Fail(error.code, "{}{}{}", error.message, why.empty() ? "" : ": ", why);
+  }
+  return Outcome{};
+}
+
+}  // namespace
+
+Verb CopyCommand() {
+  Verb verb = MakeVerb(
+      "cp", "POST", "/instances/{instance}/ticket",
+      "Copy files and folders to or from an instance, with ssh.", "cp site web1:/tmp", Nothing(),
+      {{"paths",
+        "sources, and then the destination; INSTANCE:PATH or USER@INSTANCE:PATH is in the guest. "
+        "FOLDER/. is only the content of a folder",
+        {},
+        Type::kMany},
+       {"-l,--login", "user (default: the one that the instance shows)"},
+       {"-i,--identity", "file with a private key (default: yours that the instance has)"},
+       {"-r,--recursive", "has no effect: folders are always copied whole", {}, Type::kSwitch}});
+  verb.run = &Copy;
+  return verb;
+}
+
+}  // namespace sf::cli

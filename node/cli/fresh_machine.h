@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+
+#include "node/cli/guest_login.h"
+#include "node/cli/job.h"
+#include "node/cli/leased_machine.h"
+#include "node/cli/ssh_keys.h"
+
+namespace sf::cli {
+
+/// The body of POST /instances for a job that names an image, without a name and the job's keys.
+Result<nlohmann::json> MachineRequest(const Job& job);
+
+/// A machine that was made or taken for one job, with a session to it. The job logs in with a key
+/// that exists only in the memory of this object.
+class FreshMachine {
+ public:
+  /// Returns when the boot of the machine is complete.
+  static Result<std::unique_ptr<FreshMachine>> Start(ApiClient& client, Job job);
+
+  /// Returns the exit status of the job's command.
+  Result<int> RunJob();
+
+  SshSession& ssh() { return *ssh_; }
+  const Guest& guest() const { return guest_; }
+  const LeasedMachine& lease() const { return *lease_; }
+  /// The public keys that the machine has got for the job, one a line.
+  const std::string& keys() const { return keys_; }
+
+ private:
+  FreshMachine(ApiClient& client, Job job, const KeyPair& key, MemoryFile identity);
+
+  Result<void> AddOwnKey();
+  Result<nlohmann::json> Create();
+  Result<void> AwaitBoot();
+  Result<void> Connect(const std::optional<SshKey>& own_key);
+  Result<void> AddKeysByAgent();
+
+  ApiClient& client_;
+  const Job job_;
+  const MemoryFile identity_;
+  std::string keys_;
+  std::string network_;  ///< Its own, for --reach.
+  Guest guest_;
+  std::optional<LeasedMachine> lease_;
+  std::unique_ptr<SshSession> ssh_;
+};
+
+}  // namespace sf::cli

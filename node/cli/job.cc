@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/job.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <iterator>
+#include <system_error>
+
+#include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/cli/instance_request.h"
+#include "node/cli/transfer.h"
+
+namespace sf::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using namespace std::chrono_literals;
+
+constexpr std::string_view kEnterWork = "mkdir -p work && cd work";
+/// The time for another node to take over the networks.
+constexpr auto kCopyOutPatience = 20s;
+
+Result<fs::path> ReadOutPath(const std::string& typed) {
+  fs::path path = fs::path(typed).lexically_normal();
+  if (!path.has_filename()) path = path.parent_path();
+  if (path.empty() || path.is_absolute() || *path.begin() == "..")
+    return Fail(Code::kInvalid, "--out {} is not a relative path inside the working folder", typed);
+  const auto writable = CheckDestination(path);
+  if (!writable) return Fail(Code::kInvalid, "--out {}: {}", typed, writable.error().message);
+  return path;
+}
+
+/// The local files that the job both gets and returns.
+Result<FileTree> ReadSentFiles(const Job& job) {
+  FileTree sent;
+  std::error_code ignored;
+  if (!Has(job.given, "in") || !fs::equivalent(Text(job.given, "in"), ".", ignored)) return sent;
+  for (const fs::path& path : job.out) TRY(ReadFileTree(".", path, sent));
+  return sent;
+}
+
+/// The shell stays, to report a signal as a status.
+std::string CommandScript(const Job& job) {
+  std::string script = fmt::format("{} &&", kEnterWork);
+  for (const std::string& word : All(job.given, "command")) script += " " + ShellQuoted(word);
+  if (!Has(job.given, "command")) script += R"( "${SHELL:-sh}" -l)";
+  return script + "; exit $?";
+}
+
+/// The values pass from a second login through a FIFO, so no command line and no disk has them.
+/// Whichever login comes first makes the FIFO, and waits for the other one.
+Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Streams streams) {
+  const std::string fifo = ".sf-variables-" + RandomHex(8);
+  const std::string make = fmt::format("mkfifo -m 600 {0} 2>/dev/null; test -p {0}", fifo);
+  const MemoryFile values = TRY(MemoryFile::Make(ExportScript(job.variables) + "true\n"));
+  std::atomic<bool> has_ended = false;
+  const auto check_runs = [&has_ended]() -> Result<void> {
+    return has_ended ? Fail(Code::kConflict, "the command has ended") : Result<void>();
+  };
+  const auto send = [&]() -> Result<void> {
+    const SshSession::Streams own{
+        .input = values.descriptor(), .output = STDERR_FILENO, .check = check_runs};
+    if (TRY(ssh.Run(fmt::format("{} && cat >{}", make, fifo), own)) == 0) return {};
+    return Fail(Code::kConflict, "the guest could not take the variables");
+  };
+  const std::shared_future<Result<void>> sent = std::async(std::launch::async, send).share();
+  streams.check = [&sent] {
+    return sent.wait_for(0s) == std::future_status::ready ? sent.get() : Result<void>();
+  };
+  auto status = ssh.Run(fmt::format(R"sh({0} && eval "$(cat {1}; rm {1})" || exit {2}
+{3})sh",
+                                    make, fifo, kJobFailed, CommandScript(job)),
+                        streams);
+  has_ended = true;
+  sent.wait();
+  return status;
+}
+
+Result<int> RunCommandOf(SshSession& ssh, const Job& job) {
+  const bool terminal =
+      ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  return job.variables.empty() ? ssh.Run(CommandScript(job), {.terminal = terminal})
+                               : RunWithVariables(ssh, job, {.terminal = terminal});
+}
+
+Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree& sent) {
+  return Receive(ssh,
+                 fmt::format("cd work && if test -e {0} || test -h {0}; then tar -cf - {0}; fi",
+                             ShellQuoted("./" + path.string())),
+                 {path, path, &sent});
+}
+
+}  // namespace
+
+std::vector<Parameter> JobParameters() {
+  std::vector<Parameter> parameters = {
+      {"[image]", "a short name such as debian:13, a URL, or label:NAME"},
+      {"[command]", "", {}, Type::kCommand},
+      {"--in", "folder whose copy is the command's working folder"},
+      {"--out", "relative path to copy back, also after a failure", {}, Type::kMany},
+      {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},
+      {"--env-file", "file with one NAME=VALUE a line", {}, Type::kMany},
+      {"--from", "take a member of this group instead of creating a machine"},
+      {"--keep", "do not delete the machine, and give it your SSH key", {}, Type::kSwitch},
+      {"--reach", kReachHelp},
+      {"--name", "of the machine (default: a word and some digits)"},
+      {"-l,--login", "user (default: the one that the guest reports, or root)"},
+      {"--trust-first-key", "do not wait for the guest to report host keys", {}, Type::kSwitch},
+      {"--boot-timeout", "give up if the console is silent for this time (default: 10m)"},
+      {"--rm", "delete the machine afterwards, as by default", {}, Type::kSwitch},
+      {"-t,--tty", "also -it; as by default, a terminal here is one there", {}, Type::kSwitch}};
+  std::ranges::copy_if(InstanceParameters(), std::back_inserter(parameters), &Parameter::IsFlag);
+  for (Parameter& parameter : parameters) parameter.field = {};
+  return parameters;
+}
+
+Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
+  const auto has = std::bind_front(Has, std::cref(given));
+  Job job{.given = given,
+          .name = has("name") ? Text(given, "name") : prefix + "-" + RandomHex(4),
+          .keep = has("keep")};
+  if (has("from") == (has("image") || has("disk") || has("diskspec")))
+    return Fail(Code::kInvalid,
+                "name either an image, as in sf run debian:13, or a group with --from");
+  if (has("reach") && (has("from") || has("network") || has("floated") || has("networkspec")))
+    return Fail(Code::kInvalid,
+                "--reach makes a network for the machine; for another one, see sf network reach");
+  if (has("rm") && job.keep) return Fail(Code::kInvalid, "--rm contradicts --keep");
+  if (std::error_code ignored; has("in") && !fs::is_directory(Text(given, "in"), ignored))
+    return Fail(Code::kInvalid, "--in {} is not a folder", Text(given, "in"));
+  for (const std::string& typed : All(given, "out")) job.out.push_back(TRY(ReadOutPath(typed)));
+  if (has("boot-timeout"))
+    job.silence = std::chrono::seconds(TRY(Seconds("--boot-timeout", Text(given, "boot-timeout"))));
+  job.variables = TRY(ReadVariables(given));
+  return job;
+}
+
+Result<int> RunJob(SshSession& ssh, const Job& job) {
+  const FileTree sent = TRY(ReadSentFiles(job));
+  if (Has(job.given, "in")) {
+    const auto copied = SendFolder(ssh, Text(job.given, "in"), std::string(kEnterWork));
+    if (!copied && copied.error().code != Code::kConflict) return tl::unexpected(copied.error());
+    if (!copied)
+      return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), copied.error().message);
+  }
+  Result<int> status = RunCommandOf(ssh, job);
+  const Code failure = status ? Code::kUnavailable : status.error().code;
+  const bool has_begun =
+      failure == Code::kUnavailable || failure == Code::kInternal || !HeldInterruption::Check();
+  if (!has_begun) return status;
+
+  const HeldInterruption::Grace grace;
+  ssh.SetPatience(kCopyOutPatience);
+  for (const fs::path& path : job.out) {
+    const auto copied = CopyOut(ssh, path, sent);
+    if (copied) continue;
+    const std::string why = fmt::format("--out {}: {}", path.string(), copied.error().message);
+    if (status == 0) {
+      status = Fail(Code::kConflict, "{}", why);
+    } else {
+      Warn(why);
+    }
+  }
+  return status;
+}
+
+}  // namespace sf::cli

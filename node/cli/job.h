@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "node/cli/environment.h"
+#include "node/cli/ssh.h"
+#include "node/cli/verb.h"
+
+namespace sf::cli {
+
+/// sf run and sf build end with this status if they have failed themselves.
+inline constexpr int kJobFailed = 125;
+
+/// A command for a fresh machine, with its files and variables.
+struct Job {
+  Arguments given;
+  std::string name;  ///< Of the machine.
+  bool keep = false;
+  std::chrono::seconds silence = std::chrono::minutes(10);
+  std::vector<std::filesystem::path> out = {};
+  Variables variables = {};
+};
+
+/// The image, the command and the flags of a job. None of them has a field.
+std::vector<Parameter> JobParameters();
+
+/// Checks all that can be checked before a machine is made. A machine without a name gets `prefix`
+/// and some digits.
+Result<Job> ReadJob(const Arguments& given, const std::string& prefix);
+
+/// Copies the files in, runs the command, and copies the results out, also after a failure or a
+/// signal. Returns the command's exit status. After kUnauthorized nothing has happened.
+Result<int> RunJob(SshSession& ssh, const Job& job);
+
+}  // namespace sf::cli

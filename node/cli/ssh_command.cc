@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// sf ssh: a login with the user's own ssh and its settings.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/cli/guest_login.h"
+#include "node/cli/program.h"
+#include "node/cli/ssh.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+/// These options come before the user's settings, which are meant for hosts and not for a tunnel.
+std::vector<std::string> TunnelOptions(const LocalPort& port, const std::string& uuid) {
+  return {fmt::format("-p{}", port.port()),
+          "-oHostName=127.0.0.1",
+          "-oHostKeyAlias=" + uuid,
+          "-oProxyJump=none",
+          "-oProxyCommand=none",
+          "-oControlPath=none",
+          "-oCanonicalizeHostname=no",
+          "-oLogLevel=ERROR"};
+}
+
+Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instance) {
+  Guest guest = TRY(ReachGuest(client, instance));
+  const std::string uuid = TextAt(instance, "uuid");
+  const bool has_server = guest.server.stream != nullptr;
+  const auto known_hosts = TRY(MemoryFile::Make(KnownHosts(uuid, guest.login)));
+  const auto port = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0, {}, std::move(guest.server)));
+  std::vector<std::string> words = TunnelOptions(*port, uuid);
+  words.insert(words.begin(), "ssh");
+  if (guest.login.host_keys.empty()) {
+    words.emplace_back("-oStrictHostKeyChecking=accept-new");
+  } else {
+    words.insert(words.end(), {"-oStrictHostKeyChecking=yes", "-oUpdateHostKeys=no",
+                               "-oUserKnownHostsFile=" + known_hosts.Path()});
+  }
+  std::string user = Text(given, "login");
+  if (user.empty()) user = SplitUser(Text(given, "instance")).user;
+  if (user.empty()) user = guest.login.user.value_or("");
+  if (!user.empty()) words.push_back("-l" + user);
+  const bool has_identity = Has(given, "identity");
+  for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
+    words.push_back("-i" + file);
+  if (Has(given, "tty")) words.emplace_back("-t");
+  words.insert(words.end(), {"--", TextAt(instance, "name")});
+  if (Has(given, "command")) words.push_back(Text(given, "command"));
+
+  const int status = TRY(RunProgram(words));
+  if (status == kSshFailed && has_server && !has_identity) {
+    if (const std::string why = WhyNoKeyFits(guest); !why.empty()) Warn(why);
+  }
+  return status;
+}
+
+Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) {
+  const Arguments named = {{"instance", {SplitUser(Text(given, "instance")).instance}}};
+  const json instance = TRY(client.Ask("GET", PathOf({"GET", "/instances/{instance}"}, named)));
+  const auto status = LogIn(client, given, instance);
+  if (!status) fmt::print(stderr, "sf: {}\n", Printable(status.error().message));
+  return Outcome{.text = {}, .status = status.value_or(kSshFailed)};
+}
+
+}  // namespace
+
+Verb SshCommand() {
+  Verb verb = MakeVerb(
+      "ssh", "POST", "/instances/{instance}/ticket",
+      "Log in to an instance with ssh, without an address or route. It waits for a guest that "
+      "boots, and knows its user and its host keys.",
+      "ssh web1 uptime", Nothing(),
+      {{"instance", "its name or UUID, or USER@NAME"},
+       {"[command]", "to run instead of a shell"},
+       {"-l,--login", "user (default: the one that the instance shows)"},
+       {"-i,--identity", "file with a private key (default: yours that the instance has)"},
+       {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});
+  verb.run = &Ssh;
+  return verb;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,162 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf ssh and sf cp, and how sf run treats keys, variables, pipes and files, with the tiny guest. test_run has the
+life of its machine."""
+import os
+import pathlib
+import signal
+import stat
+import subprocess
+import time
+
+from support.case import guest
+from support.cluster import wait_for
+from support.run_case import FAILED, RunTest
+
+
+def make_key(path, passphrase=""):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", passphrase, "-f", path], check=True)
+
+
+class ShellTest(RunTest):
+    def shell(self, script, **environment):
+        """Returns the exit status, and output and errors together."""
+        done = subprocess.run(["bash", "-ec", script], env=self.environment(**environment), cwd=self.here, text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600,
+                              start_new_session=True, check=False)
+        return done.returncode, done.stdout
+
+
+class LikeCirros(ShellTest):
+    """The guest has no agent. It joins keys as they are, refuses root, and names its user late."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cirros = cls.images.offer("/run/like-cirros.qcow2", guest("like-cirros"))
+        make_key(cls.home / ".ssh/work")
+        make_key(cls.home / ".ssh/colleague")
+        (cls.home / ".ssh/colleague").unlink()
+
+    def events(self):
+        return [one["message"] for one in self.client.events("box") if "port" in one["message"]]
+
+    def test_a_box_from_its_first_boot_to_its_second(self):
+        self.assertEqual((0, "cirros\n"), self.shell(
+            f"sf instance create box {self.cirros} --memory 128 >/dev/null; sf ssh box id -un"))
+        self.assertEqual((self.home / ".ssh/work.pub").read_text().strip(), self.client.show("box")["ssh_key"])
+        login = self.client.show("box")["login"]
+        self.assertEqual(("cirros", "complete", False, 1),
+                         (login["user"], login["boot"], login["from_agent"], len(login["host_keys"])))
+        self.assertRegex("\n".join(wait_for(self.events, 10, "the login has an event")), r"\A[^\n]* opened by \S+ \S+ \S+\Z")
+        status, shown = self.typed("ssh", "-t", "box", "tty")
+        self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*/dev/pts/\d+\s*\Z")
+
+        self.check_copies()
+        status, said = self.shell("sf ssh box true", HOME=str(self.here))
+        self.assertEqual(255, status)
+        self.assertIn("box was made with an SSH key that is not in ~/.ssh", said)
+        for reboot in ("--soft", "--hard"):
+            self.assertEqual((0, ""), self.shell(
+                f"sf ssh box touch mark; sf instance reboot box {reboot}; sf ssh box test ! -e mark"))
+
+    def check_copies(self):
+        self.assertEqual((0, ""), self.shell("""umask 022; mkdir -p site/deep; echo one >"site/deep/it's"; echo two >tool
+            chmod 755 tool; ln -s deep site/link
+            sf cp site box:; sf cp site box:renamed; sf cp tool site/. box:~/many; sf cp tool box:-n
+            sf ssh box 'test -x ./-n && test -x many/tool && test -L many/link && ln -s ./-n shortcut'
+            mkdir back; sf cp box:site box:shortcut back; sf cp cirros@box:renamed/ other; sf cp box:site/. content/
+            for copy in back/site other content; do diff -r site $copy; done; cmp tool back/shortcut"""))
+        self.assertEqual((3, "sf: none: it does not exist\n"), self.shell("sf cp box:none ."))
+        self.assertRegex(self.shell("sf cp tool box:/etc/tool")[1], "Permission denied\n.*cirros could not write")
+        self.assertEqual(2, self.shell("sf cp tool other")[0])
+        status, said = self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded")
+        self.assertEqual((1, "sf: site: guarded/bad is a link that leaves the path, and was left out\n"), (status, said))
+
+    def test_run_finds_the_user_and_a_refused_login_is_its_own_failure(self):
+        run = f"sf run -it --rm {self.cirros} --memory 128"
+        self.assertEqual((0, "cirros\n2\n"), self.shell(
+            f"{run} -i ~/.ssh/colleague.pub sh -c 'id -un; grep -c ^ssh- ~/.ssh/authorized_keys'"))
+        self.assertEqual((FAILED, "sf: the guest runs no command for root; name its user with -l. It says: Log in as "
+                                  "cirros\n"), self.shell(f"{run} -l root true"))
+
+    def test_a_group_without_an_agent_asks_for_a_passphrase_once(self):
+        make_key(self.here / ".ssh/id_ed25519", "secret words")
+        ask = self.here / "ask"
+        ask.write_text(f"#!/bin/sh\necho asked >>{self.here}/questions; echo secret words\n")
+        ask.chmod(0o755)
+        self.addCleanup(self.sf, "group", "delete", "old")
+        status, said = self.shell(f"""sf group create old {self.tiny} --memory 128 -s '' >/dev/null
+            sf run --from old true""", HOME=str(self.here))
+        self.assertEqual(FAILED, status)
+        self.assertIn("It has a passphrase, and there is neither a terminal nor an ssh-agent", said)
+        self.assertEqual((0, "asked\n"), self.shell(
+            "mkdir in; sf run --from old --in in --out out -e A=1 touch out; cat questions", HOME=str(self.here),
+            SSH_ASKPASS=str(ask), SSH_ASKPASS_REQUIRE="force"))
+
+
+class AsALocalCommand(ShellTest):
+    def run_on_tiny(self):
+        return f"sf run {self.tiny} --memory 128"
+
+    def test_variables_are_nowhere_else_and_only_changes_come_back_also_after_a_signal(self):
+        self.assertEqual((0, ""), self.shell("""mkdir venv; ln -s /usr/bin/python3 venv/python; mkfifo venv/pipe
+            echo old | tee edited deleted >same-size; ln edited twin; printf 'FILE=secret-2 $x\\r\\n' >env"""))
+        job = self.start(self.tiny, "--memory", "128", "--name", "job", "--in", ".", "--out", ".", "-e", "WORD=secret-1",
+                         "--env-file", "env", "-e", "PASSED", "sh", "-c", """
+            cp -p same-size time; echo new >same-size; touch -r time same-size; rm time env
+            mkdir frozen; cat /proc/*/cmdline >frozen/lines; chmod 777 frozen/lines; chmod 555 frozen
+            echo "$WORD|$FILE|$PASSED" | tr '\\n' '|'; echo; sleep 600""", PASSED="secret-3\n'", HOME="/nonexistent")
+        self.assertEqual(b"secret-1|secret-2 $x|secret-3|'|\n", job.stdout.readline())
+        lines = [pathlib.Path(f"/proc/{pid}/cmdline").read_bytes() for pid in (job.pid, *children(job.pid))]
+        instance = self.named("job")[0]
+        (self.here / "edited").write_text("edited meanwhile")
+        (self.here / "deleted").unlink()
+        job.send_signal(signal.SIGTERM)
+        self.assertEqual(-signal.SIGTERM, job.wait(120))
+
+        self.assertEqual(b"\nInterrupted: deleting the machine.\n", job.stderr.read())
+        self.assertEqual(("edited meanwhile", "new\n", False), (
+            (self.here / "twin").read_text(), (self.here / "same-size").read_text(), (self.here / "deleted").exists()))
+        umask = os.umask(0)
+        os.umask(umask)
+        self.assertEqual([0o555 & ~umask | 0o700, 0o777 & ~umask],
+                         [stat.S_IMODE((self.here / name).stat().st_mode) for name in ("frozen", "frozen/lines")])
+        for place in (*lines, (self.here / "frozen/lines").read_bytes(), instance, self.node.log.read_text(),
+                      self.client.history(instance["uuid"])):
+            self.assertNotRegex(str(place), r"secret-\d")
+
+    def test_a_closed_pipe_ends_the_command_and_a_full_disk_fails(self):
+        self.assertEqual((0, "y\n141\n"), self.shell(f"{self.run_on_tiny()} yes | head -1; echo ${{PIPESTATUS[0]}}"))
+        self.assertEqual((FAILED, "sf: standard output: No space left on device\n"),
+                         self.shell(f"{self.run_on_tiny()} echo text >/dev/full"))
+
+    def test_mistakes_are_named_before_a_machine_is_made(self):
+        before = self.client.call("GET", "/instances", {"all": True})
+        self.shell("ln -s /tmp build; touch file empty.pub")
+        for flags, cause in (("--out build", "build is a link"), ("--out build/report", "build is a link"),
+                             ("--out file/report", "file is not a folder"), ("-i empty.pub", "empty.pub is empty"),
+                             ("-e 1=2", "neither NAME=VALUE nor NAME"), ("--env-file none", "none")):
+            status, said = self.shell(f"{self.run_on_tiny()} {flags} true")
+            self.assertEqual(FAILED, status, flags)
+            self.assertIn(cause, said)
+        self.assertIn("is empty", self.shell(f"sf instance create box {self.tiny} -i empty.pub")[1])
+        self.assertEqual({one["uuid"] for one in before},
+                         {one["uuid"] for one in self.client.call("GET", "/instances", {"all": True})})
+
+
+class Inventory(ShellTest):
+    def test_silent_guests_share_one_deadline_and_tags_keep_their_letters(self):
+        for number in range(3):
+            self.assertEqual(0, self.shell(
+                f"""sf instance create mute{number} {self.empty} --memory 128 -m 'tags=["größe-1"]'""")[0])
+        began = time.monotonic()
+        status, said = self.shell("sf inventory")
+        self.assertLess(time.monotonic() - began, 29, "it has waited for each guest in turn")
+        self.assertEqual((0, 3), (status, said.count("shows no SSH host keys")))
+        self.assertIn("größe_1", said)
+
+
+def children(pid):
+    return [child for task in pathlib.Path(f"/proc/{pid}/task").iterdir()
+            for child in (task / "children").read_text().split()]
