@@ -108,7 +108,14 @@ struct Output {
   }
   tl::unexpected<Error> Broken(archive* handle) const {
     if (plain.error) return tl::unexpected(*plain.error);
-    return Fail(Code::kCorrupt, "the archive is broken or cut off: {}", Reason(handle));
+    const std::string reason = Reason(handle);
+    if (reason.starts_with("Unsupported ZIP compression method")) {
+      return Fail(Code::kInvalid,
+                  "the zip archive has a compression that cannot be read, such as the Deflate64 of "
+                  "Windows; unpack it, and use the disk itself ({})",
+                  reason);
+    }
+    return Fail(Code::kCorrupt, "the archive is broken or cut off: {}", reason);
   }
 };
 
@@ -137,6 +144,25 @@ Result<void> CopyEntry(archive* handle, archive_entry* entry, Output& output,
   }
 }
 
+/// Replaces the file at `path` by its content, if it is compressed, as the disks in some OVAs are.
+/// That content counts towards the limit of the whole archive.
+Result<void> UnpackEntry(Output& output, const std::filesystem::path& path) {
+  const Archive handle = NewDecompressor();
+  archive_entry* entry = nullptr;
+  if (archive_read_open_filename(handle.get(), path.c_str(), kBlock) != ARCHIVE_OK ||
+      archive_read_next_header(handle.get(), &entry) != ARCHIVE_OK ||
+      archive_filter_count(handle.get()) != 2)
+    return {};
+  TRY(RemoveAll(path));  // The handle keeps the packed file open.
+  File file = TRY(File::Create(path));
+  PlainBytes inner{handle.get(), output.plain.limit, output.plain.stop};
+  for (std::uint64_t offset = 0;; offset = inner.done) {
+    const std::string_view bytes = TRY(inner.Next());
+    if (bytes.empty()) return file.Resize(offset);
+    TRY(output.Write(file, offset, bytes));
+  }
+}
+
 /// Each entry is written to the same path of ours. Its name appears only in messages.
 Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::path& destination) {
   constexpr std::size_t kMostEntries = 1000;
@@ -155,7 +181,10 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
       return Fail(Code::kTooLarge, "the archive has more than {} entries", kMostEntries);
     const char* const name = archive_entry_pathname(entry);
     names.push_back(name == nullptr ? "?" : std::string(name).substr(0, 80));
+    if (archive_entry_is_encrypted(entry) != 0)
+      return Fail(Code::kInvalid, "the archive has a password; unpack it, and use the disk itself");
     TRY(CopyEntry(handle, entry, output, part));
+    if (!LooksLikeDisk(part)) TRY(UnpackEntry(output, part));
     if (!LooksLikeDisk(part)) continue;
     disks.push_back(names.back());
     TRY(ReplaceFile(part, destination));

@@ -25,10 +25,13 @@ Result<void> ConfineThread(const std::vector<int>& files) {
   };
   for (const char* const path :
        {"/usr/bin", "/usr/lib", "/usr/lib64", "/usr/local/bin", "/usr/local/lib", "/bin", "/lib",
-        "/etc/ld.so.cache", "/proc", "/dev/null", "/dev/urandom"}) {
+        "/etc/ld.so.cache", "/proc", "/dev/urandom"}) {
     allow(FileDescriptor(::open(path, O_PATH | O_CLOEXEC)).get(),
           kRead | LANDLOCK_ACCESS_FS_EXECUTE);
   }
+  // Programs write their unwanted output there, and would report a refusal before the true cause.
+  allow(FileDescriptor(::open("/dev/null", O_PATH | O_CLOEXEC)).get(),
+        kRead | LANDLOCK_ACCESS_FS_WRITE_FILE);
   for (const int file : files) allow(file, kRead | LANDLOCK_ACCESS_FS_WRITE_FILE);
   if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
       ::syscall(SYS_landlock_restrict_self, rules.get(), 0) != 0) {

@@ -19,6 +19,7 @@ TEST_CASE("RunChild: a confined child reads its files and no others, and is not 
       ::syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION) > 0;
   CHECK(RunChild({"cat", "/etc/group"}, limits).has_value() == !has_landlock);
   CHECK(RunChild({"cat", "/etc/group"}, {}));
+  CHECK(RunChild({"sh", "-c", "echo unwanted >/dev/null"}, limits));
 }
 
 }  // namespace
