@@ -28,7 +28,7 @@ chaos         4   4  -      hosts compiler
 upgrade      10  20  -      hosts compiler
 life         15  25  -      hosts compiler
 machine      25  25  -      hosts compiler
-vagrant      20  20  -      hosts packages:vagrant compiler
+vagrant      45  45  -      hosts packages:vagrant compiler
 installation 20  20  -      hosts
 fresh        80  80  -      hosts
 bench        30  30  -      hosts packages:bench compiler
@@ -263,6 +263,7 @@ stage_bench() {
   build release sf-node bench sim_tests
   [ -z "$beside" ] || build_beside
   tests/guests/tiny
+  tests/guests/debian
   bed 3
   mkdir -p build/bench
   for suite in tests/bench/*; do

@@ -33,6 +33,7 @@ sf_library(sf_api
   routes/events.cc
   routes/groups.cc
   routes/health.cc
+  routes/images.cc
   routes/instances.cc
   routes/interfaces.cc
   routes/joins.cc

@@ -92,6 +92,9 @@ void AddRoutes(RouteTable& table);
 namespace labels {
 void AddRoutes(RouteTable& table);
 }
+namespace named_images {
+void AddRoutes(RouteTable& table);
+}
 namespace namespaces {
 void AddRoutes(RouteTable& table);
 }

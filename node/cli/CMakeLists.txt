@@ -7,6 +7,8 @@ sf_library(sf_cli
   apply.cc
   artifact.cc
   blob.cc
+  build.cc
+  build_recipe.cc
   completion.cc
   copy.cc
   document.cc
@@ -17,6 +19,7 @@ sf_library(sf_cli
   fresh_machine.cc
   group.cc
   guest_login.cc
+  image.cc
   instance.cc
   instance_request.cc
   interface.cc
@@ -50,6 +53,7 @@ sf_library(sf_cli
   ssh_command.cc
   ssh_keys.cc
   status.cc
+  stored_images.cc
   streams.cc
   take_member.cc
   terminal.cc

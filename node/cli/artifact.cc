@@ -86,7 +86,7 @@ std::vector<Verb> VersionVerbs() {
 
 Noun ArtifactNoun() {
   Noun noun{"artifact",
-            "Images",
+            "Files by where they come from, in versions",
             "/artifacts",
             {MakeVerb("list", "GET", "/artifacts", "List images.", "list",
                       Table({{"UUID", "/uuid"},

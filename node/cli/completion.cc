@@ -82,7 +82,7 @@ std::vector<std::string> NamesOf(const Parameter& parameter, const NamesAt& name
   const Noun* const noun = FindNoun(key == "floated" ? "network" : key == "from" ? "group" : key);
   const bool is_image = key == "image" || (key == "disk" && parameter.type == Type::kMany);
   if (!is_image && (noun == nullptr || noun->list.empty())) return {};
-  std::vector<std::string> names = names_at(is_image ? "/images" : noun->list);
+  std::vector<std::string> names = names_at(is_image ? "/images?all=true" : noun->list);
   std::erase_if(names, [](const std::string& name) { return !IsPlain(name); });
   return names;
 }

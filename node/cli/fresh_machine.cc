@@ -10,6 +10,7 @@
 #include "node/base/text.h"
 #include "node/cli/agent.h"
 #include "node/cli/instance_request.h"
+#include "node/cli/stored_images.h"
 #include "node/cli/take_member.h"
 
 namespace sf::cli {
@@ -95,6 +96,7 @@ Result<json> FreshMachine::Create() {
     TRY(AddDefaults(client_, job_.given, body));
     return client_.Ask("POST", "/instances", body);
   }
+  TRY(UploadLocalImages(client_, body));
   json own = TRY(BodyOf(*FindVerb(*FindNoun("network"), "create"),
                         {{"name", {job_.name}}, {"reach", All(job_.given, "reach")}}));
   if (body.contains("namespace")) own["namespace"] = body["namespace"];

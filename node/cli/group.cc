@@ -11,6 +11,7 @@
 #include "node/cli/instance_request.h"
 #include "node/cli/ports.h"
 #include "node/cli/progress.h"
+#include "node/cli/stored_images.h"
 #include "node/cli/verb.h"
 
 namespace sf::cli {
@@ -92,6 +93,7 @@ std::string InWords(const json& value) {
 
 /// On a terminal, also prints the fields that change.
 Result<void> NestAndShow(ApiClient& client, const Arguments& given, json& body) {
+  TRY(UploadLocalImages(client, body));
   Nest(body);
   if (::isatty(STDERR_FILENO) == 0 || !body.contains("instance")) return {};
   const json before =

@@ -10,6 +10,7 @@
 #include "node/cli/ports.h"
 #include "node/cli/program.h"
 #include "node/cli/progress.h"
+#include "node/cli/stored_images.h"
 #include "node/cli/streams.h"
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
@@ -221,6 +222,7 @@ Verb RebuildVerb() {
                         {"--memory", "in MB, or with a unit: 2G", "memory", Type::kMegabytes},
                         {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}});
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
+    if (body.is_object()) TRY(UploadLocalImages(client, body));
     if (Has(given, "yes") || ::isatty(STDIN_FILENO) != 1) return {};
     // The dry run warns before the question if the old disks cannot stay until the new ones work.
     json trial = body;

@@ -14,6 +14,7 @@
 #include "node/cli/api_client.h"
 #include "node/cli/older_nodes.h"
 #include "node/cli/ssh_keys.h"
+#include "node/cli/stored_images.h"
 #include "node/cli/terminal.h"
 #include "node/types/codec.h"
 #include "node/types/instance.h"
@@ -98,8 +99,8 @@ Result<json> Networks(const Arguments& given) {
 Result<json> Disk(const std::string& text) {
   json disk = {{"size", nullptr}, {"base", text}, {"bus", nullptr}, {"type", "disk"}};
   const auto [size, base] = Split(text, '@');  // the first one: a URL may have another
-  const bool is_name = base.is_null() && std::isalpha(static_cast<unsigned char>(text[0])) != 0;
-  if (is_name || size.find(':') != std::string::npos) return disk;
+  const bool is_name = base.is_null() && !LooksLikeSize(text);
+  if (is_name || size.find_first_of(":/") != std::string::npos) return disk;
   disk["size"] = TRY(Size("the size of a disk", size, kGigabyte));
   disk["base"] = base;
   return disk;
@@ -196,7 +197,8 @@ std::vector<Parameter> InstanceParameters() {
   return {
       {"name", "letters, digits and hyphens; the guest's host name, too", "name"},
       {"[image | cpus memory]",
-       "an image, such as debian:13, a URL or label:NAME: the instance gets 8 GB of disk besides "
+       "a name of sf image list, a URL, or a file such as ./disk.qcow2: the instance gets 8 GB of "
+       "disk besides "
        "it, your SSH key and the network default. Or CPUs and memory, such as 2 4G: it gets only "
        "what the flags name",
        {},
@@ -204,8 +206,8 @@ std::vector<Parameter> InstanceParameters() {
       {"--cpus", "how many (default 1)"},
       {"--memory", "in MB, or with a unit: 2G (default 1G)"},
       {"-d,--disk",
-       "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a URL, a short name such as "
-       "debian:13, or label:NAME",
+       "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name of sf image list, "
+       "a URL, or a file",
        {},
        Type::kMany},
       {"-D,--diskspec",
@@ -267,6 +269,7 @@ Result<json> InstanceRequest(const Arguments& typed) {
 }
 
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
+  TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};
   if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone)) {
     const auto key = EnsureOwnKey();

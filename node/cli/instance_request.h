@@ -10,7 +10,8 @@ namespace sf::cli {
 Result<nlohmann::json> InstanceRequest(const Arguments& given);
 
 /// Unless CPUs and memory were given as words, adds the user's SSH key and the network `default` to
-/// such a body, if it has none. Makes the key at its first use.
+/// such a body, if it has none. Makes the key at its first use. In any case, uploads the images
+/// that are local files.
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, nlohmann::json& body);
 
 /// Only the fields for which there are arguments.

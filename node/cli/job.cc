@@ -98,7 +98,7 @@ Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree& sent
 
 std::vector<Parameter> JobParameters() {
   std::vector<Parameter> parameters = {
-      {"[image]", "a short name such as debian:13, a URL, or label:NAME"},
+      {"[image]", "a name of sf image list, a URL, or a file such as ./disk.qcow2"},
       {"[command]", "", {}, Type::kCommand},
       {"--in", "folder whose copy is the command's working folder"},
       {"--out", "relative path to copy back, also after a failure", {}, Type::kMany},

@@ -43,7 +43,8 @@ Example:
 /// The titles under which the help lists the verbs of a noun, in this order. The last one gets all
 /// others.
 constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
-    {"Daily", " list show create ssh console rebuild set take invite limit drain undrain delete "},
+    {"Daily",
+     " list show add create ssh console rebuild set take invite limit drain undrain delete "},
     {"Power", " poweron stop poweroff reboot pause unpause "},
     {"Network", " publish unpublish ports float defloat forward interfaces add-interface "},
     {"More", ""}};
@@ -137,8 +138,8 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
 }
 
 void AddNoun(CLI::App& app, const Noun& noun, CommandLine& line) {
-  CLI::App* const noun_app =
-      app.add_subcommand(std::string(noun.name), std::string(noun.help))->group("Objects");
+  CLI::App* const noun_app = app.add_subcommand(std::string(noun.name), std::string(noun.help))
+                                 ->group(noun.is_rare ? "How images are stored" : "Objects");
   noun_app->require_subcommand(1)->footer(
       fmt::format("More about a verb: sf help {} VERB", noun.name));
   std::set<std::string_view> added;
@@ -175,7 +176,9 @@ void AddAll(CLI::App& app, CommandLine& line) {
   app.add_flag("--pretty", line.pretty, "Print for people (the default)");
   app.add_flag("--uuid", line.uuids, "Show UUIDs in a terminal's tables as well");
   for (const Verb& command : Commands()) AddVerb(app, "sf", command, line)->group("Daily");
-  for (const Noun& noun : Nouns()) AddNoun(app, noun, line);
+  for (const Noun& noun : Nouns()) {
+    if (!noun.is_rare) AddNoun(app, noun, line);
+  }
   app.group("Settings");
   CLI::App* const login = app.add_subcommand(
       "login", "Ask for a key, try it, learn the other nodes, and keep all in ~/.shakenfist");
@@ -189,6 +192,9 @@ void AddAll(CLI::App& app, CommandLine& line) {
   app.add_subcommand("completion", "Print a script that completes words for a shell")
       ->add_option("shell", line.shell, "bash or zsh")
       ->required();
+  for (const Noun& noun : Nouns()) {
+    if (noun.is_rare) AddNoun(app, noun, line);
+  }
   app.footer(kFooter);  // At the end, because later subcommands inherit it.
 }
 

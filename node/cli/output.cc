@@ -83,6 +83,12 @@ std::string Cell(const json& object, const Column& column, Style style) {
   const json::json_pointer pointer{std::string(column.pointer)};
   const json value = object.contains(pointer) ? object.at(pointer) : json();
   switch (column.format) {
+    case Format::kBytes:
+      if (!value.is_number() || style == Style::kSimple) break;
+      return BytesInWords(value.get<double>());
+    case Format::kAge:
+      if (value.is_number() && style != Style::kSimple) return AgeInWords(value.get<double>());
+      [[fallthrough]];
     case Format::kTime:
       if (!value.is_number()) break;
       return Time(static_cast<std::time_t>(value.get<double>()), style.columns > 0);
@@ -228,6 +234,25 @@ std::string RenderLines(const json& answer) {
 }
 
 }  // namespace
+
+std::string BytesInWords(double bytes) {
+  constexpr double kStep = 1024;
+  if (bytes < kStep) return fmt::format("{:.0f} B", bytes);
+  const char* unit = "KMGT";
+  for (bytes /= kStep; bytes >= kStep && unit[1] != 0; bytes /= kStep) ++unit;
+  return fmt::format("{:.{}f} {}iB", bytes, bytes < 10 ? 1 : 0, *unit);
+}
+
+std::string AgeInWords(double moment) {
+  constexpr std::pair<std::time_t, const char*> kUnits[] = {
+      {24 * 3600, "day"}, {3600, "hour"}, {60, "minute"}, {1, "second"}};
+  const std::time_t age = std::time(nullptr) - static_cast<std::time_t>(moment);
+  for (const auto& [seconds, unit] : kUnits) {
+    if (age >= seconds)
+      return fmt::format("{} {}{}", age / seconds, unit, age >= 2 * seconds ? "s" : "");
+  }
+  return "0 seconds";
+}
 
 std::string Printable(std::string text) {
   std::replace_if(

@@ -14,6 +14,8 @@ enum class Format {
   kTime,       ///< seconds since 1970, shown in UTC; on a terminal, in its time zone
   kAddresses,  ///< of interfaces, with their floating ones: "10.0.0.20 (192.168.20.3)"
   kNodeState,  ///< on a terminal: "up, serves networks, drained"
+  kBytes,      ///< "1.1 GiB"; for scripts, the number
+  kAge,        ///< seconds since 1970, shown as "3 days"; for scripts, as kTime
   kActor,      ///< who caused an event
 };
 
@@ -68,6 +70,11 @@ struct Style {
 /// The output for `answer`. With kJson, it is exactly the server's text; on a terminal, indented.
 /// Control characters are replaced, except in raw text.
 std::string Render(const View& view, Style style, const std::string& answer);
+
+/// "1.1 GiB"
+std::string BytesInWords(double bytes);
+/// The time since `moment`, which is in seconds since 1970: "3 days".
+std::string AgeInWords(double moment);
 
 /// Replaces line ends and other control characters, which could move a terminal's cursor.
 std::string Printable(std::string text);

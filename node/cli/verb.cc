@@ -68,16 +68,20 @@ const std::vector<std::string>& All(const Arguments& arguments, std::string_view
 }
 
 const std::vector<Noun>& Nouns() {
-  static const std::vector<Noun> nouns = {InstanceNoun(),  GroupNoun(),     NetworkNoun(),
-                                          InterfaceNoun(), NamespaceNoun(), ArtifactNoun(),
-                                          BlobNoun(),      LabelNoun(),     NodeNoun()};
+  const auto rare = [](Noun noun) {
+    noun.is_rare = true;
+    return noun;
+  };
+  static const std::vector<Noun> nouns = {
+      InstanceNoun(),  ImageNoun(), GroupNoun(),          NetworkNoun(),    InterfaceNoun(),
+      NamespaceNoun(), NodeNoun(),  rare(ArtifactNoun()), rare(BlobNoun()), rare(LabelNoun())};
   return nouns;
 }
 
 const std::vector<Verb>& Commands() {
-  static const std::vector<Verb> commands = {RunCommand(),    SshCommand(),      CopyCommand(),
-                                             StatusCommand(), EventsCommand(),   ApplyCommand(),
-                                             ExportCommand(), InventoryCommand()};
+  static const std::vector<Verb> commands = {RunCommand(),   BuildCommand(),  SshCommand(),
+                                             CopyCommand(),  StatusCommand(), EventsCommand(),
+                                             ApplyCommand(), ExportCommand(), InventoryCommand()};
   return commands;
 }
 

@@ -106,10 +106,12 @@ struct Noun {
   std::string_view help;
   std::string_view list;  ///< the path that lists its objects, for completion; empty: none
   std::vector<Verb> verbs;
+  bool is_rare = false;  ///< The help lists it at the end.
 };
 
 Noun InstanceNoun();
 Noun GroupNoun();
+Noun ImageNoun();
 Noun NetworkNoun();
 Noun InterfaceNoun();
 Noun NamespaceNoun();
@@ -121,6 +123,7 @@ const std::vector<Noun>& Nouns();
 /// The verbs without a noun, such as `sf run`.
 const std::vector<Verb>& Commands();
 Verb RunCommand();
+Verb BuildCommand();
 Verb SshCommand();
 Verb CopyCommand();
 Verb StatusCommand();

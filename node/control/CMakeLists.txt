@@ -8,6 +8,7 @@ sf_library(sf_control
   dry_run.cc
   group_members.cc
   groups.cc
+  image_names.cc
   instance_change.cc
   instance_create.cc
   instance_request.cc

@@ -6,6 +6,7 @@
 #include "images/image_ref.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/control/image_names.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -49,19 +50,36 @@ Result<Blob> FindBase(store::Store& store, const Caller& caller, const images::S
 }
 
 /// A label without a namespace is looked up in that of the caller, of the instance, and of system.
-/// Everybody may use a label of system whose blob is shared.
-Result<Blob> FindBaseFor(store::Store& store, const Caller& caller, const NamespaceId& owner,
+/// Everybody may use a label of system that the list of images has.
+Result<Blob> FindBaseFor(Context& context, const Caller& caller, const NamespaceId& owner,
                          images::StoredImage image) {
-  auto blob = FindBase(store, caller, image);
+  auto blob = FindBase(context.store, caller, image);
   if (blob || blob.error().code != Code::kNotFound || image.kind != Kind::kLabel) return blob;
-  const bool bare = image.namespace_name.empty();
-  if (!bare && image.namespace_name != kSystemNamespace.value) return blob;
-  for (const NamespaceId& other : {bare ? owner : kSystemNamespace, kSystemNamespace}) {
-    image.namespace_name = other.value;
-    const auto theirs = FindBase(store, {other}, image);
-    if (theirs && FindBlob(store.blobs, caller, theirs->uuid.value)) return theirs;
+  if (image.namespace_name.empty()) {
+    image.namespace_name = owner.value;
+    if (auto owners = FindBase(context.store, caller, image)) return owners;
+  } else if (image.namespace_name != kSystemNamespace.value) {
+    return blob;
   }
-  return blob;
+  const auto shared = FindImageByName(
+      context, caller.name_space, fmt::format("sf://label/{}/{}", kSystemNamespace, image.name));
+  if (!shared)
+    return shared.error().code == Code::kNotFound ? blob : tl::unexpected(shared.error());
+  return TRY(FindBlob(context.store.blobs, caller, shared->blob_uuid.value_or(""))).blob;
+}
+
+/// A bare name means what the list of the instance's namespace says, or else that of the caller.
+Result<Blob> FindNamedBase(Context& context, const Caller& caller, const NamespaceId& owner,
+                           const std::string& name) {
+  auto image = FindImageByName(context, owner, name);
+  if (!image && image.error().code == Code::kNotFound && caller.name_space != owner) {
+    if (auto callers = FindImageByName(context, caller.name_space, name))
+      image = std::move(callers);
+  }
+  // The API has always answered an unknown word with 400.
+  if (!image && image.error().code == Code::kNotFound) image.error().code = Code::kInvalid;
+  if (!image) return tl::unexpected(image.error());
+  return TRY(FindBlob(context.store.blobs, caller, image->blob_uuid.value_or(""))).blob;
 }
 
 /// For a disk without a size: that of the last image from its URL. 0 if that is unknown; the node
@@ -146,11 +164,12 @@ Result<std::optional<Blob>> FindImage(Context& context, const Caller& caller,
                                       InstanceDisk& disk) {
   const auto ref = TRY(images::ParseImageRef(wanted.base.value_or("")));
   if (const auto* const image = std::get_if<images::StoredImage>(&ref)) {
-    return TRY(FindBaseFor(context.store, caller, spec.name_space, *image));
+    return TRY(FindBaseFor(context, caller, spec.name_space, *image));
   }
   if (std::holds_alternative<images::ShortName>(ref)) {
-    const auto url = images::ParseImageUrl(*wanted.base, context.short_names);
-    if (!url) return Fail(Code::kInvalid, "{}", url.error().message);
+    const std::string name = wanted.base.value_or("");
+    const auto url = images::ParseImageUrl(name, context.short_names);
+    if (!url) return TRY(FindNamedBase(context, caller, spec.name_space, name));
     disk.url = ToString(*url);
   }
   return std::nullopt;

@@ -8,7 +8,7 @@
 
 namespace sf::control {
 
-/// Finds the images for the disks of `wanted`: those of short names, sf://... and label:NAME. Also
+/// Finds the images for the disks of `wanted`: those of bare names, sf://... and label:NAME. Also
 /// checks its nvram_template. kNotFound names what does not exist or is hidden from `caller`.
 ///
 /// A disk that names its image with the same words as in `predecessor` gets the same bytes, as

@@ -13,6 +13,7 @@
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/group_members.h"
+#include "node/control/image_names.h"
 #include "node/control/instance_request.h"
 #include "node/control/metadata.h"
 #include "node/control/networks.h"
@@ -290,7 +291,7 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
 }  // namespace
 
 Result<Group> CreateGroup(Context& context, const Request& request) {
-  const auto asked = TRY(ReadRequest<GroupCreate>(request.body));
+  auto asked = TRY(ReadRequest<GroupCreate>(request.body));
   TRY(CheckInstanceName(asked.name, "name"));  // Its members are called after it.
   Group group;
   group.uuid = GroupId(MakeUuid());
@@ -301,6 +302,7 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
     return InField("namespace",
                    Fail(Code::kNotFound, "namespace {:.63} not found", group.name_space));
   }
+  TRY(UseFullImageNames(context, group.name_space, asked.instance));
   TRY(ReadWholeGroup(asked, group));
   const Instance member = TRY(CheckGroup(group, request.body));
 
@@ -318,14 +320,17 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
 
 Result<Group> EditGroup(Context& context, const Request& request, const Group& group,
                         GroupEdit edit) {
+  json body = request.body;
+  if (edit == GroupEdit::kSet && body.contains("instance"))
+    TRY(UseFullImageNames(context, group.name_space, body["instance"]));
   Group preview = group;
-  TRY(ApplyEdit(edit, request.body, preview));
+  TRY(ApplyEdit(edit, body, preview));
   const bool sets_request =
       edit == GroupEdit::kSet && Fields(request.body).Any("instance") != nullptr;
   const bool keeps_request = edit == GroupEdit::kSet && !sets_request;
   RowChange row{.edit = {}, .renews_stale_members = sets_request};
   row.edit = [&](Group& present) -> Result<void> {
-    TRY(ApplyEdit(edit, request.body, present));
+    TRY(ApplyEdit(edit, body, present));
     if (keeps_request || edit == GroupEdit::kRoll || present.wanted == preview.wanted) return {};
     return Fail(Code::kNotReady, "group {} was changed at the same time; try again", present.name);
   };
@@ -344,8 +349,8 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
 }
 
 Result<ChangeView> ChangeGroup(Context& context, const Request& request, const Group& group) {
-  const auto asked =
-      TRY(ReadRequest<GroupCreate>(TRY(InNamespace(request.body, group.name_space))));
+  auto asked = TRY(ReadRequest<GroupCreate>(TRY(InNamespace(request.body, group.name_space))));
+  TRY(UseFullImageNames(context, group.name_space, asked.instance, group.wanted));
   Group wanted = group;
   if (group.ready_by == "owner") {  // Only a health check that the cluster has chosen is kept.
     wanted.ready = kReadyWhenCreated;

@@ -252,11 +252,20 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   wanted.spec.lifetime_s = LifetimeOf(instance);
   // A label without a namespace is the owner's, unless only the caller has one of that name.
   Caller reader{instance.spec.name_space};
-  if (const auto found = ResolveBases(context, reader, wanted);
-      !found && found.error().code == Code::kNotFound)
-    reader = request.caller;
+  const auto finds = [&](const Caller& who) {
+    const auto found = ResolveBases(context, who, wanted);
+    return found || (found.error().code != Code::kNotFound && found.error().code != Code::kInvalid);
+  };
+  if (!finds(reader)) reader = request.caller;
+  // Somebody else may have made the instance from an image that its owner cannot see.
+  const bool has_lost_name = Fields(request.body).Any("image") == nullptr && !finds(reader);
   if (instance.state != InstanceState::kError) TRY(CheckIsCreated(instance));
-  TRY(FindUsableImages(context, reader, wanted, nullptr));
+  TRY(FindUsableImages(context, reader, wanted, has_lost_name ? &instance : nullptr));
+  if (has_lost_name) {
+    request.warnings.push_back(
+        fmt::format("{} gets the same image as before, because that image's name is not found",
+                    instance.spec.name));
+  }
 
   RebuiltInstance rebuilt;
   rebuilt.change = {.verdict = ChangeVerdict::kReplace,

@@ -22,7 +22,7 @@ export function createGroup(say) {
 }
 
 async function create(say, title, more, kind, send) {
-  const [networks, artifacts, instances, names] = await Promise.all(["/networks", "/artifacts", "/instances", "/images"].map(
+  const [networks, instances, known] = await Promise.all(["/networks", "/instances", "/images?all=true"].map(
     (list) => get(list).catch((error) => {
       say(error.message);
       return [];
@@ -31,7 +31,9 @@ async function create(say, title, more, kind, send) {
   const spaces = session.isAdmin ? await get("/auth/namespaces").catch(() => []) : [];
   const keys = [...new Set(instances.filter((one) => one.namespace === session.namespace)
     .map((one) => one.ssh_key?.trim()).filter(Boolean))];
-  const images = [...imagesOf(artifacts), ...names.map(({ name, url }) => [name, url])];
+  // The first one is the default, so stored images come before short names.
+  const isShort = (image) => Number(image.kind === "short_name");
+  const images = known.sort((one, other) => isShort(one) - isShort(other)).map(({ name, origin }) => [name, origin]);
   let made = null;
   const done = await ask(title, [...more, ...fieldsFor(usable, images, keys, spaces)], "Create", async (form) => {
     made = await send(form);
@@ -39,16 +41,6 @@ async function create(say, title, more, kind, send) {
   if (!done) return;
   say(`${made.name} is being created`);
   location.hash = `#${path(kind, made.uuid)}`;
-}
-
-/** The images for disks, as pairs [base, description]. */
-function imagesOf(artifacts) {
-  return artifacts.filter((one) => one.state === "created" && one.artifact_type !== "other").map((one) => {
-    const own = one.source_url.split(`sf://label/${session.namespace}/`)[1];
-    if (own) return [`label:${own}`, "label"];
-    if (one.artifact_type === "snapshot") return [`sf://snapshot/${one.uuid}`, `snapshot of ${one.source_url}`];
-    return [one.source_url, one.artifact_type];
-  });
 }
 
 /** The networks of a namespace. The first one is chosen. If there is none, the node makes the network "default". */
@@ -90,7 +82,7 @@ function fieldsFor(networks, images, keys, spaces) {
 
 function diskFields(index, size, image) {
   const fields = h("div", { class: "row disk" },
-    field("Image", `base-${index}`, { autocomplete: "off", list: "images", value: image, placeholder: "a URL, label:…, or none" }),
+    field("Image", `base-${index}`, { autocomplete: "off", list: "images", value: image, placeholder: "a name, a URL, or none" }),
     field("Size, GB", `size-${index}`, { type: "number", min: 1, value: size, placeholder: "the image and 8 more" }),
     index > 0 && button("Remove", () => fields.remove(), { class: "quiet", "aria-label": `Remove disk ${index + 1}` }));
   return fields;

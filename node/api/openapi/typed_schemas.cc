@@ -10,6 +10,7 @@
 #include "node/types/change.h"
 #include "node/types/codec.h"
 #include "node/types/group.h"
+#include "node/types/image.h"
 #include "node/types/instance_view.h"
 #include "node/types/network.h"
 
@@ -113,6 +114,7 @@ void AddTypedSchemas(ordered_json& schemas) {
   AddSchema<NetworkView>(schemas, Direction::kAnswer);
   AddSchema<GroupMemberView>(schemas, Direction::kAnswer);
   AddSchema<GroupView>(schemas, Direction::kAnswer);
+  AddSchema<ImageView>(schemas, Direction::kAnswer);
   AddSchema<Difference>(schemas, Direction::kAnswer);
   AddSchema<ChangeView>(schemas, Direction::kAnswer);
   AddSchema<StepOutcome>(schemas, Direction::kAnswer);

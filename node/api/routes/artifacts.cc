@@ -34,13 +34,6 @@ Answer List(Context& api, const Call& call) {
   return Json(ViewAll(TRY(api.store.artifacts.List(filter))));
 }
 
-Answer ListShortNames(Context& api, const Call&) {
-  json list = json::array();
-  for (const auto& [name, image] : api.control.short_names)
-    list.push_back({{"name", name}, {"url", WithoutQueries(ToString(image))}});
-  return Json(list);
-}
-
 Answer Cache(Context& api, const Call& call) {
   const Fields fields(call.body);
   const std::string url = TRY(fields.Required("url"));
@@ -161,7 +154,6 @@ Answer AnswerWith(Context& api, const Call& call, const ArtifactId& id) {
 }
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/images", ListShortNames});
   table.push_back({"GET", "/artifacts", List});
   table.push_back({"POST", "/artifacts", Cache});
   table.push_back({"DELETE", "/artifacts", DeleteAll});

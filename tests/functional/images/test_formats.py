@@ -22,6 +22,7 @@ RECIPES = {
     "outside.tar": "tar -cPf $1 --transform s,^,../../../, disk.raw",
     "vhd.zip": "zip -q1 $1 notes dynamic.vhd",
     "disk.ova": "echo '<Envelope/>' >disk.ovf; tar --format=ustar -cf $1 disk.ovf stream.vmdk",
+    "packed-disk.ova": "gzip -1 <stream.vmdk >disk1.vmdk.gz; tar --format=ustar -cf $1 disk.ovf disk1.vmdk.gz",
     "libvirt.box": "echo {} >metadata.json; tar -I 'gzip -1' -cf $1 ./metadata.json ./box.img",
     "installer.iso": "cp /usr/lib/ISOLINUX/isolinux.bin /usr/lib/syslinux/modules/bios/ldlinux.c32 cd;"
                      "genisoimage -quiet -R -o $1 -b isolinux.bin -no-emul-boot -boot-load-size 4 -boot-info-table cd",
@@ -91,6 +92,9 @@ class Formats(SfTest):
         yield "child.vhdx", patched(files["disk.vhdx"], metadata + parameters + 4, b"\2"), "refers to a parent"
         yield "two.tar", self.make("two.tar", "tar -cf $1 box.img stream.vmdk"), "2 disks: box.img, stream.vmdk"
         yield "link.tar", self.make("link.tar", "ln -s disk.raw link; tar -cf $1 link notes"), "only: link, notes"
+        yield "locked.zip", self.make("locked.zip", "zip -q1 -P secret $1 stream.vmdk"), "has a password"
+        deflate64 = patched(self.make("windows.zip", "zip -q1 $1 dynamic.vhd"), 8, b"\x09")
+        yield "windows.zip", deflate64, "the Deflate64 of Windows"
         yield "many.tar", self.make("many.tar", "yes notes | head -1001 | tar -cf $1 -T -"), "more than 1000 entries"
 
     def test_a_bad_file_is_refused_with_its_cause(self):
@@ -119,6 +123,6 @@ class Formats(SfTest):
         self.client.delete(made["uuid"])
         self.assertEqual(["debian:13", "cirros"], [disk["base"] for disk in made["disk_spec"]])
         self.assertEqual(self.empty, self.client.call("POST", "/artifacts", {"url": "cirros"})["source_url"])
-        self.assertIn("names cirros, debian:13", self.fails(1, "instance", "create", "x", "1", "128", "-d", "deb"))
+        self.assertIn("near names are debian:13", self.fails(1, "instance", "create", "x", "1", "128", "-d", "deb"))
         for typed, offered in ((["8@d"], "8@debian:13"), (["8", "@", "d"], "@debian:13"), (["debian", ":"], "13")):
             self.assertEqual(f"{offered}\n", self.sf("complete", "--", "instance", "create", "-d", *typed))

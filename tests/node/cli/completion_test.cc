@@ -17,7 +17,7 @@ Words After(const Words& words) {
 }
 
 TEST_CASE("Completion: offers nouns, then verbs, then flags") {
-  CHECK(After({"i"}) == Words{"instance", "interface", "inventory"});
+  CHECK(After({"i"}) == Words{"image", "instance", "interface", "inventory"});
   CHECK(After({"comp"}) == Words{"completion"});
   CHECK(After({"--json", "network", "de"}) ==
         Words{"delete", "delete-all", "delete-dns", "delete-metadata", "delete-routed"});

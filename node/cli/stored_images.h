@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+
+#include "node/cli/api_client.h"
+#include "node/types/image.h"
+
+// What `sf image`, `sf build` and the verbs with disks do with artifacts and labels.
+namespace sf::cli {
+
+/// The image that `name` means, as the API shows it. kNotFound lists near names.
+Result<nlohmann::json> AskImage(ApiClient& client, const std::string& name);
+
+/// Whether `word` is a number with at most three letters. As a disk, it is a size, or a wrong one.
+bool LooksLikeSize(std::string_view word);
+
+/// kInvalid if `name` would mean something else than an image of one's own where it is typed.
+Result<void> CheckImageName(ApiClient& client, const std::string& name);
+
+/// Has the cluster fetch or check the file at a URL or short name. Returns its artifact.
+Result<nlohmann::json> FetchImage(ApiClient& client, const std::string& url);
+
+/// Makes `name` mean `blob`. The blob gets `metadata` first, so a name never lacks its origin.
+Result<void> NameBlob(ApiClient& client, const std::string& name, const std::string& blob,
+                      const nlohmann::json& metadata);
+
+/// Deletes an artifact that was only a step on the way to a name. A failure is a warning.
+void DeleteInterimArtifact(ApiClient& client, const std::string& uuid);
+
+/// Replaces each local file among the images of `body`, a request for an instance, by its upload.
+/// A word with a slash that is no URL is a file. The name of the upload has the file's digest, so
+/// the same bytes are sent only once.
+Result<void> UploadLocalImages(ApiClient& client, nlohmann::json& body);
+
+}  // namespace sf::cli

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/image_names.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <variant>
+
+#include "node/base/json_text.h"
+#include "node/base/text.h"
+#include "node/base/typed_value.h"
+
+namespace sf::control {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::string_view kLabelPrefix = "label:";
+
+/// An image, and the blobs of all its versions.
+struct NamedImage {
+  ImageView view;
+  std::set<BlobId> blobs = {};
+};
+
+bool IsBareName(const std::string& text) {
+  const auto ref = images::ParseImageRef(text);
+  return ref && std::holds_alternative<images::ShortName>(*ref);
+}
+
+std::string LastPartOf(const std::string& url) { return url.substr(url.rfind('/') + 1); }
+
+std::optional<ImageKind> KindOf(const Artifact& artifact) {
+  if (artifact.versions.empty()) return std::nullopt;
+  const bool is_disk = artifact.versions.back().blob.virtual_size > 0;
+  if (artifact.type == "label") return ImageKind::kLabel;
+  if (artifact.type == "snapshot" && is_disk) return ImageKind::kSnapshot;
+  if (artifact.type != "image") return std::nullopt;
+  // The size of a packed upload is not known before a disk is made from it.
+  if (artifact.source_url.starts_with(fmt::format("sf://upload/{}/", artifact.name_space)))
+    return ImageKind::kUpload;
+  return is_disk && artifact.source_url.starts_with("http") ? std::optional(ImageKind::kUrl)
+                                                            : std::nullopt;
+}
+
+void AddArtifact(NamedImage& image, const Artifact& artifact) {
+  const Blob& blob = artifact.versions.back().blob;
+  image.view.name_space = artifact.name_space.value;
+  image.view.shared = artifact.shared;
+  image.view.artifact_uuid = artifact.uuid.value;
+  image.view.blob_uuid = blob.uuid.value;
+  image.view.size = blob.size;
+  if (blob.virtual_size > 0) image.view.disk_size = blob.virtual_size;
+  for (const ArtifactVersion& version : artifact.versions) image.blobs.insert(version.blob.uuid);
+}
+
+/// The artifacts that `name_space` may use, in the order in which they get bare names.
+Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceId& name_space) {
+  auto artifacts =
+      TRY(context.store.artifacts.List({.visible_to = {name_space, kSystemNamespace}}));
+  std::set<BlobId> shared;
+  for (const Artifact& artifact : artifacts) {
+    for (const ArtifactVersion& version : artifact.versions) {
+      if (artifact.shared) shared.insert(version.blob.uuid);
+    }
+  }
+  std::erase_if(artifacts, [](const Artifact& one) { return !KindOf(one); });
+  for (Artifact& one : artifacts) {
+    if (one.type == "label" && one.name_space == kSystemNamespace)
+      one.shared = one.shared || shared.contains(one.versions.back().blob.uuid);
+  }
+  std::erase_if(artifacts,
+                [&](const Artifact& one) { return one.name_space != name_space && !one.shared; });
+  std::ranges::sort(artifacts, {}, [&](const Artifact& one) {
+    return std::tuple(one.name_space != name_space, KindOf(one), one.source_url);
+  });
+  return artifacts;
+}
+
+Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& name_space) {
+  std::vector<NamedImage> named;
+  std::multimap<std::string, std::size_t> short_names_by_url;
+  for (const auto& [name, image] : context.short_names) {
+    short_names_by_url.emplace(ToString(image), named.size());
+    ImageView& view = named.emplace_back().view;
+    view.name = name;
+    view.origin = view.url = WithoutQueries(ToString(image));
+  }
+  std::set<std::string> taken;
+  for (const Artifact& artifact : TRY(UsableArtifacts(context, name_space))) {
+    const auto [first, end] = short_names_by_url.equal_range(artifact.source_url);
+    for (auto one = first; one != end; ++one) {
+      if (!named[one->second].view.artifact_uuid) AddArtifact(named[one->second], artifact);
+    }
+    if (first != end || !taken.insert(artifact.source_url).second) continue;
+
+    NamedImage& image = named.emplace_back();
+    AddArtifact(image, artifact);
+    ImageView& view = image.view;
+    view.kind = KindOf(artifact).value_or(ImageKind::kUrl);
+    view.origin = ToString(view.kind);
+    view.name = view.url = view.kind == ImageKind::kSnapshot
+                               ? "sf://snapshot/" + artifact.uuid.value
+                               : artifact.source_url;
+    const std::string bare = LastPartOf(view.url);
+    const bool has_name = view.kind == ImageKind::kLabel || view.kind == ImageKind::kUpload;
+    if (has_name && IsBareName(bare) && !context.short_names.contains(Lowered(bare)) &&
+        taken.insert(bare).second)
+      view.name = bare;
+  }
+  return named;
+}
+
+/// Whether `base`, as the request of a group in `owner` has it, means `image`.
+bool Means(const std::string& base, const NamespaceId& owner, const ImageView& image) {
+  if (image.kind == ImageKind::kShortName && Lowered(base) == image.name) return true;
+  if (base == image.url || base == "sf://artifact/" + image.artifact_uuid.value_or("")) return true;
+  return image.kind == ImageKind::kLabel && base.starts_with(kLabelPrefix) &&
+         base.substr(kLabelPrefix.size()) == LastPartOf(image.url) &&
+         (image.name_space == owner.value || image.shared);
+}
+
+/// Administrators also see who uses their shared images in other namespaces.
+void AddUsers(NamedImage& image, const store::Picture& rows, const NamespaceId& reader) {
+  ImageView& view = image.view;
+  const auto add = [&](std::vector<std::string>& users, const NamespaceId& owner,
+                       const std::string& name) {
+    if (owner == reader) users.push_back(name);
+    if (owner != reader && reader == kSystemNamespace && view.kind != ImageKind::kShortName)
+      users.push_back(fmt::format("{}/{}", owner, name));
+  };
+  for (const auto& [id, instance] : rows.instances) {
+    const auto is_from_it = [&image](const InstanceDisk& disk) {
+      return image.blobs.contains(disk.blob);
+    };
+    if (!IsEnding(instance->state) && std::ranges::any_of(instance->disks, is_from_it))
+      add(view.instances, instance->spec.name_space, instance->spec.name);
+  }
+  for (const Group& group : rows.groups) {
+    const auto names_it = [&](const json& disk) {
+      return Means(TextAt(disk, "base"), group.name_space, view);
+    };
+    const json disks = group.wanted.value("disk", json::array());
+    if (std::ranges::any_of(disks, names_it)) add(view.groups, group.name_space, group.name);
+  }
+  std::ranges::sort(view.instances);
+  std::ranges::sort(view.groups);
+}
+
+/// The bare names that are most like `text`, or the first ones if none is.
+std::string NearNames(const std::vector<ImageView>& images, const std::string& text) {
+  constexpr std::size_t kMostMistakes = 2;
+  constexpr std::size_t kMostNames = 10;
+  const std::string typed = Lowered(text);
+  std::vector<std::string> all;
+  std::vector<std::string> near;
+  for (const ImageView& image : images) {
+    if (!IsBareName(image.name)) continue;
+    all.push_back(image.name);
+    const std::string name = Lowered(image.name);
+    const std::string_view family = std::string_view(name).substr(0, name.find(':'));
+    if (name.starts_with(typed) || typed.starts_with(family) ||
+        EditDistance(typed, name) <= kMostMistakes || EditDistance(typed, family) <= kMostMistakes)
+      near.push_back(image.name);
+  }
+  std::vector<std::string>& shown = near.empty() ? all : near;
+  const char* const more = shown.size() > kMostNames ? " and more" : "";
+  shown.resize(std::min(shown.size(), kMostNames));
+  if (shown.empty()) return "";
+  return fmt::format("; {} {}{}", near.empty() ? "there are" : "near names are",
+                     fmt::join(shown, ", "), more);
+}
+
+std::vector<ImageView> ViewsOf(std::vector<NamedImage> named) {
+  std::vector<ImageView> views;
+  views.reserve(named.size());
+  for (NamedImage& image : named) views.push_back(std::move(image.view));
+  return views;
+}
+
+Result<void> UseFullName(Context& context, const NamespaceId& name_space, json& base,
+                         const json& former) {
+  if (!base.is_string()) return {};
+  const std::string text = base;
+  if (!IsBareName(text) || context.short_names.contains(Lowered(text))) return {};
+  for (const json& disk : former.is_object() ? former.value("disk", json()) : json()) {
+    const std::string full = TextAt(disk, "base");
+    if (!full.starts_with("sf://") || LastPartOf(full) != text) continue;
+    base = full;
+    return {};
+  }
+  const auto image = FindImageByName(context, name_space, text);
+  if (!image && image.error().code != Code::kNotFound) return tl::unexpected(image.error());
+  if (image) base = image->url;
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space) {
+  std::vector<NamedImage> named = TRY(NameImages(context, name_space));
+  std::map<std::string, StoredBlob> blobs;
+  for (StoredBlob& stored : TRY(context.store.blobs.List(
+           {.of = {name_space}, .or_shared = true, .reader = name_space}))) {
+    std::string uuid = stored.blob.uuid.value;
+    blobs.emplace(std::move(uuid), std::move(stored));
+  }
+  const auto rows = TRY(context.rows.Since(std::chrono::steady_clock::now()));
+  for (NamedImage& image : named) {
+    AddUsers(image, *rows, name_space);
+    const auto found = blobs.find(image.view.blob_uuid.value_or(""));
+    if (found == blobs.end()) continue;
+    image.view.created_at = found->second.blob.fetched_at;
+    const std::string origin = TextAt(found->second.metadata, kOriginKey);
+    if (!origin.empty() && image.view.kind == ImageKind::kLabel) image.view.origin = origin;
+  }
+  return ViewsOf(std::move(named));
+}
+
+Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::string& text) {
+  for (const ImageView& image : images) {
+    const NamespaceId owner(image.name_space.value_or(""));
+    if (image.name == text || Means(text, owner, image)) return image;
+  }
+  return Fail(Code::kNotFound, "there is no image called '{:.200}'{}", text,
+              NearNames(images, text.substr(0, 200)));
+}
+
+Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
+                                  const std::string& text) {
+  return FindImageIn(ViewsOf(TRY(NameImages(context, name_space))), text);
+}
+
+Result<void> UseFullImageNames(Context& context, const NamespaceId& name_space, json& member,
+                               const json& former) {
+  if (!member.is_object()) return {};
+  if (member.contains("image")) TRY(UseFullName(context, name_space, member["image"], former));
+  if (!member.contains("disk") || !member["disk"].is_array()) return {};
+  for (json& disk : member["disk"]) {
+    if (disk.is_object() && disk.contains("base"))
+      TRY(UseFullName(context, name_space, disk["base"], former));
+  }
+  return {};
+}
+
+}  // namespace sf::control

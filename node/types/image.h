@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+
+namespace sf {
+
+/// The key in a blob's metadata that says where the image came from.
+inline constexpr const char* kOriginKey = "origin";
+
+enum class ImageKind : std::uint8_t { kShortName, kLabel, kUpload, kSnapshot, kUrl };
+
+constexpr auto NamesOf(ImageKind /*any*/) {
+  return std::to_array<Named<ImageKind>>({{ImageKind::kShortName, "short_name"},
+                                          {ImageKind::kLabel, "label"},
+                                          {ImageKind::kUpload, "upload"},
+                                          {ImageKind::kSnapshot, "snapshot"},
+                                          {ImageKind::kUrl, "url"}});
+}
+
+/// Something that a disk can be made from. It is no object of its own, but a short name or an
+/// artifact.
+struct ImageView {
+  static constexpr std::string_view kSchema = "Image";
+
+  std::string name;
+  std::string url;
+  ImageKind kind = ImageKind::kShortName;
+  std::string origin;
+  std::optional<std::string> name_space;
+  bool shared = false;
+  std::optional<std::string> artifact_uuid;
+  std::optional<std::string> blob_uuid;
+  std::optional<std::int64_t> size;
+  std::optional<std::int64_t> disk_size;
+  std::optional<double> created_at;
+  std::vector<std::string> instances;
+  std::vector<std::string> groups;
+};
+
+void ListApiFields(ImageView& image, auto field) {
+  field("name", image.name, {.about = "The shortest text that means it as the base of a disk"});
+  field("url", image.url, {.about = "Its full name, or the URL of a short name"});
+  field("kind", image.kind, {});
+  field("origin", image.origin, {.about = "Where it came from, for people"});
+  field("namespace", image.name_space, {.about = "That of its artifact"});
+  field("shared", image.shared, {.about = "Whether all namespaces may use it"});
+  field("artifact_uuid", image.artifact_uuid,
+        {.about = "Null for a short name that is not cached"});
+  field("blob_uuid", image.blob_uuid, {.about = "Its newest version"});
+  field("size", image.size, {.about = "Of its file, in bytes"});
+  field("disk_size", image.disk_size, {.about = "As a guest sees it, in bytes"});
+  field("created_at", image.created_at,
+        {.about = "When the cluster got it, in seconds since the epoch"});
+  field("instances", image.instances,
+        {.about = "The names of those with a disk from any of its versions"});
+  field("groups", image.groups, {.about = "The names of those that need it for new members"});
+}
+
+}  // namespace sf

@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf build, with the tiny guest, of which only /boot is on the disk. The slow case runs the manual's commands with
+Debian."""
+import json
+import signal
+import subprocess
+
+from support import manual
+from support.case import guest
+from support.cluster import SF, slow, wait_for
+from support.debian_case import DebianTest
+from support.run_case import FAILED, RunTest
+
+BUILD = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "-e", "TOKEN", "sh", "install.sh")
+
+
+class Build(RunTest):
+    def build(self, *words, token="secret-1"):
+        process = subprocess.Popen([SF, *words], env=self.environment(TOKEN=token), cwd=self.here, text=True,
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def outcome(self, *words, **options):
+        process = self.build(*words, **options)
+        said = process.communicate(timeout=600)[0]
+        return process.returncode, said
+
+    def image(self):
+        return json.loads(self.sf("--json", "image", "show", "ci"))
+
+    def starts_a_machine(self, *words, **options):
+        """Ends the build as soon as that is known."""
+        process = self.build(BUILD[0], "--name", "probe", *(words or BUILD)[1:], **options)
+        wait_for(lambda: process.poll() is not None or self.named("probe"), 60, "the build has decided")
+        has_started = process.poll() is None
+        process.send_signal(signal.SIGTERM)
+        self.assertEqual(-signal.SIGTERM if has_started else 0, process.wait(60))
+        self.wait_gone("probe")
+        return has_started
+
+    def test_a_build_its_repeats_and_its_failures(self):
+        (self.here / "disk.qcow2").write_bytes(guest("tiny"))
+        self.sf("image", "add", "mine", str(self.here / "disk.qcow2"))
+        (self.here / "setup").mkdir()
+        script = self.here / "setup/install.sh"
+        script.write_text("echo ${#TOKEN} >/boot/installed")
+        status, said = self.outcome(*BUILD)
+        self.assertRegex(f"{status} {said}", r"\A0 ci is built; it has \d+ MiB\n\Z")
+        built = self.image()
+        self.assertEqual("built from mine", built["origin"])
+        self.assertEqual((0, b"8\n", ""), self.job("ci", "--memory", "128", "cat", "/boot/installed"))
+        self.sf("image", "download", "ci", str(self.here / "result"))
+        self.assertNotIn(b"secret-1", (self.here / "result").read_bytes())
+
+        script.touch()
+        self.assertRegex(self.outcome(*BUILD)[1], r"\Aci is unchanged; it was built \d+ \w+ ago")
+        self.assertFalse(self.starts_a_machine())
+        self.assertTrue(self.starts_a_machine(token="secret-2"))
+        self.assertTrue(self.starts_a_machine(*BUILD, "more"))
+        self.assertTrue(self.starts_a_machine("build", "--fresh", *BUILD[1:]))
+        self.assertTrue(self.starts_a_machine("build", "--cpus", "2", *BUILD[1:]))
+        self.sf("image", "add", "mine", self.empty)
+        self.assertTrue(self.starts_a_machine())
+        self.sf("image", "add", "mine", str(self.here / "disk.qcow2"))
+        self.assertFalse(self.starts_a_machine())
+
+        script.write_text("exit 7")
+        self.assertEqual((7, "sf: the command has ended with 7, so ci stays as it was\n"), self.outcome(*BUILD))
+        self.assertEqual(built["blob_uuid"], self.image()["blob_uuid"])
+        wait_for(lambda: not self.client.call("GET", "/instances"), 30, "no machine is left")
+        self.assertEqual(["label"] * 2, [one["artifact_type"] for one in self.client.call("GET", "/artifacts")
+                                         if one["namespace"] == self.client.namespace])
+        self.assertEqual(FAILED, self.outcome("build", "cirros", "mine", "true")[0])
+
+
+@slow
+class WithDebian(DebianTest):
+    def test_the_manual_makes_an_image_without_the_identity_of_its_builder(self):
+        identity = "cat /etc/machine-id /etc/ssh/ssh_host_ed25519_key.pub"
+        (self.folder / "owner/setup").mkdir(parents=True)
+        (self.folder / "owner/disk.qcow2").write_bytes(guest("debian13"))
+        (self.folder / "owner/setup/install.sh").write_text(f"""sudo tee /usr/local/bin/make >/dev/null <<'END'
+#!/bin/sh
+{identity} | cut -d' ' -f2 | grep -cFf - /srv/builder
+cut -d' ' -f2 /srv/builder | grep -cFf - ~/.ssh/authorized_keys
+ls
+END
+sudo chmod +x /usr/local/bin/make; {identity} ~/.ssh/authorized_keys | sudo tee /srv/builder >/dev/null""")
+        add, build, run, listing = manual.examples("Images by name")[0].splitlines()
+        self.assertIn("ci is built", self.shell(f"{add}\n{build.replace('debian:13', 'mine')}"))
+        self.assertIn("ci is unchanged", self.shell(build.replace("debian:13", "mine")))
+        (self.folder / "config").write_text("#!/bin/sh\ntouch ~debian/user-data-has-run\n")
+        self.assertEqual("0\n0\nMakefile\n", self.shell(
+            f"touch Makefile; {run.replace(' -- ', ' -u ../config --name job --keep -- ')} 2>/dev/null", home="runner"))
+        self.shell("sf ssh job test -e user-data-has-run", home="runner")
+        self.assertRegex(self.shell(listing), r"(?m)^ci .* instance job +built from mine$")

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf image, and what a bare name means. No case needs a guest that boots."""
+
+import json
+import pathlib
+import subprocess
+import tempfile
+
+from support import disk_images
+from support.cluster import SF, wait_for
+from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
+
+
+class ImageNames(SfTest):
+    def setUp(self):
+        self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.client = self.new_namespace()
+        self.files = 0
+
+    def file(self, name="disk.qcow2"):
+        """A disk image that no other test has."""
+        self.files += 1
+        path = self.here / name
+        path.write_bytes(disk_images.qcow2() + f"{self.client.namespace} {self.files}".encode())
+        return str(path)
+
+    def listed(self, client=None):
+        return {one["name"]: one for one in json.loads(self.sf("--json", "image", "list", client=client))}
+
+    def as_system(self, *words):
+        return self.sf(*words, client=self.admin)
+
+    def blob_of_disk(self, name):
+        """The blob that the API makes a disk of this name from."""
+        made = self.client.call("POST", "/instances", {"name": "box", "image": name, "memory": 64, "network": []})
+        self.client.delete(made["uuid"])
+        return made["disks"][0]["blob_uuid"]
+
+    def test_a_name_means_what_the_list_says_in_the_order_of_the_manual(self):
+        name, own = f"2-{self.client.namespace}", self.client.namespace
+        self.addCleanup(self.as_system, "artifact", "delete", f"sf://upload/system/{name}")
+        self.addCleanup(self.as_system, "label", "delete", name)
+        self.as_system("artifact", "upload", self.file(), name, "--shared")
+        self.as_system("image", "add", name, self.file())
+        steps = ((lambda: None, f"sf://upload/system/{name}"),
+                 (lambda: self.as_system("image", "share", name), f"sf://label/system/{name}"),
+                 (lambda: self.sf("artifact", "upload", self.file(), name), f"sf://upload/{own}/{name}"),
+                 (lambda: self.sf("image", "add", name, self.file()), f"sf://label/{own}/{name}"))
+        for step, meaning in steps:
+            step()
+            image = self.listed()[name]
+            self.assertEqual((meaning, image["blob_uuid"]), (image["url"], self.blob_of_disk(name)))
+        self.assertLessEqual({meaning for _, meaning in steps[:-1]}, self.listed().keys())
+        self.assertEqual(f"{name}\n", self.sf("complete", "--", "run", "2-t"))
+        self.assertIn(f"now means sf://upload/{own}/", self.run_sf("image", "rm", name).stderr)
+        self.assertIn("which alone can change it", self.fails(REFUSED, "image", "rm", f"sf://label/system/{name}"))
+
+        self.sf("label", "set", "cirros", name)
+        self.assertEqual(("short_name", "label"),
+                         tuple(self.listed()[one]["kind"] for one in ("cirros", f"sf://label/{own}/cirros")))
+
+    def test_add_list_show_download_and_their_refusals(self):
+        url = self.offer("disk.qcow2", pathlib.Path(self.file()).read_bytes())
+        self.sf("image", "add", "mine", self.file())
+        self.sf("image", "add", "fetched:1", url)
+        self.assertEqual({"label"}, {one["artifact_type"] for one in self.client.call("GET", "/artifacts")
+                                     if one["namespace"] == self.client.namespace})
+        self.sf("instance", "create", "box", "fetched:1", "--memory", "128", "-I", "")
+        table = self.sf("image", "list")
+        self.assertRegex(table, r"(?m)^mine +\d+ KiB +\d+ seconds? +- +file disk.qcow2$")
+        self.assertRegex(table, r"(?m)^fetched:1 +\d+ KiB +\d+ seconds? +instance box +http://")
+        self.assertRegex(table, r"(?m)^debian:13 +- +- +- +cloud.debian.org$")
+        self.sf("image", "download", "mine", str(self.here / "back"))
+        self.assertEqual((self.here / "disk.qcow2").read_bytes(), (self.here / "back").read_bytes())
+
+        for name in ("Debian:13", "none", "12", "8G", "a/b", "label:x", "a b"):
+            self.fails(USAGE, "image", "add", name, self.file())
+        before = self.listed()["mine"]
+        self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", self.offer("page", b"<html>")))
+        self.assertIn("404", self.fails(REFUSED, "image", "add", "mine", f"{url}.missing"))
+        self.assertEqual(before, self.listed()["mine"])
+        self.assertIn("near names are mine\n", self.fails(NOT_FOUND, "image", "show", "mien"))
+        self.assertIn("near names are debian:12, debian:13\n", self.fails(
+            REFUSED, "instance", "create", "box", "debian:11", "-I", ""))
+
+    def test_a_group_keeps_the_image_that_it_found_and_rm_names_it(self):
+        self.sf("artifact", "upload", self.file(), "base")
+        request = {"name": "web", "instance": {"image": "base", "memory": 64, "network": [], "spare_disk": 0}}
+        group = self.client.call("POST", "/groups", request)
+        full_name = f"sf://upload/{self.client.namespace}/base"
+        self.assertEqual(full_name, group["instance"]["disk"][0]["base"])
+        self.sf("image", "add", "base", self.file())
+        self.assertEqual("unchanged", self.client.call("PUT", "/groups/web", request)["verdict"])
+        self.assertEqual([["web"], []], [self.listed()[name]["groups"] for name in (full_name, "base")])
+
+        self.sf("group", "set", "web", "-d", "base")
+        self.sf("image", "add", "base", self.file())
+        self.sf("group", "roll", "web")
+        self.assertEqual(self.listed()["base"]["blob_uuid"], self.client.show("web-1")["disks"][0]["blob_uuid"])
+        self.assertIn("can make no members: web. Add --yes", self.fails(REFUSED, "image", "rm", "base"))
+        self.assertEqual(REFUSED, self.typed("image", "rm", "base", keys="n\n")[0])
+        self.assertEqual(0, self.typed("image", "rm", "base", keys="y\n")[0])
+        self.assertEqual(full_name, self.listed()["base"]["url"])
+
+    def test_a_file_is_uploaded_once(self):
+        self.file("my disk.qcow2")
+        for name in ("one", "two"):
+            subprocess.run([SF, "instance", "create", name, "./my disk.qcow2", "--memory", "128", "-I", ""],
+                           env=self.environment(), cwd=self.here, check=True, capture_output=True)
+        upload, = [one for one in self.listed().values() if one["namespace"] == self.client.namespace]
+        self.assertEqual(["one", "two"], upload["instances"])
+        self.assertEqual(1, self.client.history(upload["artifact_uuid"], "artifacts").count("uploaded as my-disk-"))
+        self.assertIn("neither a file here nor a URL", self.fails(USAGE, "instance", "create", "x", "images/none"))
+
+    def test_a_private_label_of_system_stays_private_and_its_instances_can_be_rebuilt(self):
+        name, file = f"private-{self.client.namespace}", self.file()
+        self.as_system("image", "add", name, file)
+        self.addCleanup(self.as_system, "image", "rm", name)
+        made = self.admin.call("POST", "/instances", {"name": "lesson", "namespace": self.client.namespace,
+                                                      "image": f"label:{name}", "memory": 64, "network": []})
+        self.client.wait(made["uuid"], "created")
+        answer, = wait_for(lambda: [one for one in [self.client.request("POST", "/instances/lesson/rebuild")]
+                                    if one.status != 406], 30, "the rebuild has an answer")
+        self.assertEqual((200, made["disks"][0]["blob_uuid"]), (answer.status, answer.json["disks"][0]["blob_uuid"]))
+        self.assertIn("the same image as before", answer.headers["Warning"])
+
+        self.sf("image", "add", "same-file", file)
+        self.assertNotIn(name, self.listed())
+        for base, status in ((f"label:{name}", 404), (f"sf://label/system/{name}", 404), (name, 400)):
+            self.client.refused(status, "POST", "/instances", {"name": "box", "image": base})
+        self.client.refused(404, "GET", "/images", {"all": True, "namespace": "system"})
