@@ -39,6 +39,8 @@ function(install_sf package overrides)
   install(FILES ${SF_MADE}/sf DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
   install(FILES ${SF_MADE}/_sf DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
   install(FILES copyright ${SF_MADE}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package})
+  install(PROGRAMS ../ci/nightly ../ci/github ../ci/forgejo ../ci/gitlab
+          DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples/ci)
   install(FILES ${overrides} DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME ${package})
 endfunction()
 
