@@ -90,6 +90,36 @@ def is_other_agent_installed() -> bool:
     return any(glob.glob(pattern) for pattern in INSTALLED_AGENTS)
 
 
+class Upload:
+    """A file that arrives. It is written beside its place, so that the old one stays whole until the end, and a
+    program that runs can be replaced. Devices and the files of the kernel are written directly."""
+
+    def __init__(self, request: dict) -> None:
+        self.unique = request["unique"]
+        self.target = self.part = os.path.realpath(request["path"].encode())
+        flags = os.O_WRONLY | os.O_NONBLOCK
+        is_special = os.path.exists(self.target) and not os.path.isfile(self.target)
+        if not is_special and not self.target.startswith((b"/proc/", b"/sys/")):
+            self.part = os.path.join(os.path.dirname(self.target), b".sf-upload-" + binascii.hexlify(os.urandom(8)))
+            flags |= os.O_CREAT | os.O_EXCL
+        self.file = open(os.open(self.part, flags, 0o600), "wb")
+
+    def finish(self) -> None:
+        with self.file:
+            if self.part != self.target and os.path.exists(self.target):
+                old = os.stat(self.target)
+                os.fchown(self.file.fileno(), old.st_uid, old.st_gid)
+                os.fchmod(self.file.fileno(), stat.S_IMODE(old.st_mode))
+        if self.part != self.target:
+            os.rename(self.part, self.target)
+        self.part = self.target
+
+    def __del__(self) -> None:
+        """An upload that has failed or was given up leaves nothing."""
+        if self.part != self.target and os.path.exists(self.part):
+            os.unlink(self.part)
+
+
 class Agent:
     """Answers the node's packets. Commands and downloads run in threads, so one that hangs blocks no other."""
 
@@ -98,12 +128,13 @@ class Agent:
         self.sending = threading.Lock()
         self.received = b""
         self.reported = {}
-        self.upload = None  # The request and the file of a put-file that is under way.
+        self.upload = None
 
     def send(self, command: str, request: dict, **fields: object) -> None:
-        body = json.dumps({"command": command, "unique": request.get("unique"), **fields}).encode()
+        body = json.dumps({"command": command, "unique": request.get("unique"), **fields},
+                          ensure_ascii=False).encode(errors="replace")
         if len(body) > MOST_PACKET_BYTES:
-            raise ValueError("the answer is larger than 8 MiB; write the output to a file, and copy that")
+            raise ValueError("as JSON, the output is larger than 8 MiB; write it to a file, and copy that")
         rest = memoryview(b"%s[%08d]%s" % (MARKER, len(body), body))
         with self.sending:
             while rest:
@@ -121,7 +152,7 @@ class Agent:
                     self.is_system_running({})
             data = os.read(self.port, 1 << 16)
             if not data:  # The node is away, and will not send the rest of a packet.
-                self.received = b""
+                self.received, self.upload = b"", None
                 time.sleep(POLL_SECONDS)
             self.received += data
             for request in self.take_packets():
@@ -162,7 +193,9 @@ class Agent:
     def attempt(self, handler, request: dict) -> None:
         try:
             handler(request)
-        except (OSError, ValueError, KeyError) as error:
+        except OSError as error:
+            self.answer(request, result=False, message=f"{request.get('path', '/bin/sh')}: {error.strerror}")
+        except (ValueError, KeyError) as error:
             self.answer(request, result=False, message=str(error))
 
     def ping(self, request: dict) -> None:
@@ -199,15 +232,14 @@ class Agent:
         """The first packet names the file, the next ones have its chunks, and the last one has none."""
         if "stat_result" in request:
             self.upload = None
-            flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NONBLOCK
-            self.upload = request["unique"], open(os.open(request["path"].encode(), flags, 0o600), "wb")
-        elif self.upload and self.upload[0] == request["unique"]:
+            self.upload = Upload(request)
+        elif self.upload and self.upload.unique == request["unique"]:
             upload, self.upload = self.upload, None  # After an error, the other chunks are ignored.
             if request["chunk"] is None:
-                upload[1].close()
+                upload.finish()
                 self.answer(request, path=request["path"])
             else:
-                upload[1].write(binascii.a2b_base64(request["chunk"]))
+                upload.file.write(binascii.a2b_base64(request["chunk"]))
                 self.upload = upload
 
     def get_file(self, request: dict) -> None:

@@ -95,7 +95,7 @@ LIST
         clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
         libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh
         isc-dhcp-client iperf3 wireguard-go keepalived ansible-core
-        mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage isolinux zip lintian gcovr
+        mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage isolinux zip jq lintian gcovr
 LIST
       ;;
       lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;

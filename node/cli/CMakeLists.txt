@@ -43,6 +43,7 @@ sf_library(sf_cli
   node.cc
   older_nodes.cc
   output.cc
+  output_relay.cc
   perform.cc
   ports.cc
   program.cc

@@ -107,6 +107,8 @@ Result<Outcome> Execute(ApiClient& client, const Arguments& given, Style style) 
   std::fwrite(errors.data(), 1, errors.size(), stderr);
   Outcome outcome;
   outcome.text = TRY(Output(client, result, "stdout"));
+  if (outcome.text.find("\uFFFD") != std::string::npos)
+    Warn("the agent passes only text, and has replaced other bytes; sf ssh passes all");
   const json status = result.value("return-code", json(0));
   if (status.is_number_integer()) outcome.status = status.get<int>() & 0xff;
   return outcome;

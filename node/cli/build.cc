@@ -34,8 +34,8 @@ rm -rf "$1"
 shift
 if command -v cloud-init >/dev/null && test -d /run/cloud-init; then
   test -e /run/cloud-init/result.json || cloud-init status --wait >/dev/null || true
-  rm -rf /var/lib/cloud/instance /var/lib/cloud/instances /var/lib/cloud/data /var/lib/cloud/sem
-  rm -f /var/log/cloud-init.log /var/log/cloud-init-output.log /etc/ssh/ssh_host_*
+  cloud-init clean --logs
+  rm -f /etc/ssh/ssh_host_*
 fi
 for home in $(cut -d: -f6 /etc/passwd | sort -u); do
   file=$home/.ssh/authorized_keys
@@ -148,6 +148,8 @@ std::string OriginOf(const Job& job, const json& instance) {
 Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const std::string& name = Text(given, "result");
   const Job job = TRY(ReadJob(given, "build"));
+  if (!Has(given, "command") && ::isatty(STDIN_FILENO) != 1)
+    return Fail(Code::kInvalid, "name a command; a shell in its place needs a terminal");
   TRY(CheckImageName(client, name));
   BuildRecipe recipe = TRY(BuildRecipe::Read(client, job));
   // Nothing can tell whether a person would type the same into a shell again.

@@ -54,7 +54,7 @@ Result<void> Upload(SshSession& ssh, const fs::path& source, const fs::path& des
     return SendFolder(ssh, source, choose + R"(; mkdir -p "$to" && cd "$to")");
 
   // A new file gets the mode of the source, less the umask. One that exists keeps its own.
-  const File file = TRY(File::OpenForReading(source));
+  const File file = TRY(File::OpenForReading(fs::weakly_canonical(source, error)));
   const auto mode = static_cast<unsigned>(fs::status(source, error).permissions());
   const std::string script = fmt::format(R"sh({}
 if test -e "$to"; then cat >"$to"; exit; fi
@@ -77,9 +77,16 @@ Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& d
   const fs::path parent = name == "."             ? source
                           : source.has_filename() ? source.parent_path()
                                                   : source.parent_path().parent_path();
-  const std::string pack = fmt::format(
-      R"(if test -d {0}; then cd {1} && tar -cf - {2}/.; elif test -e {0}; then cd {1} && tar -chf - {2}; fi)",
-      Quoted(source), Quoted(parent), Quoted(name));
+  // Files of the kernel do not have the size that they claim, so tar gets a copy.
+  const std::string pack = fmt::format(R"sh(test -e {0} || exit 0
+cd {1} || exit 2
+if test -d {2}; then exec tar -cf - {2}/.; fi
+case $PWD/ in /proc/* | /sys/*)
+  copy=$(mktemp -d) && cat {2} >"$copy"/{2} && cd "$copy" || exit 2
+  trap 'rm -rf "$copy"' EXIT
+esac
+tar -chf - {2})sh",
+                                       Quoted(source), Quoted(parent), Quoted(name));
   const Arrival arrival{name, into_folder ? name : destination.filename()};
   auto done = CheckDestination(arrival.destination);
   if (done) done = Receive(ssh, pack, arrival);
@@ -103,6 +110,8 @@ Result<std::string> GuestOf(const std::vector<Location>& sources, const Location
 Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/) {
   std::vector<Location> sources;
   for (const std::string& word : All(given, "paths")) sources.push_back(ToLocation(word));
+  if (std::ranges::count(All(given, "paths"), "-") > 0)
+    return Fail(Code::kInvalid, "sf cp copies no streams; use sf ssh web1 cat FILE, or name ./-");
   if (sources.size() < 2) return Fail(Code::kInvalid, "name a source and a destination");
   const Location destination = sources.back();
   sources.pop_back();
@@ -122,6 +131,8 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
                                   : Download(*ssh, source.path, destination.path);
     if (done) continue;
     Error& error = done.error();
+    if (error.code == Code::kNotFound && source.path.find_first_of("*?") != std::string::npos)
+      error.message += "; patterns are not expanded in the guest, so copy the folder";
     if (error.code != Code::kUnauthorized)
       return Fail(error.code, "{}: {}", source.path, error.message);
     const std::string why = Has(given, "identity") ? "" : WhyNoKeyFits(guest);

@@ -14,6 +14,7 @@
 #include "node/cli/download.h"
 #include "node/cli/stored_images.h"
 #include "node/cli/terminal.h"
+#include "node/cli/unpack.h"
 #include "node/cli/upload.h"
 #include "node/types/codec.h"
 
@@ -82,11 +83,24 @@ Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style 
 }
 
 Result<Outcome> ShowNamed(ApiClient& client, const std::string& name, Style style) {
-  return Outcome{Render(ImageRecord(), style, ToText(TRY(AskImage(client, name))))};
+  const json image = TRY(AskImage(client, name));
+  return Outcome{Render(ImageRecord(), style, ToText(image))};
 }
 
 Result<Outcome> ShowImage(ApiClient& client, const Arguments& given, Style style) {
   return ShowNamed(client, Text(given, "image"), style);
+}
+
+/// `source` is the file or URL that `artifact` was made from.
+Result<void> CheckIsDisk(const json& artifact, const std::string& source) {
+  const std::string error = TextAt(artifact, "error_message");
+  if (!error.empty()) return Fail(Code::kConflict, "{}", error);
+  for (const json& version : artifact.at("blobs")) {
+    if (version.at("uuid") == artifact.at("blob_uuid") && version.at("virtual size") != 0)
+      return {};
+  }
+  return Fail(Code::kConflict, "{} is no disk image, or is cut off, or refers to other files",
+              WithoutQueries(source));
 }
 
 Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::string& file) {
@@ -94,28 +108,19 @@ Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::
       TRY(UploadFile(client, file, fmt::format("{}-new-{}", name, RandomHex(4)), json::object())),
       nullptr, /*allow_exceptions=*/false);
   const HeldInterruption held("deleting what was uploaded");
-  auto named = NameBlob(client, name, TextAt(artifact, "blob_uuid"),
-                        {{kOriginKey, "file " + std::filesystem::path(file).filename().string()}});
+  // The content of a packed file is judged when a disk is made from it.
+  auto named = IsPacked(file) ? Result<void>() : CheckIsDisk(artifact, file);
+  const std::string origin = "file " + std::filesystem::path(file).filename().string();
+  if (named) named = NameBlob(client, name, TextAt(artifact, "blob_uuid"), {{kOriginKey, origin}});
   DeleteInterimArtifact(client, TextAt(artifact, "uuid"));
   return named;
-}
-
-Result<void> CheckIsDisk(const json& artifact) {
-  const std::string error = TextAt(artifact, "error_message");
-  if (!error.empty()) return Fail(Code::kConflict, "{}", error);
-  for (const json& version : artifact.at("blobs")) {
-    if (version.at("uuid") == artifact.at("blob_uuid") && version.at("virtual size") != 0)
-      return {};
-  }
-  return Fail(Code::kConflict, "the file at {} is no disk image",
-              WithoutQueries(TextAt(artifact, "source_url")));
 }
 
 Result<void> AddFromUrl(ApiClient& client, const std::string& name, const std::string& url) {
   const json before = TRY(client.Ask("GET", "/artifacts"));
   const json artifact = TRY(FetchImage(client, url));
   const HeldInterruption held("deleting what was fetched");
-  auto named = CheckIsDisk(artifact);
+  auto named = CheckIsDisk(artifact, url);
   if (named)
     named =
         NameBlob(client, name, TextAt(artifact, "blob_uuid"), {{kOriginKey, WithoutQueries(url)}});
@@ -140,7 +145,7 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
 /// The path of the artifact of `image`, if the namespace may change it.
 Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& image) {
   if (!image.artifact_uuid)
-    return Fail(Code::kConflict, "{} is a short name, and its file has not been fetched",
+    return Fail(Code::kConflict, "{} is a short name of the cluster, and no file of it is stored",
                 image.name);
   if (image.name_space != client.name_space()) {
     return Fail(Code::kConflict, "{} is shared by the namespace {}, which alone can change it",
@@ -184,10 +189,17 @@ Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*
   const std::string path = TRY(OwnArtifactOf(client, image));
   if (TRY(client.Ask("GET", path)).value("shared", false))
     TRY(client.Call("POST", path + "/unshare"));
-  if (TRY(FindNamedImage(client, image.url)).shared)
-    return Fail(Code::kConflict, "{} is still shared, because a shared artifact has the same file",
-                image.name);
-  return Outcome{};
+  if (!TRY(FindNamedImage(client, image.url)).shared) return Outcome{};
+  std::vector<std::string> others;
+  for (const json& other : TRY(client.Ask("GET", "/artifacts"))) {
+    const auto is_same = [&image](const json& blob) {
+      return TextAt(blob, "uuid") == image.blob_uuid;
+    };
+    if (other.value("shared", false) && std::ranges::any_of(other.at("blobs"), is_same))
+      others.push_back(TextAt(other, "source_url"));
+  }
+  return Fail(Code::kConflict, "{} is still shared, because these have the same file: {}",
+              image.name, fmt::join(others, ", "));
 }
 
 Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /*style*/) {
@@ -195,8 +207,11 @@ Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /
   const json artifact =
       TRY(image.artifact_uuid ? client.Ask("GET", "/artifacts/" + *image.artifact_uuid)
                               : FetchImage(client, image.name));
-  if (!image.artifact_uuid) TRY(CheckIsDisk(artifact));
-  TRY(DownloadBlob(client, given, ToText(artifact)));
+  if (!image.artifact_uuid) TRY(CheckIsDisk(artifact, image.url));
+  std::filesystem::path file = Text(given, "destination");
+  if (std::error_code ignored; std::filesystem::is_directory(file, ignored))
+    file /= std::filesystem::path(WithoutQueries(image.name)).filename();
+  TRY(DownloadBlob(client, {{"destination", {file}}}, ToText(artifact)));
   return Outcome{};
 }
 
@@ -225,7 +240,7 @@ Noun ImageNoun() {
                      "add mine disk.qcow2",
                      {{"name", "for the image"}, {"source", "a file, or a URL"}}, &AddImage),
            ImageVerb("delete", {"DELETE", "/artifacts/{uuid}"},
-                     "Delete images. Instances keep their disks.", "rm mine",
+                     "Delete images. Instances keep their disks.", "delete mine",
                      {{"image", "names, as in sf image list", {}, Type::kMany},
                       {"-y,--yes", "do not ask if a group needs it", {}, Type::kSwitch}},
                      &DeleteImages),

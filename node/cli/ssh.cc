@@ -2,17 +2,14 @@
 #include "node/cli/ssh.h"
 
 #include <fcntl.h>
-#include <poll.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <csignal>
-#include <cstring>
 #include <sstream>
 #include <utility>
 
 #include "node/base/file.h"
 #include "node/base/text.h"
+#include "node/cli/output_relay.h"
 #include "node/cli/progress.h"
 
 namespace sf::cli {
@@ -21,9 +18,7 @@ namespace {
 /// A script prints this first. Without it, the exit status is that of something else, such as a
 /// forced command that refuses root.
 constexpr std::string_view kBegun = "sf:begun;";
-constexpr std::size_t kLongestGreeting = 64 << 10;
 constexpr std::size_t kLongestLog = 16 << 20;
-constexpr int kBrokenPipe = 128 + SIGPIPE;
 
 bool Mentions(const std::string& log, std::string_view text) {
   return log.find(text) != std::string::npos;
@@ -42,44 +37,6 @@ std::string LastError(const std::string& log) {
   }
   return last;
 }
-
-/// Passes the output of a script on, without the marker and what the login has printed before it.
-class OutputRelay {
- public:
-  explicit OutputRelay(int output) : output_(output) {}
-
-  /// Copies `input` until its end. Returns false if the output has no reader any more.
-  Result<bool> Copy(int input, const SshSession::Check& check) {
-    constexpr int kCheckMs = 100;
-    std::string piece(std::size_t{256} << 10, '\0');
-    for (;;) {
-      TRY(check());
-      pollfd readable = {.fd = input, .events = POLLIN, .revents = 0};
-      if (::poll(&readable, 1, kCheckMs) <= 0) continue;
-      const ssize_t count = ::read(input, piece.data(), piece.size());
-      if (count <= 0) return true;
-      if (Pass({piece.data(), static_cast<std::size_t>(count)})) continue;
-      if (errno == EPIPE) return false;
-      return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
-    }
-  }
-
-  bool has_begun() const { return has_begun_; }
-  const std::string& greeting() const { return greeting_; }
-
- private:
-  bool Pass(std::string_view bytes) {
-    if (has_begun_) return WriteAll(output_, bytes);
-    if (greeting_.size() < kLongestGreeting) greeting_ += bytes;
-    const std::size_t at = greeting_.find(kBegun);
-    has_begun_ = at != std::string::npos;
-    return !has_begun_ || WriteAll(output_, std::string_view(greeting_).substr(at + kBegun.size()));
-  }
-
-  const int output_;
-  bool has_begun_ = false;
-  std::string greeting_;
-};
 
 }  // namespace
 
@@ -157,7 +114,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
   Pipe pipe = TRY(MakePipe());
   const auto ssh = TRY(Program::Start(words, streams.input, pipe.to.get()));
   pipe.to = FileDescriptor();
-  OutputRelay relay(streams.output);
+  OutputRelay relay(streams.output, kBegun);
   if (!TRY(relay.Copy(pipe.from.get(), check))) return kBrokenPipe;
   const int status = TRY(ssh->Wait(check));
   TRY(options_.check());

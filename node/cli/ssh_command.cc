@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // sf ssh: a login with the user's own ssh and its settings.
+#include <unistd.h>
+
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "node/cli/guest_login.h"
+#include "node/cli/output_relay.h"
 #include "node/cli/program.h"
 #include "node/cli/ssh.h"
 
@@ -23,6 +26,16 @@ std::vector<std::string> TunnelOptions(const LocalPort& port, const std::string&
           "-oControlPath=none",
           "-oCanonicalizeHostname=no",
           "-oLogLevel=ERROR"};
+}
+
+Result<int> RunSsh(const std::vector<std::string>& words) {
+  if (::isatty(STDOUT_FILENO) == 1) return RunProgram(words);
+  Pipe pipe = TRY(MakePipe());
+  const auto ssh = TRY(Program::Start(words, -1, pipe.to.get()));
+  pipe.to = FileDescriptor();
+  if (!TRY(OutputRelay(STDOUT_FILENO).Copy(pipe.from.get(), &HeldInterruption::Check)))
+    return kBrokenPipe;
+  return ssh->Wait();
 }
 
 Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instance) {
@@ -46,11 +59,11 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   const bool has_identity = Has(given, "identity");
   for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
     words.push_back("-i" + file);
-  if (Has(given, "tty")) words.emplace_back("-t");
+  if (Has(given, "tty")) words.emplace_back("-tt");
   words.insert(words.end(), {"--", TextAt(instance, "name")});
   if (Has(given, "command")) words.push_back(Text(given, "command"));
 
-  const int status = TRY(RunProgram(words));
+  const int status = TRY(RunSsh(words));
   if (status == kSshFailed && has_server && !has_identity) {
     if (const std::string why = WhyNoKeyFits(guest); !why.empty()) Warn(why);
   }

@@ -65,12 +65,12 @@ Words WithOneCommand(const Words& words, std::size_t begin) {
 std::string NearestOf(const Words& candidates, std::string_view word) {
   constexpr std::size_t kMostMistakes = 2;
   constexpr std::pair<std::string_view, const char*> kElsewhere[] = {
-      {"exec", "execute"},  {"pull", "add"},          {"vm", "instance"},    {"server", "instance"},
-      {"net", "network"},   {"project", "namespace"}, {"destroy", "delete"}, {"remove", "delete"},
-      {"del", "delete"},    {"add", "create"},        {"new", "create"},     {"launch", "create"},
-      {"get", "show"},      {"info", "show"},         {"inspect", "show"},   {"restart", "reboot"},
-      {"shutdown", "stop"}, {"logs", "consoledata"},  {"cp", "upload"},      {"scale", "set"},
-      {"update", "set"}};
+      {"exec", "execute"},    {"pull", "add"},      {"shell", "ssh"},         {"vm", "instance"},
+      {"server", "instance"}, {"net", "network"},   {"project", "namespace"}, {"destroy", "delete"},
+      {"remove", "delete"},   {"del", "delete"},    {"add", "create"},        {"new", "create"},
+      {"launch", "create"},   {"get", "show"},      {"info", "show"},         {"inspect", "show"},
+      {"restart", "reboot"},  {"shutdown", "stop"}, {"logs", "consoledata"},  {"cp", "upload"},
+      {"scale", "set"},       {"update", "set"}};
   for (const auto& [other, ours] : kElsewhere) {
     if (word == other && IsOneOf(candidates, ours)) return ours;
   }

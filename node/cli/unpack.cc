@@ -213,6 +213,19 @@ Result<void> CheckDestination(const fs::path& destination) {
               std::strerror(errno));
 }
 
+bool IsPacked(const fs::path& file) {
+  const std::unique_ptr<archive, decltype(&archive_read_free)> in(archive_read_new(),
+                                                                  &archive_read_free);
+  archive_read_support_filter_all(in.get());
+  archive_read_support_format_tar(in.get());
+  archive_read_support_format_zip(in.get());
+  archive_read_support_format_raw(in.get());
+  archive_entry* entry = nullptr;
+  return archive_read_open_filename(in.get(), file.c_str(), kBlock) == ARCHIVE_OK &&
+         archive_read_next_header(in.get(), &entry) >= ARCHIVE_WARN && entry != nullptr &&
+         (archive_filter_count(in.get()) > 1 || archive_format(in.get()) != ARCHIVE_FORMAT_RAW);
+}
+
 Result<void> Unpack(int descriptor, const Arrival& arrival) {
   const std::unique_ptr<archive, decltype(&archive_read_free)> in(archive_read_new(),
                                                                   &archive_read_free);
@@ -220,14 +233,18 @@ Result<void> Unpack(int descriptor, const Arrival& arrival) {
   archive_read_support_format_empty(in.get());
   Extractor extractor(in.get(), arrival);
   Result<void> all = Fail(Code::kNotFound, "it does not exist");
+  int failures = 0;
   int status = archive_read_open_fd(in.get(), descriptor, kBlock);
   for (bool is_first = true; status >= ARCHIVE_WARN; is_first = false) {
     TRY(HeldInterruption::Check());
     archive_entry* entry = nullptr;
     status = archive_read_next_header(in.get(), &entry);
+    if (status == ARCHIVE_EOF && failures > 1)
+      all.error().message += fmt::format("; {} more did not arrive either", failures - 1);
     if (status == ARCHIVE_EOF) return all;
     if (status < ARCHIVE_WARN) break;
     auto extracted = extractor.Extract(entry);
+    if (!extracted) ++failures;
     if (is_first || all) all = std::move(extracted);
   }
   return Fail(Code::kConflict, "the archive is damaged: {}", ErrorOf(in.get()));

@@ -20,6 +20,9 @@ struct Arrival {
 /// kInvalid if Unpack() could not write `destination`, or would have to follow or replace a link.
 Result<void> CheckDestination(const std::filesystem::path& destination);
 
+/// Whether a local file is compressed, or is a tar or zip archive.
+bool IsPacked(const std::filesystem::path& file);
+
 /// Unpacks an untrusted tar archive.
 ///
 /// Files, folders and links arrive with their times, and with their modes less the umask. Owners

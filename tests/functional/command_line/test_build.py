@@ -73,6 +73,7 @@ class Build(RunTest):
         self.assertEqual(["label"] * 2, [one["artifact_type"] for one in self.client.call("GET", "/artifacts")
                                          if one["namespace"] == self.client.namespace])
         self.assertEqual(FAILED, self.outcome("build", "cirros", "mine", "true")[0])
+        self.assertIn("name a command", self.outcome("build", "ci", "mine")[1])
 
 
 @slow

@@ -64,7 +64,7 @@ class Run(RunTest):
             mknod disk b 254 0; ln -s /etc/passwd absolute; ln -s ../.. above
             kill -9 $(cut -d' ' -f4 /proc/$PPID/stat)""")
         self.assertEqual(FAILED, status, errors)
-        self.assertRegex(errors, "was left out\n.*the connection broke: ")
+        self.assertRegex(errors, "was left out; 2 more did not arrive either\n.*the connection broke: ")
         self.assertEqual([(stat.S_IFREG | 0o755, b"once\n")], list(content(self.here / "out").values()))
         self.assertEqual(os.geteuid(), (self.here / "out/runs").stat().st_uid)
 

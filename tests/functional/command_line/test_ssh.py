@@ -52,6 +52,7 @@ class LikeCirros(ShellTest):
         status, shown = self.typed("ssh", "-t", "box", "tty")
         self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*/dev/pts/\d+\s*\Z")
 
+        self.assertEqual((0, "y\n141\n"), self.shell("sf ssh box yes | head -1; echo ${PIPESTATUS[0]}"))
         self.check_copies()
         status, said = self.shell("sf ssh box true", HOME=str(self.here))
         self.assertEqual(255, status)
@@ -66,10 +67,12 @@ class LikeCirros(ShellTest):
             sf cp site box:; sf cp site box:renamed; sf cp tool site/. box:~/many; sf cp tool box:-n
             sf ssh box 'test -x ./-n && test -x many/tool && test -L many/link && ln -s ./-n shortcut'
             mkdir back; sf cp box:site box:shortcut back; sf cp cirros@box:renamed/ other; sf cp box:site/. content/
-            for copy in back/site other content; do diff -r site $copy; done; cmp tool back/shortcut"""))
+            for copy in back/site other content; do diff -r site $copy; done; cmp tool back/shortcut
+            ln -s tool alias; sf cp alias box:; sf cp box:/proc/version box:alias back; grep -q ^Linux back/version
+            cmp tool back/alias"""))
         self.assertEqual((3, "sf: none: it does not exist\n"), self.shell("sf cp box:none ."))
         self.assertRegex(self.shell("sf cp tool box:/etc/tool")[1], "Permission denied\n.*cirros could not write")
-        self.assertEqual(2, self.shell("sf cp tool other")[0])
+        self.assertEqual([2, 2], [self.shell(f"sf cp {words}")[0] for words in ("tool other", "box:alias -")])
         status, said = self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded")
         self.assertEqual((1, "sf: site: guarded/bad is a link that leaves the path, and was left out\n"), (status, said))
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """sf image, and what a bare name means. No case needs a guest that boots."""
 
+import gzip
 import json
 import pathlib
 import subprocess
@@ -77,6 +78,12 @@ class ImageNames(SfTest):
             self.fails(USAGE, "image", "add", name, self.file())
         before = self.listed()["mine"]
         self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", self.offer("page", b"<html>")))
+        whole = (self.here / "disk.qcow2").read_bytes()
+        for content in (b"", b"text", whole[:1000]):
+            (self.here / "bad").write_bytes(content)
+            self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", str(self.here / "bad")))
+        (self.here / "packed").write_bytes(gzip.compress(whole))
+        self.sf("image", "add", "packed", str(self.here / "packed"))
         self.assertIn("404", self.fails(REFUSED, "image", "add", "mine", f"{url}.missing"))
         self.assertEqual(before, self.listed()["mine"])
         self.assertIn("near names are mine\n", self.fails(NOT_FOUND, "image", "show", "mien"))

@@ -62,7 +62,9 @@ class Debian13(DebianTest):
         self.assertNotRegex(said, "WARNING|ERROR")
 
     def test_the_api_shows_the_login(self):
-        keys = self.shell("sf instance execute box 'cat /etc/ssh/ssh_host_*_key.pub' | cut -d' ' -f1,2").splitlines()
+        # Debian 12 also makes a DSA key, which its server does not use.
+        keys = self.shell("""sf instance execute box 'cat /etc/ssh/ssh_host_*_key.pub' |
+            grep -v ^ssh-dss | cut -d' ' -f1,2""").splitlines()
         self.assertEqual({"user": "alice", "host_keys": keys, "boot": "complete", "from_agent": True},
                          self.client.show("box")["login"])
         self.assertIn("ansible_user: alice\n", self.shell("sf inventory"))

@@ -137,6 +137,10 @@ class GuestAgent(unittest.TestCase):
         for mode, expected in ((0o100640, 0o640), ("u+x,g=", 0o700)):
             self.ask("chmod", path=path, mode=mode)
             self.assertEqual(expected, os.stat(path).st_mode & 0o777)
+        self.send("put-file", path=path, stat_result={})
+        self.assertIn("padding", self.ask("put-file", path=path, chunk="cut")["message"])
+        self.assertEqual("pong", self.ask("ping")["command"])
+        self.assertEqual(["größe"], os.listdir(self.folder))
         self.send("get-file", path=path)
         self.assertEqual(data, b"".join(map(base64.b64decode, iter(lambda: self.receive()["chunk"], None))))
         self.assertIn("is not a file", self.ask("get-file", path="/dev/zero")["message"])

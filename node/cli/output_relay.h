@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <csignal>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "node/base/result.h"
+
+namespace sf::cli {
+
+/// The exit status of a program whose output has lost its reader.
+inline constexpr int kBrokenPipe = 128 + SIGPIPE;
+
+/// Passes the output of ssh on. ssh itself hides a full disk, and tells only the server of OpenSSH
+/// of a closed pipe, so a command in another guest would run for ever.
+class OutputRelay {
+ public:
+  /// With a `marker`, only what follows it is passed on.
+  explicit OutputRelay(int output, std::string_view marker = {})
+      : output_(output), marker_(marker), has_begun_(marker.empty()) {}
+
+  /// Copies `input` until its end, or an error of `check`. Returns false if the output has no
+  /// reader any more.
+  Result<bool> Copy(int input, const std::function<Result<void>()>& check);
+
+  bool has_begun() const { return has_begun_; }
+  /// What has come before the marker.
+  const std::string& greeting() const { return greeting_; }
+
+ private:
+  bool Pass(std::string_view bytes);
+
+  const int output_;
+  const std::string_view marker_;
+  bool has_begun_;
+  std::string greeting_;
+};
+
+}  // namespace sf::cli
