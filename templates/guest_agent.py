@@ -117,6 +117,7 @@ class Upload:
     def __del__(self) -> None:
         """An upload that has failed or was given up leaves nothing."""
         if self.part != self.target and os.path.exists(self.part):
+            self.file.raw.close()
             os.unlink(self.part)
 
 

@@ -228,7 +228,7 @@ Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::s
     const NamespaceId owner(image.name_space.value_or(""));
     if (image.name == text || Means(text, owner, image)) return image;
   }
-  return Fail(Code::kNotFound, "there is no image called '{:.200}'{}", text,
+  return Fail(Code::kNotFound, "image '{:.200}' not found{}", text,
               NearNames(images, text.substr(0, 200)));
 }
 

@@ -108,16 +108,16 @@ auto PlannedFrom(const std::vector<Instance>& members) {
 
 /// A member that is ready, or none. Callers do not wait for each other: each gets another one. An
 /// ORDER BY would lock all of them. Others lock members for moments, such as who makes the next
-/// one.
-Result<std::vector<Row>> LockReady(Session& session, const Group& group, const char* agent,
-                                   std::string_view boot) {
+/// one. Only the agent of the config drive is sure to report the end of a boot, so only its word
+/// holds a member back.
+Result<std::vector<Row>> LockReady(Session& session, const Group& group, const char* agent) {
   constexpr int kTries = 50;
   constexpr std::chrono::milliseconds kMoment{10};
-  const std::string ready = fmt::format(
+  const std::string ready =
       "SELECT uuid, name FROM instances WHERE group_uuid = ? AND state = 'created'"
       " AND member_ready AND power_wanted AND power_state = 'on' AND NOT shutdown_requested"
-      " AND made_from = ? AND agent_state LIKE ? AND {} LIMIT 1",
-      boot);
+      " AND made_from = ? AND agent_state LIKE ?"
+      " AND (boot_state = 'complete' OR NOT login_from_agent) LIMIT 1";
   const std::string mark = MarkOf(group.wanted);
   for (int attempt = 1;; ++attempt) {
     auto rows = TRY(session.Query(ready + " FOR UPDATE SKIP LOCKED", group.uuid, mark, agent));
@@ -375,10 +375,7 @@ Result<InstanceId> GroupStore::Take(const Group& group, const std::string& name,
                                     const json& commands, std::int64_t delete_after_s,
                                     bool leased) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
-    // Only the agent of the config drive is sure to report the end of a boot.
-    const char* const agent = commands.empty() ? "%" : "ready%";
-    auto rows = TRY(LockReady(session, group, agent, "boot_state = 'complete'"));
-    if (rows.empty()) rows = TRY(LockReady(session, group, agent, "NOT login_from_agent"));
+    const auto rows = TRY(LockReady(session, group, commands.empty() ? "%" : "ready%"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
     TRY(

@@ -77,6 +77,7 @@ function fieldsFor(networks, images, keys, spaces) {
     h("datalist", { id: "keys" }, keys.map((key) => h("option", { value: key }, key.split(/\s+/).slice(2).join(" ")))),
     field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" },
       "A script or a cloud-config, as it is"),
+    tick("Without the agent that runs commands in the guest", "no_agent", false),
   ];
 }
 
@@ -102,6 +103,7 @@ function bodyOf(form) {
     name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), image, disk,
     namespace: form.elements.namespace?.value,
     network: nic.network_uuid ? [nic] : [], ssh_key: value("ssh_key") || null,
+    agent: form.elements.no_agent.checked ? false : null,
     user_data: value("user_data") ? base64(form.elements.user_data.value) : null,
   };
 }

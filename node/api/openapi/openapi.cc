@@ -252,6 +252,7 @@ json Components() {
   for (const auto& [name, words] : Words()["schemas"].items()) {
     schemas[name] = Schema(words["fields"]);
     schemas[name]["examples"] = json::array({words["example"]});
+    if (words.contains("description")) schemas[name]["description"] = words["description"];
   }
   json responses = json::object();
   for (const auto& [status, words] : Words()["errors"].items()) {

@@ -11,16 +11,18 @@
 namespace sf::api::named_images {
 namespace {
 
-Result<std::vector<ImageView>> ImagesFor(Context& api, const Call& call) {
-  const NamespaceId owner(
+Result<NamespaceId> OwnerOf(const Call& call) {
+  NamespaceId owner(
       TRY(Fields(call.body).ObjectName("namespace")).value_or(call.caller.name_space.value));
   if (!call.caller.Owns(owner)) return Fail(Code::kNotFound, "namespace {:.63} not found", owner);
-  return control::ListImages(api.control, owner);
+  return owner;
 }
 
 // Released clients take each entry for a short name, so the other images come only with `all`.
 Answer List(Context& api, const Call& call) {
-  if (TRY(Fields(call.body).Flag("all", false))) return Json(ToApi(TRY(ImagesFor(api, call))));
+  const NamespaceId owner = TRY(OwnerOf(call));
+  if (TRY(Fields(call.body).Flag("all", false)))
+    return Json(ToApi(TRY(control::ListImages(api.control, owner))));
   std::vector<ImageView> images;
   for (const auto& [name, image] : api.control.short_names) {
     ImageView& view = images.emplace_back();
@@ -31,7 +33,8 @@ Answer List(Context& api, const Call& call) {
 }
 
 Answer Show(Context& api, const Call& call) {
-  return Json(ToApi(TRY(control::FindImageIn(TRY(ImagesFor(api, call)), call.names.at(0)))));
+  const auto images = TRY(control::ListImages(api.control, TRY(OwnerOf(call))));
+  return Json(ToApi(TRY(control::FindImageIn(images, call.names.at(0)))));
 }
 
 }  // namespace

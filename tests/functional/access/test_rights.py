@@ -40,7 +40,7 @@ OF_NOBODY = {("GET", "/blob_checksums/sha512/{digest}"), ("GET", "/ui/{file}"), 
 # Nodes without a certificate authority answer 404: see test_tls.py.
 OF_TLS = {("GET", "/admin/cacert")}
 # The name is looked up in the caller's own namespace.
-OF_THE_CALLER = {"/label/{name}", "/artifacts/upload/{name}"}
+OF_THE_CALLER = {"/label/{name}", "/artifacts/upload/{name}", "/images/{name}"}
 # Trust gives access to these: the namespace itself and its artifacts.
 TRUSTED = ("/auth/namespaces/", "/artifacts/", "/blobs/", "/label/")
 # A ping takes ten seconds. The node refuses this address at once, after it has checked the rights.

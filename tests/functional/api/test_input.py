@@ -25,6 +25,8 @@ ELSEWHERE = {
     "the default": ("instance reboot --soft", "network create --dhcp", "network create --nat"),
     "test_sf_files": ("instance snapshot --label",),
     "test_cloud_init": ("instance ssh --login", "instance ssh --identity"),
+    "test_ssh": ("instance ssh --tty",),
+    "test_image_names": ("image delete --yes",),
     "test_rebuild": ("instance rebuild --yes",),
     "test_tls": ("namespace invite --keyname", "namespace invite --read-only", "namespace invite --expires"),
     "test_agent": ("instance upload --mode",),
@@ -122,7 +124,7 @@ class Input(SfTest):
             self.assertRegex(done.stderr, f"sf: warning: .*{text}")
 
     def test_sf_suggests_the_word_for_that_of_another_tool(self):
-        for typed, meant in (("instance exec a ls", "execute"), ("image list", "artifact"),
+        for typed, meant in (("instance exec a ls", "execute"), ("images list", "image"),
                              ("instance strat a", "start"), ("exec a ls", "sf instance execute")):
             self.assertIn(f"did you mean {meant}?", self.fails(USAGE, *typed.split()))
         self.assertIn("is a folder", self.fails(USAGE, "artifact", "upload", "/tmp", "x"))

@@ -48,11 +48,16 @@ class LikeCirros(ShellTest):
         login = self.client.show("box")["login"]
         self.assertEqual(("cirros", "complete", False, 1),
                          (login["user"], login["boot"], login["from_agent"], len(login["host_keys"])))
-        self.assertRegex("\n".join(wait_for(self.events, 10, "the login has an event")), r"\A[^\n]* opened by \S+ \S+ \S+\Z")
+        self.assertRegex("\n".join(wait_for(self.events, 10, "the login has an event")),
+                         r"\A[^\n]* opened by \S+ \S+ \S+\Z")
         status, shown = self.typed("ssh", "-t", "box", "tty")
         self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*/dev/pts/\d+\s*\Z")
 
         self.assertEqual((0, "y\n141\n"), self.shell("sf ssh box yes | head -1; echo ${PIPESTATUS[0]}"))
+        # ssh looks for its settings in the home of passwd, so a wrapper names the file.
+        self.assertEqual((0, "cirros\n"), self.shell("""printf 'Host *\\n ProxyJump 127.0.0.1:1\\n' >config; mkdir bin
+            printf '#!/bin/sh\\nexec /usr/bin/ssh -F config "$@"' >bin/ssh; chmod +x bin/ssh
+            PATH=bin:$PATH sf ssh box id -un"""))
         self.check_copies()
         status, said = self.shell("sf ssh box true", HOME=str(self.here))
         self.assertEqual(255, status)
@@ -62,8 +67,8 @@ class LikeCirros(ShellTest):
                 f"sf ssh box touch mark; sf instance reboot box {reboot}; sf ssh box test ! -e mark"))
 
     def check_copies(self):
-        self.assertEqual((0, ""), self.shell("""umask 022; mkdir -p site/deep; echo one >"site/deep/it's"; echo two >tool
-            chmod 755 tool; ln -s deep site/link
+        self.assertEqual((0, ""), self.shell("""umask 022; mkdir -p site/deep; echo one >"site/deep/it's"
+            echo two >tool; chmod 755 tool; ln -s deep site/link
             sf cp site box:; sf cp site box:renamed; sf cp tool site/. box:~/many; sf cp tool box:-n
             sf ssh box 'test -x ./-n && test -x many/tool && test -L many/link && ln -s ./-n shortcut'
             mkdir back; sf cp box:site box:shortcut back; sf cp cirros@box:renamed/ other; sf cp box:site/. content/
@@ -73,8 +78,8 @@ class LikeCirros(ShellTest):
         self.assertEqual((3, "sf: none: it does not exist\n"), self.shell("sf cp box:none ."))
         self.assertRegex(self.shell("sf cp tool box:/etc/tool")[1], "Permission denied\n.*cirros could not write")
         self.assertEqual([2, 2], [self.shell(f"sf cp {words}")[0] for words in ("tool other", "box:alias -")])
-        status, said = self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded")
-        self.assertEqual((1, "sf: site: guarded/bad is a link that leaves the path, and was left out\n"), (status, said))
+        self.assertEqual((1, "sf: site: guarded/bad is a link that leaves the path, and was left out\n"),
+                         self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded"))
 
     def test_run_finds_the_user_and_a_refused_login_is_its_own_failure(self):
         run = f"sf run -it --rm {self.cirros} --memory 128"
@@ -105,8 +110,8 @@ class AsALocalCommand(ShellTest):
     def test_variables_are_nowhere_else_and_only_changes_come_back_also_after_a_signal(self):
         self.assertEqual((0, ""), self.shell("""mkdir venv; ln -s /usr/bin/python3 venv/python; mkfifo venv/pipe
             echo old | tee edited deleted >same-size; ln edited twin; printf 'FILE=secret-2 $x\\r\\n' >env"""))
-        job = self.start(self.tiny, "--memory", "128", "--name", "job", "--in", ".", "--out", ".", "-e", "WORD=secret-1",
-                         "--env-file", "env", "-e", "PASSED", "sh", "-c", """
+        job = self.start(self.tiny, "--memory", "128", "--name", "job", "--in", ".", "--out", ".",
+                         "-e", "WORD=secret-1", "--env-file", "env", "-e", "PASSED", "sh", "-c", """
             cp -p same-size time; echo new >same-size; touch -r time same-size; rm time env
             mkdir frozen; cat /proc/*/cmdline >frozen/lines; chmod 777 frozen/lines; chmod 555 frozen
             echo "$WORD|$FILE|$PASSED" | tr '\\n' '|'; echo; sleep 600""", PASSED="secret-3\n'", HOME="/nonexistent")

@@ -139,7 +139,7 @@ class GuestAgent(unittest.TestCase):
             self.assertEqual(expected, os.stat(path).st_mode & 0o777)
         self.send("put-file", path=path, stat_result={})
         self.assertIn("padding", self.ask("put-file", path=path, chunk="cut")["message"])
-        self.assertEqual("pong", self.ask("ping")["command"])
+        self.assertEqual("unknown-command", self.ask("anything")["command"])  # The upload has been given up by now.
         self.assertEqual(["größe"], os.listdir(self.folder))
         self.send("get-file", path=path)
         self.assertEqual(data, b"".join(map(base64.b64decode, iter(lambda: self.receive()["chunk"], None))))

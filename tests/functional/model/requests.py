@@ -33,6 +33,7 @@ FIELDS = {
     "memory": one_of(64, 80),
     "delete_after": one_of(None, 3600),
     "ssh_key": one_of(None, SSH_KEY),
+    "agent": one_of(None, True, False),
 }
 PLAIN = {"cpus": 1, "memory": 64, "disk": [{"base": "label:current"}], "network": [{"network_uuid": "FRONT"}]}
 CHANGES = one_of("disk", "disk", "disk", "network", *FIELDS).flatmap(
@@ -60,6 +61,8 @@ def differences(instance, request):
         return int(disk.get("size") or 0), disk["base"] if is_url(disk) else bool(disk.get("base"))
 
     found = [field for field in PLAIN_FIELDS if instance[field] != request.get(field)]
+    if request.get("agent") not in (None, instance["has_agent"]):
+        found.append("agent")
     if list(map(disk_of, instance["disk_spec"])) != list(map(disk_of, request["disk"])):
         found.append("disk")
     if len(instance["interfaces"]) != len(request["network"]):

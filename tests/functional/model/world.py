@@ -8,7 +8,7 @@ ENDING = ("delete-wait", "deleted")
 PLAIN_FIELDS = ("cpus", "memory", "ssh_key", "user_data")
 # Only a call of an object's owner may change these fields.
 OWNERS_FIELDS = {
-    "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", *PLAIN_FIELDS),
+    "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", "has_agent", *PLAIN_FIELDS),
     "interfaces": ("network_uuid", "ipv4", "macaddr", "model", "floating", "open_ports", "published", "metadata"),
     "networks": ("name", "namespace", "netblock", "provide_nat", "floating_gateway", "metadata", "reach",
                  "any_address"),

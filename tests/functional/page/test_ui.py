@@ -192,8 +192,8 @@ class Dashboard(InBrowser, NodeTest):
 
         browser.click("Instances")
         browser.click("Create instance")
-        browser.wait("!!document.querySelector('#images option[value=\"label:debian\"]')")
-        for name, value in (("name", "web1"), ("memory", "128"), ("base-0", "label:debian"), ("size-0", "")):
+        browser.wait("!!document.querySelector('#images option[value=\"debian\"]')")
+        for name, value in (("name", "web1"), ("memory", "128"), ("base-0", "debian"), ("size-0", "")):
             browser.fill(name, value)
         # The form has selected the only network and the only key.
         self.assertEqual(["front (10.0.0.0/24)", key], browser.js(
@@ -203,9 +203,10 @@ class Dashboard(InBrowser, NodeTest):
         instance = self.client.show("web1")
         self.addCleanup(self.client.delete, instance["uuid"])
         self.assertEqual(key, instance["ssh_key"])
-        login = f"ssh debian@{instance['interfaces'][0]['ipv4']}"
+        # The account is the one that the guest reports, whatever its image is called.
+        login = f"ssh root@{instance['interfaces'][0]['ipv4']}"
         browser.wait_text(login)
-        browser.wait_text("sf instance ssh web1")
+        browser.wait_text("sf ssh web1")
         browser.call("Browser.grantPermissions", permissions=["clipboardReadWrite"])
         browser.click(f"Copy {login}")
         browser.wait_text("Copied")

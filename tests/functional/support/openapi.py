@@ -133,5 +133,6 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "to be published": owner.call("POST", "/upload")["uuid"],
         "/truncate/{offset}": 0, "/artifacts/upload/{name}": "new", "/label/{name}": "mine",
         "/label/{namespace}": owner.namespace, "/label/{namespace}/{name}": "there",
+        "/images/{name}": "mine",
         "/route/{address}": routed.json if routed.status == 200 else "192.168.20.7"
     }
