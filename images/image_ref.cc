@@ -82,7 +82,7 @@ Result<ImageRef> ParseUrl(std::string_view base) {
     if (base.find('/') == std::string_view::npos) return ShortName{};
     return Fail(Code::kInvalid,
                 "disk base '{}' is not a URL; give an http:// or https:// URL, a short name, "
-                "label:NAME or sf://..., or upload the file first",
+                "label:NAME or sf://..., or upload the file first, with sf image add",
                 base);
   }
   if (scheme != "http" && scheme != "https") {

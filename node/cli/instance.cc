@@ -53,6 +53,8 @@ View InstanceRecord() {
                  {"Error", "/error_message"},
                  {"Deleted at", "/delete_at", Format::kTime, "Will be deleted"},
                  {"Agent", "/agent_state"},
+                 {"Boot", "/login/boot"},
+                 {"Login user", "/login/user"},
                  {"Console port", "/console_port"},
                  {"VDI port", "/vdi_port"},
                  {"UEFI", "/uefi"},

@@ -242,7 +242,7 @@ std::string WhereIs(const GroupView& group) {
 std::string NextCommand(const InstanceView& instance) {
   const bool has_address = std::ranges::any_of(
       instance.interfaces, [](const InterfaceView& nic) { return nic.ipv4.has_value(); });
-  return fmt::format("instance {} {}", instance.ssh_key && has_address ? "ssh" : "console",
+  return fmt::format("{} {}", instance.ssh_key && has_address ? "ssh" : "instance console",
                      instance.name);
 }
 

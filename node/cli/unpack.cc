@@ -84,6 +84,8 @@ class Extractor {
 
     const bool may_be_as_sent = HasSentSize(entry, path);
     const bool is_folder = archive_entry_filetype(entry) == AE_IFDIR;
+    if (HasOwnFileOnTheWay(is_folder ? path : path.parent_path()))
+      return LeftOut(path.string(), "would replace a file by a folder");
     archive_entry_set_pathname(entry, path.c_str());
     archive_entry_set_perm(entry, (ModeOf(entry) & ~umask_) | (is_folder ? S_IRWXU : 0));
     if (may_be_as_sent) return ExtractIfChanged(entry, path);
@@ -101,6 +103,20 @@ class Extractor {
   FileFacts Sent(const fs::path& path) const {
     return arrival_.sent != nullptr && arrival_.sent->contains(path) ? arrival_.sent->at(path)
                                                                      : FileFacts();
+  }
+
+  /// Whether `folder` or one above it is a local file that the guest never had. libarchive would
+  /// delete that file to make the folder.
+  bool HasOwnFileOnTheWay(const fs::path& folder) const {
+    fs::path path;
+    for (const fs::path& part : folder) {
+      path /= part;
+      std::error_code missing;
+      const fs::file_status status = fs::symlink_status(path, missing);
+      if (fs::exists(status) && !fs::is_directory(status) && !fs::is_symlink(status))
+        return Sent(path).type != status.type();
+    }
+    return false;
   }
 
   /// The local path of the file of which `entry` is another name.

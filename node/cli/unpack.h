@@ -26,9 +26,9 @@ bool IsPacked(const std::filesystem::path& file);
 /// Unpacks an untrusted tar archive.
 ///
 /// Files, folders and links arrive with their times, and with their modes less the umask. Owners
-/// and setuid bits are dropped, and folders stay writable. No link is followed. Devices, and
-/// entries and links that leave the path, are left out; the error names the first of them.
-/// kNotFound: the archive is empty.
+/// and setuid bits are dropped, and folders stay writable. No link is followed. Devices, entries
+/// and links that leave the path, and folders in the place of a local file are left out; the error
+/// names the first of them. kNotFound: the archive is empty.
 Result<void> Unpack(int archive, const Arrival& arrival);
 
 }  // namespace sf::cli

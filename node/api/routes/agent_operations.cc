@@ -46,8 +46,10 @@ Result<json> Mode(const Call& call) {
 Result<Instance> ReadyInstance(Context& api, const Call& call) {
   Instance instance = TRY(instances::Resolve(api, call));
   if (instance.state == InstanceState::kCreated && instance.agent.ready()) return instance;
-  return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}",
-                                              instance.uuid, instance.agent.state));
+  const char* const why =
+      instance.spec.has_agent ? "" : "; its config drive has none, so its image must bring one";
+  return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
+                                              instance.uuid, instance.agent.state, why));
 }
 
 Answer Ask(Context& api, const Instance& instance, const json& commands) {

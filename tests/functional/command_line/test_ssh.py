@@ -48,6 +48,7 @@ class LikeCirros(ShellTest):
         login = self.client.show("box")["login"]
         self.assertEqual(("cirros", "complete", False, 1),
                          (login["user"], login["boot"], login["from_agent"], len(login["host_keys"])))
+        self.assertRegex(self.sf("instance", "show", "box"), r"Boot: +complete\nLogin user: +cirros\n")
         self.assertRegex("\n".join(wait_for(self.events, 10, "the login has an event")),
                          r"\A[^\n]* opened by \S+ \S+ \S+\Z")
         status, shown = self.typed("ssh", "-t", "box", "tty")

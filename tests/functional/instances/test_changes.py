@@ -99,7 +99,8 @@ class Changes(ThreeNodes):
         before = self.client.show("web-1")
         self.assertTrue(before["has_agent"])
         for agent, verdict in ((True, ("in_place", ["instance.agent"])), (None, ("unchanged", []))):
-            self.assertEqual(verdict, self.verdict({"name": "web", "instance": {**member, "agent": agent}}, "/groups/web"))
+            request = {"name": "web", "instance": {**member, "agent": agent}}
+            self.assertEqual(verdict, self.verdict(request, "/groups/web"))
         self.assertEqual([(before["uuid"], "ready")],
                          [(one["uuid"], one["state"]) for one in self.client.call("GET", "/groups/web")["members"]])
         self.assertEqual((409, "must_replace", "instance.agent"), self.refusal(

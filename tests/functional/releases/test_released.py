@@ -40,9 +40,8 @@ def fields_in(part, above=""):
 def words_in(help_text):
     """Its flags, and its subcommands."""
     flags = re.findall(r"(?m)^  (-[-\w,]+)", help_text)
-    commands = "".join(
-        re.findall(r"(?m)^(?:Subcommands|Daily|Objects|Settings|Power|Network|More|How images are stored):\n((?:.+\n)+)",
-                   help_text))
+    headings = "Subcommands|Daily|Objects|Settings|Power|Network|More|How images are stored"
+    commands = "".join(re.findall(rf"(?m)^(?:{headings}):\n((?:.+\n)+)", help_text))
     return ",".join(flags).split(","), re.findall(r"(?m)^  ([a-z][-\w]*)", commands)
 
 

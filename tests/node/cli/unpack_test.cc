@@ -13,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Unpacks the path "out" of an archive with these entries: "name", "name>symlink" or
+/// Unpacks the path "out" of an archive with these entries: "name", "folder/", "name>symlink" or
 /// "name=hardlink".
 Result<void> UnpackEntries(const fs::path& folder, const std::vector<std::string>& entries) {
   constexpr auto kPack = R"~(
@@ -23,6 +23,7 @@ with tarfile.open(sys.argv[1], "w") as archive:
         name, kind, link = re.fullmatch("([^>=]*)([>=]?)(.*)", word).groups()
         entry = tarfile.TarInfo(name)
         entry.type = {"": tarfile.REGTYPE, ">": tarfile.SYMTYPE, "=": tarfile.LNKTYPE}[kind]
+        entry.type = tarfile.DIRTYPE if name.endswith("/") else entry.type
         entry.linkname = link
         archive.addfile(entry)
 )~";
@@ -42,6 +43,18 @@ TEST_CASE("Unpack: links inside the path arrive") {
       UnpackEntries(folder.path(), {"./out/a", "out/d/up>../a", "out/d/top>..", "out/same=out/a"}));
   CHECK(fs::equivalent(folder.path() / "out/d/up", folder.path() / "out/same"));
   CHECK(UnpackEntries(folder.path(), {}).error().code == Code::kNotFound);
+}
+
+TEST_CASE("Unpack: a folder does not replace a local file") {
+  const std::string file = GENERATE("out", "out/notes");
+  const test::TestDirectory folder;
+  fs::create_directories((folder.path() / file).parent_path());
+  std::ofstream(folder.path() / file) << "mine";
+  const auto done = UnpackEntries(folder.path(), {file + "/", file + "/deep/a"});
+  REQUIRE(!done);
+  CHECK(done.error().message ==
+        file + " would replace a file by a folder, and was left out; 1 more did not arrive either");
+  CHECK(fs::file_size(folder.path() / file) == 4);
 }
 
 TEST_CASE("Unpack: nothing leaves the path") {
