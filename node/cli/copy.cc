@@ -53,7 +53,7 @@ Result<void> Upload(SshSession& ssh, const fs::path& source, const fs::path& des
   if (fs::is_directory(source, error))
     return SendFolder(ssh, source, choose + R"(; mkdir -p "$to" && cd "$to")");
 
-  // A new file gets the mode of the source, less the umask. One that exists keeps its own.
+  // The script gives a new file the source's mode, less the umask. It changes no other mode.
   const File file = TRY(File::OpenForReading(fs::weakly_canonical(source, error)));
   const auto mode = static_cast<unsigned>(fs::status(source, error).permissions());
   const std::string script = fmt::format(R"sh({}

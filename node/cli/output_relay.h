@@ -26,7 +26,7 @@ class OutputRelay {
   Result<bool> Copy(int input, const std::function<Result<void>()>& check);
 
   bool has_begun() const { return has_begun_; }
-  /// What has come before the marker.
+  /// The text that the guest wrote before the marker.
   const std::string& greeting() const { return greeting_; }
 
  private:

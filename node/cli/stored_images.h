@@ -8,7 +8,7 @@
 #include "node/cli/api_client.h"
 #include "node/types/image.h"
 
-// What `sf image`, `sf build` and the verbs with disks do with artifacts and labels.
+// `sf image`, `sf build` and the verbs with disks use artifacts and labels through these calls.
 namespace sf::cli {
 
 /// The image that `name` means, as the API shows it. kNotFound lists near names.

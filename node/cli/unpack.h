@@ -12,7 +12,7 @@ namespace sf::cli {
 struct Arrival {
   std::filesystem::path packed;       ///< Its path in the archive.
   std::filesystem::path destination;  ///< Its path below the working folder.
-  /// What the guest got from the working folder. Entries that still match it are skipped, so that
+  /// The files that sf sent to the guest. Unpack() skips entries that still match them, so that
   /// they do not overwrite newer changes.
   const FileTree* sent = nullptr;
 };

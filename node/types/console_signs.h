@@ -9,8 +9,8 @@
 
 namespace sf {
 
-/// What a guest's serial console says about its boot and its login, as cloud-init and cirros print
-/// it. The text may come in any pieces. If it has several boots, the last one counts.
+/// Reads the lines about boot and login that cloud-init and cirros print on a guest's serial
+/// console. The text may come in any pieces. If it has several boots, the last one counts.
 class ConsoleSigns {
  public:
   void Read(std::string_view text);
