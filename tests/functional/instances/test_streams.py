@@ -3,6 +3,7 @@
 node that is asked, the instance's node, and the one that serves the networks."""
 
 import base64
+import contextlib
 import os
 import pathlib
 import re
@@ -118,6 +119,23 @@ class Streams(ThreeNodes):
         self.asked = next(node for node in self.nodes[1:] if node.name != self.holder(self.nodes[0])[0])
         self.client = self.asked.client("team", "secret")
         self.uuid = self.instances["team"]
+        # A node that has just got the role does not serve the networks yet.
+        wait_for(self.fetch_page, 60, "the network is served")
+
+    def fetch_page(self):
+        """Returns the page of web1, or None while its network is not served."""
+        answer = self.client.request("POST", "/instances/web1/ticket", {"to": "tcp/80"})
+        if answer.status != 200:
+            return None
+        with contextlib.closing(Stream(self.asked.url, answer.json["path"])) as stream:
+            if stream.status != 101:
+                return None
+            stream.send(b"GET /index.html HTTP/1.0\r\n\r\n")
+            try:
+                return stream.read(rb"uuid=\S+\n")
+            except AssertionError as closed:
+                self.assertIn("not served at this moment", str(closed))
+                return None
 
     def ticket(self, to, client=None, **fields):
         return (client or self.client).call("POST", "/instances/web1/ticket", {"to": to, **fields})["path"]
@@ -231,22 +249,7 @@ class Streams(ThreeNodes):
         # The node that passes the stream on only sees that the connection ends.
         with self.assertRaises((EOFError, AssertionError, ConnectionError)):
             stream.read(rb"never")
-
-        def works():
-            answer = self.client.request("POST", "/instances/web1/ticket", {"to": "tcp/80"})
-            if answer.status != 200:
-                return None
-            again = Stream(self.asked.url, answer.json["path"])
-            self.addCleanup(again.close)
-            if again.status != 101:
-                return None
-            again.send(b"GET /index.html HTTP/1.0\r\n\r\n")
-            try:
-                return again.read(rb"uuid=\S+\n")
-            except AssertionError as closed:
-                self.assertIn("not served at this moment", str(closed))
-                return None
-        self.assertIn(self.uuid.encode(), wait_for(works, 60, "the next holder connects"))
+        self.assertIn(self.uuid.encode(), wait_for(self.fetch_page, 60, "the next holder connects"))
 
     def test_an_open_stream_does_not_keep_a_second_gateway(self):
         """The sockets of a stream would keep the network's namespace, and the gateway's address."""
