@@ -153,7 +153,7 @@ Result<Guest> ReachGuest(ApiClient& client, const json& instance) {
   return guest;
 }
 
-// `sf group take` and user data add keys that the instance does not show.
+// User data may add keys that the instance does not show.
 std::vector<std::string> IdentitiesFor(const Guest& guest) {
   constexpr std::size_t kMostGuesses = 3;  // A server ends the connection after six wrong keys.
   auto keys = OwnKeysIn(TextAt(guest.instance, "ssh_key"));

@@ -371,29 +371,32 @@ Result<void> GroupStore::SetComplete(const Group& group) {
   });
 }
 
-Result<InstanceId> GroupStore::Take(const Group& group, const std::string& name,
-                                    const json& commands, std::int64_t delete_after_s,
-                                    bool leased) {
+Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
-    const auto rows = TRY(LockReady(session, group, commands.empty() ? "%" : "ready%"));
+    const auto rows = TRY(LockReady(session, group, as.commands.empty() ? "%" : "ready%"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
     TRY(
         session.Execute("UPDATE instances SET name = ?, group_uuid = '', member_ready = FALSE,"
                         " delete_at = IF(? = 0, delete_at, UNIX_TIMESTAMP(NOW(6)) + ?),"
                         " lease = ?, version = version + 1 WHERE uuid = ?",
-                        name, delete_after_s, delete_after_s, leased, taken));
+                        as.name, as.delete_after_s, as.delete_after_s, as.leased, taken));
+    if (as.ssh_key) {
+      TRY(session.Execute(
+          "UPDATE instances SET spec = JSON_SET(spec, '$.ssh_key', ?) WHERE uuid = ?", *as.ssh_key,
+          taken));
+    }
     TRY(events_.Add(session, {.object_type = "instance",
                               .object = taken.value,
                               .message = fmt::format("instance taken out of its group, where it was"
                                                      " called {}",
                                                      rows[0].Text(1))}));
-    if (!commands.empty()) {
+    if (!as.commands.empty()) {
       AgentOperation operation;
       operation.uuid = AgentOperationId(MakeUuid());
       operation.name_space = group.name_space;
       operation.instance = taken;
-      operation.commands = commands;
+      operation.commands = as.commands;
       TRY(InsertAgentOperation(session, operation));
     }
     return taken;

@@ -80,12 +80,17 @@ class GroupStore {
   Result<void> SetProblem(const Group& group, const std::string& problem);
   Result<void> SetComplete(const Group& group);
 
-  /// Takes a member that serves and is as requested out of the group, and calls it `name`. It ends
-  /// after `delete_after_s`, unless that is 0. If there are `commands`,
-  /// its agent answers, and gets them. kNotReady: there is no such member.
-  Result<InstanceId> Take(const Group& group, const std::string& name,
-                          const nlohmann::json& commands, std::int64_t delete_after_s = 0,
-                          bool leased = false);
+  /// What a member becomes when it is taken.
+  struct Taken {
+    std::string name;
+    nlohmann::json commands = nlohmann::json::array();  ///< for its agent, which must answer
+    std::optional<std::string> ssh_key = {};            ///< all its keys, if `commands` add some
+    std::int64_t delete_after_s = 0;                    ///< 0: it keeps its time
+    bool leased = false;
+  };
+
+  /// Takes a member that serves and is as requested out of the group. kNotReady: there is none.
+  Result<InstanceId> Take(const Group& group, const Taken& as);
 
   /// Frees the addresses of places that the groups do not have any more, as older releases leave
   /// them.

@@ -159,7 +159,7 @@ TEST_CASE("GroupStore: a plan that is out of date ends no member", "[host]") {
   REQUIRE(store.groups.SetReady(made->uuid, true));
   const Group seen = store.groups.Find(store.group.uuid).value();
   const std::vector members = {store.Get(made->uuid)};
-  SECTION("it was taken") { REQUIRE(store.groups.Take(seen, "ci", nlohmann::json::array())); }
+  SECTION("it was taken") { REQUIRE(store.groups.Take(seen, {.name = "ci"})); }
   SECTION("the group was changed") { REQUIRE(store.groups.AdoptPort(seen.uuid, 80)); }
   CHECK(store.groups.End(seen, members, {made->uuid}, "").error().code == Code::kNotReady);
   CHECK(store.State(made->uuid) == InstanceState::kCreated);
@@ -202,11 +202,10 @@ TEST_CASE("GroupStore: fifty callers take fifty different members", "[host]") {
     REQUIRE(store.groups.SetReady(made->uuid, true));
   }
   const std::int64_t before = store.database.statements();
-  const auto none = nlohmann::json::array();
-  REQUIRE(store.groups.Take(store.group, "first", none));
+  REQUIRE(store.groups.Take(store.group, {.name = "first"}));
   CHECK(store.database.statements() - before <= 3 + 2);  // with the limits of the transaction
   const auto taken = Race(
-      50, [&](int i) { return store.groups.Take(store.group, fmt::format("ci-{}", i), none); });
+      50, [&](int i) { return store.groups.Take(store.group, {.name = fmt::format("ci-{}", i)}); });
   std::set<std::string> different;
   for (const auto& one : taken) {
     if (one) different.insert(one->value);

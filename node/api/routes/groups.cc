@@ -115,19 +115,20 @@ Answer Take(Context& api, const Call& call) {
   if (const auto number = MemberNumber(group, name); number > 0 && number <= group.keep) {
     return Fail(Code::kConflict, "{} is the name of a member; choose another one", name);
   }
-  json commands = json::array();
+  const auto member = TRY(ReadAnswer<MemberCreate>(group.wanted));
+  store::GroupStore::Taken as{.name = name, .delete_after_s = member.delete_after_s};
+  as.leased = TRY(fields.Flag("lease", false));
   if (const auto key = TRY(fields.NonEmpty("ssh_key"))) {
-    commands.push_back(ExecuteCommand(TRY(control::CommandToAddKeys(*key))));
+    as.commands.push_back(ExecuteCommand(TRY(control::CommandToAddKeys(*key))));
+    as.ssh_key = member.ssh_key ? *member.ssh_key + "\n" + *key : *key;
   }
-  const bool leased = TRY(fields.Flag("lease", false));
-  if (leased) TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  const std::int64_t lifetime = TRY(ReadAnswer<MemberCreate>(group.wanted)).delete_after_s;
-  auto taken = api.store.groups.Take(group, name, commands, lifetime, leased);
+  if (as.leased) TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
+  auto taken = api.store.groups.Take(group, as);
   if (!taken && taken.error().code == Code::kNotReady) {
     return Because(
         Reason::kNoMemberReady,
         Fail(Code::kUnavailable, "no instance of group {} is ready to be taken{}", group.name,
-             commands.empty() ? "" : ", with an agent that could add the key"));
+             as.commands.empty() ? "" : ", with an agent that could add the key"));
   }
   const Instance instance = TRY(api.store.instances.Find(TRY(std::move(taken))));
   api.wake(instance.node);

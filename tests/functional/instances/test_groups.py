@@ -252,6 +252,9 @@ class Groups(GroupNodes, SfTest):
         self.sf("group", "take", "desks", "desk-7", "--sshkeydata", key)
         home = "$(grep ^root: /etc/passwd | cut -d: -f6)"  # The agent has no HOME.
         self.assertIn(f"\n{key}\n", self.sf("instance", "execute", "desk-7", f"cat {home}/.ssh/authorized_keys"))
+        self.assertEqual(key, self.client.show("desk-7")["ssh_key"])
+        self.sf("instance", "rebuild", "desk-7")
+        self.assertEqual(key, self.client.show("desk-7")["ssh_key"])
 
     # ---- as people use it ------------------------------------------------------------------------
 
