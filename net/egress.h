@@ -17,9 +17,6 @@ namespace sf::net {
 
 /// The name of each way out on the host begins like this, followed by the VNI.
 inline constexpr char kWayOut[] = "sf-out-";
-/// The host's address on the ways out, to which gateways send their traffic. It is valid on these
-/// links only, and never a source address.
-inline constexpr IpAddress kHostEnd{0xa9fe0001};  // 169.254.0.1
 
 /// Reads the host's links and settings for the way out by `nic`.
 Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,

@@ -21,6 +21,10 @@ using Mac = std::array<std::uint8_t, 6>;
 /// The MAC address of a VXLAN device's flood entries, which get frames for unknown receivers.
 inline constexpr Mac kFlood = {};
 
+/// The address of links that need one, but whose address is never a source or a destination. RFC
+/// 7600 reserves it for that, so no provider offers a service there.
+inline constexpr IpAddress kDummyAddress{0xc0000008};  // 192.0.0.8
+
 /// The settings of a VXLAN device that cannot be changed later.
 struct Vxlan {
   std::uint32_t vni = 0;
@@ -97,6 +101,8 @@ struct SetLink {
   std::optional<int> master = {};
   std::optional<std::uint32_t> group = {};
   std::optional<bool> up = {};
+  std::optional<Mac> mac = {};
+  bool no_arp = false;  ///< true switches ARP off
   auto operator<=>(const SetLink&) const = default;
 };
 /// Stops the link from assigning itself an IPv6 address. Succeeds on a kernel without IPv6.
@@ -130,6 +136,11 @@ struct AddAddress {
   bool source = true;
   auto operator<=>(const AddAddress&) const = default;
 };
+struct RemoveAddress {
+  int link = 0;
+  IpAddress address;
+  auto operator<=>(const RemoveAddress&) const = default;
+};
 /// Forwards packets that arrive by the link, whatever the host's other settings are.
 struct Forward {
   int link = 0;
@@ -155,6 +166,12 @@ struct PortRule {
   std::uint32_t table = 0;
   bool present = true;  ///< false removes the rule
   auto operator<=>(const PortRule&) const = default;
+};
+/// Routes the packets with this mark by the table of the same number.
+struct MarkRule {
+  std::uint32_t mark = 0;
+  bool present = true;  ///< false removes the rule
+  auto operator<=>(const MarkRule&) const = default;
 };
 /// `via` need not be in a network of the link (onlink). Without it, all of `to` is on the link.
 /// Routes to the same addresses replace each other, unless their `metric` differs; the lowest is
@@ -190,9 +207,10 @@ struct AskForNeighbour {
   auto operator<=>(const AskForNeighbour&) const = default;
 };
 
-using Change = std::variant<AddBridge, AddVxlan, AddWireGuard, AddVeth, SetLink, NoLinkLocal,
-                            RemoveLink, RemoveGroup, AddFdbEntry, RemoveFdbEntry, AddAddress,
-                            Forward, SetInet, RequireMark, PortRule, AddRoute, RemoveRoute,
-                            AddProxyNeighbour, RemoveProxyNeighbour, AskForNeighbour>;
+using Change =
+    std::variant<AddBridge, AddVxlan, AddWireGuard, AddVeth, SetLink, NoLinkLocal, RemoveLink,
+                 RemoveGroup, AddFdbEntry, RemoveFdbEntry, AddAddress, RemoveAddress, Forward,
+                 SetInet, RequireMark, PortRule, MarkRule, AddRoute, RemoveRoute, AddProxyNeighbour,
+                 RemoveProxyNeighbour, AskForNeighbour>;
 
 }  // namespace sf::net

@@ -155,7 +155,12 @@ Message Write(const SetLink& set) {
     header.ifi_change = IFF_UP;
     header.ifi_flags = *set.up ? IFF_UP : 0;
   }
+  if (set.no_arp) {
+    header.ifi_change |= IFF_NOARP;
+    header.ifi_flags |= IFF_NOARP;
+  }
   Message message(RTM_SETLINK, 0, header);
+  if (set.mac) message.Put(IFLA_ADDRESS, set.mac->data(), set.mac->size());
   if (set.alias) message.Put(IFLA_IFALIAS, set.alias->data(), set.alias->size());
   if (set.mtu) message.Integer(IFLA_MTU, static_cast<std::uint32_t>(*set.mtu));
   if (set.group) message.Integer(IFLA_GROUP, *set.group);
@@ -205,6 +210,15 @@ Message Write(const AddAddress& add) {
   return message;
 }
 
+Message Write(const RemoveAddress& remove) {
+  ifaddrmsg header = {};
+  header.ifa_family = AF_INET;
+  header.ifa_index = static_cast<std::uint32_t>(remove.link);
+  Message message(RTM_DELADDR, 0, header);
+  message.Address(IFA_LOCAL, remove.address);
+  return message;
+}
+
 Message Write(const SetInet& set) {
   Message message(RTM_SETLINK, 0, OfLink(set.link));
   message.Nest(IFLA_AF_SPEC, [&] {
@@ -243,6 +257,16 @@ Message Write(const PortRule& rule) {
       .Integer(FRA_SPORT_RANGE, fib_rule_port_range{rule.from, static_cast<__u16>(rule.from + 1)})
       .Integer(FRA_DPORT_RANGE, fib_rule_port_range{rule.to, rule.to})
       .Integer(FRA_TABLE, rule.table);
+  return message;
+}
+
+Message Write(const MarkRule& rule) {
+  Message message(rule.present ? RTM_NEWRULE : RTM_DELRULE, rule.present ? kNew : 0,
+                  OfRule(FR_ACT_TO_TBL));
+  message.Integer(FRA_PRIORITY, 12U)
+      .Integer<std::uint8_t>(FRA_PROTOCOL, RTPROT_KERNEL)
+      .Integer(FRA_FWMARK, rule.mark)
+      .Integer(FRA_TABLE, rule.mark);
   return message;
 }
 
@@ -342,6 +366,9 @@ bool IsDone(const Change& change, int error) {
   if (const auto* rule = std::get_if<PortRule>(&change);
       rule && error == (rule->present ? EEXIST : ENOENT))
     return true;
+  if (const auto* rule = std::get_if<MarkRule>(&change);
+      rule && error == (rule->present ? EEXIST : ENOENT))
+    return true;
   switch (error) {
     case 0: return true;
     case ENOENT:
@@ -351,6 +378,7 @@ bool IsDone(const Change& change, int error) {
       return std::holds_alternative<RemoveLink>(change) ||
              std::holds_alternative<RemoveGroup>(change) ||
              std::holds_alternative<RemoveFdbEntry>(change) ||
+             std::holds_alternative<RemoveAddress>(change) ||
              std::holds_alternative<RemoveRoute>(change) ||
              std::holds_alternative<RemoveProxyNeighbour>(change);
     case EEXIST: return std::holds_alternative<AddFdbEntry>(change);
@@ -380,6 +408,12 @@ std::string Describe(const Change& change) {
       return "remove entry for " + ToString(c.entry.vtep);
     }
     std::string operator()(const AddAddress& c) { return "add address " + ToString(c.address); }
+    std::string operator()(const RemoveAddress& c) {
+      return "remove address " + ToString(c.address);
+    }
+    std::string operator()(const MarkRule& c) {
+      return fmt::format("route packets with mark {:#x}", c.mark);
+    }
     std::string operator()(const Forward& c) { return fmt::format("route from link {}", c.link); }
     std::string operator()(const SetInet& c) { return fmt::format("change link {}", c.link); }
     std::string operator()(const RequireMark& c) { return "add a routing rule for " + c.in; }

@@ -18,8 +18,8 @@ namespace sf::net {
 namespace {
 
 constexpr std::string_view kStage = "# stage ";
-/// A link without an address fails the kernel's check of source addresses, also the loose one.
-constexpr IpAddress kAnyAddress{0xa9fe0002};  // 169.254.0.2
+/// Earlier releases gave the link this address, at which some providers have the host's disk.
+constexpr IpAddress kFormerAddress{0xa9fe0002};  // 169.254.0.2
 /// Peers shake hands every two minutes, at one of the keepalives.
 constexpr std::time_t kHandshakeAge = 200;
 constexpr std::size_t kKeyBytes = 32;
@@ -74,13 +74,19 @@ Result<void> WireGuard::MakeLink() const {
       return Fail(Code::kInternal, "this kernel has no WireGuard ({})", added.error().message);
   }
   const Link own = TRY(netlink.FindLink(link()));
-  const int mtu = TRY(netlink.FindLink(settings_.nic)).mtu;
-  const Change changes[] = {NoLinkLocal{own.index}, SetInet{own.index, IPV4_DEVCONF_RP_FILTER, 2},
-                            AddAddress{.link = own.index, .address = kAnyAddress, .source = false},
-                            SetLink{.index = own.index, .mtu = mtu, .up = true}};
-  if (!own.up || own.mtu != mtu) TRY(netlink.Do(changes));
-  return netlink.Do(
-      AddRoute{.to = *Netblock::Parse("0.0.0.0/0"), .link = own.index, .table = port()});
+  // WireGuard pads a packet up to the MTU of its link, so that must leave room for its headers.
+  const int mtu = TRY(netlink.FindLink(settings_.nic)).mtu - kWireGuardOverhead;
+  const Change first[] = {NoLinkLocal{own.index},
+                          SetLink{.index = own.index, .mtu = mtu, .up = true}};
+  if (!own.up || own.mtu != mtu) TRY(netlink.Do(first));
+  // A link without an address fails the kernel's check of source addresses, also the loose one.
+  // Tools of the host may make that check strict at any time.
+  const Change always[] = {
+      SetInet{own.index, IPV4_DEVCONF_RP_FILTER, 2},
+      AddAddress{.link = own.index, .address = kDummyAddress, .source = false},
+      RemoveAddress{own.index, kFormerAddress},
+      AddRoute{.to = *Netblock::Parse("0.0.0.0/0"), .link = own.index, .table = port()}};
+  return netlink.Do(always);
 }
 
 Result<void> WireGuard::RemoveLink() const {

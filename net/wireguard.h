@@ -19,7 +19,7 @@ enum class Encryption {
   kOnly       ///< no frame is accepted in clear
 };
 
-/// The headers of WireGuard. Larger frames pass, but are fragmented on the line.
+/// The headers of WireGuard. Larger frames are split before they enter it.
 inline constexpr int kWireGuardOverhead = 60;
 
 /// The link of WireGuard that carries the meshes. Their VXLAN devices send from the ports of gossip

@@ -94,7 +94,7 @@ Result<int> OpenWayOut(Netlink& host, Netlink& inside, const WantedNetwork& want
       SetLink{.index = outer,
               .alias = LegAlias(cluster_id, wanted.uuid),
               .group = GroupOfWaysOut(cluster_id)},
-      NoLinkLocal{outer}, AddAddress{.link = outer, .address = kHostEnd, .source = false},
+      NoLinkLocal{outer}, AddAddress{.link = outer, .address = kDummyAddress, .source = false},
       SetLink{.index = outer, .up = true}, AddRoute{.to = Netblock::Of(self), .link = outer}};
   const int eth0 = TRY(inside.FindLink(kInside)).index;
   const Change here[] = {NoLinkLocal{inner},
@@ -106,7 +106,7 @@ Result<int> OpenWayOut(Netlink& host, Netlink& inside, const WantedNetwork& want
                          Forward{inner},
                          Forward{eth0},
                          SetLink{.index = inner, .up = true},
-                         AddRoute{.to = kEverything, .link = inner, .via = kHostEnd}};
+                         AddRoute{.to = kEverything, .link = inner, .via = kDummyAddress}};
   Result<void> joined = host.Do(there);
   if (joined) joined = inside.Do(here);
   if (joined) return outer;

@@ -105,7 +105,8 @@ HostFacts ReadHostFacts() {
   if (::gethostname(name.data(), name.size() - 1) == 0) facts.name = name.data();
   facts.nic_by_address = ReadNics();
   facts.address = DefaultRouteSource();
-  if (facts.address.starts_with("169.254.")) facts.address.clear();
+  if (facts.address.starts_with("169.254.") || facts.address == ToString(net::kDummyAddress))
+    facts.address.clear();
   if (const auto nic = facts.nic_by_address.find(facts.address);
       nic != facts.nic_by_address.end()) {
     facts.egress_nic = nic->second;
@@ -122,7 +123,8 @@ std::string OnlyAddress(const std::vector<net::Link>& links,
   for (const net::LinkAddress& own : addresses) {
     const auto link = std::ranges::find(links, own.link, &net::Link::index);
     if (link == links.end() || !LeadsOut(*link, links)) continue;
-    if (!IsLoopback(own.address) && !IsLinkLocal(own.address)) found.insert(own.address);
+    if (!IsLoopback(own.address) && !IsLinkLocal(own.address) && own.address != net::kDummyAddress)
+      found.insert(own.address);
   }
   return found.size() == 1 ? ToString(*found.begin()) : "";
 }

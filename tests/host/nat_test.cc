@@ -59,7 +59,7 @@ TEST_CASE("Nat: guests cannot connect to the hosts of the cloud", "[host]") {
       CHECK(Eventually([&] { return says(outside, there); }));
       CHECK_FALSE(says(*guest, there));
     }
-    CHECK_FALSE(guest->Reaches("169.254.0.1", 1));
+    CHECK_FALSE(guest->Reaches("192.0.0.8", 1));
   });
 }
 

@@ -47,7 +47,7 @@ class Encryption(ThreeNodes):
     def pings(self):
         """With frames as large as guests from before the switch send."""
         return " 0% packet loss" in self.bed.run(
-            "h1", "sh", "-c", f"ip netns exec a ping -c 3 -i 0.01 -W 1 -M do -s 1422 -p {MARK} "
+            "h1", "sh", "-c", f"ip netns exec a ping -c 3 -i 0.01 -W 1 -M dont -s 1422 -p {MARK} "
             f"{self.far['ipv4']}; true")
 
     def line(self):
@@ -69,6 +69,13 @@ class Encryption(ThreeNodes):
         self.assertEqual((True, True), self.line())
         self.assertIn("no frame is sent or accepted in clear", self.encrypt())
         self.assertEqual((True, False), self.line())
+        link = self.bed.run("h1", "ip", "address", "show", self.link)
+        self.assertIn(" mtu 1440 ", link)  # WireGuard pads packets up to it, and adds 60 bytes.
+        self.assertNotIn("169.254.", link)
+        told = self.bed.run("h1", "sh", "-c",
+                            f"ip netns exec a ping -c 1 -W 1 -M do -s 1422 {self.far['ipv4']} 2>&1; true")
+        self.assertIn("mtu = 1390", told, "a packet that must not be split teaches its sender the new size")
+        self.bed.run("h1", "ip", "netns", "exec", "a", "ip", "route", "flush", "cache")
         self.assertIn("Mesh:       encrypted", self.nodes[0].status()[1])
 
         first = self.nodes[0]

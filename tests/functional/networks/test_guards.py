@@ -192,5 +192,5 @@ class Guards(ThreeNodes):
         self.assertFalse(self.as_neighbour(inside, connect))
         # No node answers inside the guest's own network, not even at the address that the
         # hosts of all gateways have.
-        for address in ("169.254.0.1", "10.9.0.2"):
+        for address in ("169.254.0.1", "192.0.0.8", "10.9.0.2"):
             self.assertFalse(self.as_neighbour(inside, f"curl -s -m 2 http://{address}:{self.port}/"))
