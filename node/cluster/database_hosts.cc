@@ -89,7 +89,7 @@ store::DatabaseOptions ToDatabaseOptions(const Config& config) {
   options.password = config.sql.password;
   options.database = config.sql.database;
   options.connections = config.database_connections;
-  options.plain_without_file = IsOwnDatabase(config);
+  options.unverified_without_file = IsOwnDatabase(config);
   options.authority =
       IsOwnDatabase(config) ? DatabaseAuthorityPath(config).string() : config.sql_tls_ca;
   return options;

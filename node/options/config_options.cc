@@ -307,7 +307,7 @@ std::vector<ConfigOption> DatabaseOptions() {
       {"SQL_TLS_CA", "FILE",
        "For a database server of your own: the authority of its certificate, as PEM. The "
        "certificate\n"
-       "must name the host in SQL_URL. Empty: the server is not verified.",
+       "must name the host in SQL_URL. Empty: the connection is not encrypted.",
        "", Text(&Config::sql_tls_ca, IsAbsolutePathOrEmpty)},
       {"DATABASE_CONNECTIONS", "COUNT", "Maximum number of connections to the database.", "8",
        Number(&Config::database_connections, 1, 1000)},

@@ -86,6 +86,17 @@ Error ToError(const sql::SQLException& e) {
   return {Code::kInternal, fmt::format("database error {}: {}{}", number, e.what(), other_cause)};
 }
 
+Result<void> AddTlsOptions(const DatabaseOptions& options, sql::ConnectOptionsMap& map) {
+  if (options.authority.empty()) return {};
+  const bool verifies = Exists(options.authority);
+  if (!verifies && !options.unverified_without_file)
+    return Fail(Code::kUnavailable, "the file {} (SQL_TLS_CA) does not exist", options.authority);
+  // With a list of ciphers alone, the connector uses TLS if the server offers it.
+  map[verifies ? "sslCA" : "sslCipher"] = sql::SQLString(verifies ? options.authority : "DEFAULT");
+  map["sslVerify"] = verifies;
+  return {};
+}
+
 }  // namespace
 
 struct Session::Connection::Prepared {
@@ -161,10 +172,7 @@ Result<void> Session::Connection::Open(std::chrono::milliseconds timeout,
   map["OPT_WRITE_TIMEOUT"] = seconds(most);
   map["OPT_CHARSET_NAME"] = sql::SQLString("utf8mb4");
   map["OPT_SET_CHARSET_NAME"] = sql::SQLString("utf8mb4");
-  if (!options_.authority.empty() && (!options_.plain_without_file || Exists(options_.authority))) {
-    map["sslCA"] = sql::SQLString(options_.authority);
-    map["sslVerify"] = true;
-  }
+  TRY(AddTlsOptions(options_, map));
   // The server's lock timeout is shorter than our read timeout. Otherwise, the server could execute
   // a statement after its caller was told that it had failed.
   //

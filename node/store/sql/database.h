@@ -49,8 +49,8 @@ struct DatabaseOptions {
   std::string password;
   std::string database;
   /// A PEM file. The server must have a certificate for its name or address by this authority.
-  std::string authority = {};       ///< empty: no TLS
-  bool plain_without_file = false;  ///< no TLS while that file is missing
+  std::string authority = {};            ///< empty: no TLS
+  bool unverified_without_file = false;  ///< While that file is missing, any server is trusted.
   std::size_t connections = 8;
   std::chrono::milliseconds connect_timeout{2000};
   std::chrono::seconds statement_timeout{5};

@@ -54,6 +54,10 @@ class OwnServer(unittest.TestCase):
     def test_a_server_without_tls_is_refused(self):
         self.assertRegex(self.verdict(self.node.options["SQL_URL"]), "^MySQL +FAILED .*TLS")
 
+    def test_a_missing_authority_is_named(self):
+        self.bed.disk("h1").joinpath("srv/ours.pem").unlink()
+        self.assertRegex(self.verdict(self.node.options["SQL_URL"]), "^MySQL +FAILED .*/srv/ours.pem .SQL_TLS_CA.")
+
     @slow
     def test_mysql(self):
         server = MySqlBed(self.bed, ())
