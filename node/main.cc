@@ -111,6 +111,7 @@ Result<void> Restore(const Invocation& invocation) {
   const auto store = OpenStore(invocation.config);
   const bool has_deadlines = head.schema >= store::kSharingSchema;
   if (has_deadlines) TRY(store::DistrustDeadlines(store->database));
+  if (head.schema >= store::kGroupSchema) TRY(store->groups.DistrustMembers());
   const std::string older =
       has_deadlines ? TRY(store->nodes.OlderThan(store::kLostFoundSchema)) : "all";
   if (!older.empty()) {

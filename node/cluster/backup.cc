@@ -17,6 +17,7 @@
 #include "node/base/file.h"
 #include "node/base/release.h"
 #include "node/cluster/database_hosts.h"
+#include "node/store/cluster_store.h"
 #include "node/store/dump.h"
 #include "node/store/schema.h"
 
@@ -99,6 +100,9 @@ Result<void> KeepOwnRows(store::Database& database, const std::vector<store::Row
   if (!rows.empty()) TRY(store::Migrate(database));  // An older schema has no room for them.
   return database.Transaction<void>([&](store::Session& session) -> Result<void> {
     TRY(session.Execute(fmt::format("DELETE {}", kOwnRows)));
+    // Without this row, each node stays as it is. With it, a later encryption would be undone.
+    TRY(session.Execute("DELETE FROM cluster WHERE name = ? AND value < '3'",
+                        store::kMeshEncryption));
     for (const store::Row& row : rows) {
       TRY(session.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)", row.Text(0),
                           row.Text(1)));

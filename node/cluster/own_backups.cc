@@ -2,6 +2,7 @@
 #include "node/cluster/own_backups.h"
 
 #include <fmt/chrono.h>
+#include <algorithm>
 #include <ctime>
 
 #include "node/base/file.h"
@@ -33,6 +34,22 @@ Result<void> BackUpOnce(const Config& config, const fs::path& path) {
   return {};
 }
 
+/// A full disk would stop the database and the guests. Earlier backups tell the size.
+Result<void> CheckRoomForBackup(const Config& config, const fs::path& folder) {
+  constexpr std::uintmax_t kLeftBytes = 200 << 20;
+  std::error_code error;
+  std::uintmax_t largest = 0;
+  for (const fs::path& file : ListFolder(folder)) {
+    if (const auto size = fs::file_size(file, error); !error && file.extension() == ".backup")
+      largest = std::max(largest, size);
+  }
+  const std::uintmax_t needed = 2 * largest + kLeftBytes;
+  const auto space = fs::space(config.storage_path, error);
+  if (error || space.available >= needed) return {};
+  return Fail(Code::kNoCapacity, "it needs {} MB of free space in {}, which has {} MB",
+              needed >> 20, config.storage_path.string(), space.available >> 20);
+}
+
 }  // namespace
 
 bool IsBackupDue(const Config& config, const std::string& cluster_id) {
@@ -44,6 +61,7 @@ Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_i
   Config now = config;
   RecallDatabaseHosts(now);
   const fs::path today = TodaysPath(config, cluster_id, "daily");
+  TRY(CheckRoomForBackup(config, today.parent_path()));
   TRY(BackUpOnce(now, today));
   const auto files = ListFolder(today.parent_path());
   int days = 0;

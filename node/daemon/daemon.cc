@@ -135,6 +135,8 @@ Result<void> Daemon::AwaitRegistration() {
       const auto now = store::CurrentPicture::Clock::now();
       const auto rows = core_.rows.Since(now, now);
       if (!rows) done = tl::unexpected(rows.error());
+      // This comes before any report on the instances: see GroupStore::DistrustMembers().
+      if (rows) log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
     }
     if (done || done.error().code != Code::kUnavailable) return done;
     log::Warn("waiting for the database error={}", done.error().message);

@@ -141,6 +141,9 @@ Result<void> Disposal::NoteName(const Instance& instance) const {
   const std::string name = fmt::format("{}/{}", instance.spec.name_space, instance.spec.name);
   const auto noted = lost_found_.FindNameplate(uuid);
   if ((noted && noted->name == name) || !Exists(storage_ / "instances" / uuid)) return {};
+  // Only a take renames an instance. So the rows are from before it, and the disks have an owner.
+  if (noted && !instance.member.group.empty())
+    return store_.groups.TakeAgain(instance.uuid, noted->name.substr(noted->name.find('/') + 1));
   return lost_found_.PutNameplate(uuid, {name});
 }
 

@@ -49,7 +49,8 @@ class Disposal {
   /// Puts back the blobs that have a row again, and returns whether there were any.
   Result<bool> PutBackBlobs();
 
-  /// Notes the name on the disk, because the row may be gone when somebody looks for it.
+  /// Notes the name on the disk, because the row may be gone when somebody looks for it. A member
+  /// that has another name there was taken, and leaves its group again.
   Result<void> NoteName(const Instance& instance) const;
   /// The same for all built instances and stored blobs of this node.
   Result<void> NoteNames(const store::Picture& rows) const;

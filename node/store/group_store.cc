@@ -403,6 +403,28 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
   });
 }
 
+Result<void> GroupStore::TakeAgain(const InstanceId& member, const std::string& name) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const auto changed =
+        TRY(session.Execute("UPDATE instances SET name = ?, group_uuid = '', member_ready = FALSE, "
+                            "version = version + 1 WHERE uuid = ? AND group_uuid <> ''",
+                            name, member));
+    if (changed == 0) return {};
+    return events_.Add(
+        session,
+        {.object_type = "instance",
+         .object = member.value,
+         .message = "instance taken out of its group again, because the database had lost that"});
+  });
+}
+
+Result<void> GroupStore::DistrustMembers() {
+  TRY(
+      database_.Execute("UPDATE instances SET power_state = 'unknown', version = version + 1 WHERE "
+                        "group_uuid <> '' AND state = 'created'"));
+  return {};
+}
+
 Result<void> GroupStore::FreePlaces(Session& session, const Group& group) {
   for (const Row& row : TRY(session.Query(
            "SELECT uuid, name FROM instances WHERE group_uuid = ? AND state = 'deleted'",

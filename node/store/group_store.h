@@ -91,6 +91,11 @@ class GroupStore {
 
   /// Takes a member that serves and is as requested out of the group. kNotReady: there is none.
   Result<InstanceId> Take(const Group& group, const Taken& as);
+  /// Repeats a take that a restore has undone. Does nothing if the instance is no member.
+  Result<void> TakeAgain(const InstanceId& member, const std::string& name);
+  /// Call after a restore. No member is taken until its node has reported on it, because only that
+  /// node knows whether somebody took it after the backup.
+  Result<void> DistrustMembers();
 
   /// Frees the addresses of places that the groups do not have any more, as older releases leave
   /// them.

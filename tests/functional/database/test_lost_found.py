@@ -100,6 +100,20 @@ class LostFound(ThreeNodes):
         self.assert_whole(rebuilt[:8])
         self.assert_whole("system/expired")
 
+    def test_a_restore_neither_returns_a_taken_instance_to_its_group_nor_ends_encryption(self):
+        self.client.call("POST", "/groups", {"name": "desks", "keep": 1, "instance": {
+            "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}})
+        self.addCleanup(self.client.call, "DELETE", "/groups/desks")
+        wait_for(lambda: self.client.call("GET", "/groups/desks")["complete"], 60, "the group is complete")
+        self.bed.sql(self.database, "INSERT INTO cluster VALUES ('mesh_encryption', '0')")
+        self.tool("backup", "/srv/before")
+        taken = self.client.call("POST", "/groups/desks/take", {"name": "ada"})["uuid"]
+        self.restore("/srv/before")
+        self.assertEqual("ada", self.client.show(taken)["name"])
+        self.assertNotIn(taken, str(self.client.call("GET", "/groups/desks")["members"]))
+        wait_for(lambda: self.client.show(taken)["power_state"] == "on", 30, "its node reports on it")
+        self.assertNotIn("mesh_encryption", self.bed.sql(self.database, "SELECT name FROM cluster"))
+
     def upload(self, name):
         upload = self.client.call("POST", "/upload")["uuid"]
         self.client.request("POST", f"/upload/{upload}", name.encode(), {"Content-Type": "application/octet-stream"})
