@@ -3,6 +3,7 @@ sf_library(sf_net
   services/dhcp_release.cc
   checksums.cc
   docker.cc
+  docker_chain.cc
   egress.cc
   guest_door.cc
   guest_nics.cc

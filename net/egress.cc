@@ -17,6 +17,7 @@
 #include <system_error>
 #include <vector>
 
+#include "net/docker_chain.h"
 #include "net/nat_rules.h"
 #include "node/base/log.h"
 
@@ -27,47 +28,10 @@ using namespace std::chrono_literals;
 
 constexpr BootTime kLookEvery = 1s;
 constexpr int kAnnouncements = 3;  // because a frame can be lost
-// The chain that Docker reserves for rules of others. Docker drops forwarded packets by policy,
-// which an accept rule in another chain cannot override.
-constexpr char kForeignChain[] = "ip filter DOCKER-USER";
 
-std::string Comment(const std::string& cluster_id) {
-  return fmt::format("shakenfist {:.8}", cluster_id);
-}
-
-/// The handles of our rules in nft's listing of a chain.
-std::vector<std::string> HandlesOfOurs(const std::string& chain, const std::string& cluster_id) {
-  constexpr std::string_view kHandle = "# handle ";
-  std::vector<std::string> handles;
-  std::istringstream lines(chain);
-  for (std::string line; std::getline(lines, line);) {
-    const auto handle = line.rfind(kHandle);
-    if (line.find('"' + Comment(cluster_id) + '"') == line.npos || handle == line.npos) continue;
-    handles.push_back(line.substr(handle + kHandle.size()));
-  }
-  return handles;
-}
-
-/// Adds two rules to Docker's chain that accept traffic on the ways out, or removes them. Does
-/// nothing without Docker.
 Result<void> KeepForeignRules(const std::string& cluster_id, bool wanted) {
-  Nftables nftables = TRY(Nftables::Open());
-  const auto chain = nftables.Run(fmt::format("list chain {}", kForeignChain));
-  if (!chain) return {};
-  const auto ours = HandlesOfOurs(*chain, cluster_id);
-  if (wanted && ours.size() == 2) return {};
-  std::string commands;
-  for (const std::string& handle : ours) {
-    commands += fmt::format("delete rule {} handle {}\n", kForeignChain, handle);
-  }
-  for (const char* direction : {"iifname", "oifname"}) {
-    if (!wanted) break;
-    // Use only what iptables knows as well, because the chain is its own.
-    commands += fmt::format("insert rule {} {} \"{}*\" counter accept comment \"{}\"\n",
-                            kForeignChain, direction, kWayOut, Comment(cluster_id));
-  }
-  if (!commands.empty()) TRY(nftables.Run(commands));
-  return {};
+  return KeepDockerRules(fmt::format("{}*", kWayOut), fmt::format("shakenfist {:.8}", cluster_id),
+                         wanted);
 }
 
 /// Whether hosts in the network of `own` expect the addresses of `floating` on the same link.
@@ -112,9 +76,13 @@ Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
   egress.router = forwards == '1';
   if (nic.empty()) return egress;
   const int link = TRY(netlink.FindLink(nic)).index;
+  std::set<int> prefix_lengths;
   for (const LinkAddress& own : TRY(netlink.Addresses())) {
-    if (own.link == link && IsInside(floating, own)) egress.masquerade = false;
+    if (own.link != link) continue;
+    if (IsInside(floating, own)) egress.masquerade = false;
+    prefix_lengths.insert(own.prefix_length);
   }
+  egress.has_neighbours = prefix_lengths != std::set{32};
   return egress;
 }
 
@@ -128,7 +96,7 @@ Knock GuestsKnock(const WantedEgress& egress) {
 }
 
 std::string RulesToCome() {
-  return fmt::format("\ninsert rule {} iifname \"{}*\" accept\n", kForeignChain, kWayOut);
+  return fmt::format("\ninsert rule {} iifname \"{}*\" accept\n", kDockerChain, kWayOut);
 }
 
 Result<void> Egress::Keep(const EgressWish& wish, BootTime now) {
@@ -151,7 +119,11 @@ Result<void> Egress::Look(const EgressWish& wish, bool same) {
     return Fail(Code::kNotReady,
                 "floating addresses cannot leave this node: NODE_EGRESS_NIC is not set");
   }
-  return KeepAnswers(wish.egress, wish.addresses);
+  // The others on a provider's line are strangers, and the provider forbids foreign addresses.
+  std::set<IpAddress> answered = wish.addresses;
+  if (!wish.egress.has_neighbours) std::erase_if(answered, IsPrivate);
+  TRY(netlink_.Do(Forward{TRY(netlink_.FindLink(wish.egress.nic)).index}));
+  return KeepAnswers(wish.egress, answered);
 }
 
 Result<void> Egress::Clear(const std::string& cluster_id, const WantedEgress& egress) {
@@ -205,7 +177,6 @@ Result<void> Egress::KeepAnswers(const WantedEgress& egress, const std::set<IpAd
   for (const IpAddress address : missing) {
     changes.emplace_back(AddProxyNeighbour{nic.index, address});
   }
-  if (!addresses.empty()) changes.emplace_back(Forward{nic.index});
   TRY(netlink_.Do(changes));
   if (addresses.empty() || announcements_left_ == 0) return {};
   --announcements_left_;

@@ -179,6 +179,7 @@ void ListFields(WantedServices& services, auto field) {
   field("masquerade", services.egress.masquerade);
   field("floating_network", services.egress.floating, kRequired);
   field("publish_address", services.egress.publish_address);
+  field("has_neighbours", services.egress.has_neighbours);
   field("networks", services.networks);
 }
 

@@ -94,6 +94,7 @@ struct WantedEgress {
   bool router = false;                            ///< whether this host also routes for others
   bool masquerade = false;                        ///< whether to use this host's address as source
   std::optional<IpAddress> publish_address = {};  ///< see WantedNetwork
+  bool has_neighbours = true;  ///< false: each address of `nic` is alone in its netblock
   auto operator<=>(const WantedEgress&) const = default;
 };
 

@@ -99,6 +99,14 @@ std::optional<IpAddress> Netblock::FirstFree(const std::set<IpAddress>& taken) c
   return std::nullopt;
 }
 
+bool IsPrivate(IpAddress address) {
+  for (const char* const netblock :
+       {"10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"}) {
+    if (Netblock::Parse(netblock)->Contains(address)) return true;
+  }
+  return false;
+}
+
 std::string ToString(IpAddress address) {
   return fmt::format("{}.{}.{}.{}", address.value >> 24, address.value >> 16 & 0xff,
                      address.value >> 8 & 0xff, address.value & 0xff);

@@ -55,6 +55,9 @@ class Netblock {
   int prefix_length_ = 32;
 };
 
+/// Whether the internet does not route it (RFC 1918 and RFC 6598).
+bool IsPrivate(IpAddress address);
+
 std::string ToString(IpAddress address);
 std::string ToString(const Netblock& netblock);
 

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/docker_chain.h"
+
+#include <sstream>
+#include <vector>
+
+#include "net/nftables.h"
+
+namespace sf::net {
+namespace {
+
+/// The handles of the rules with this comment, in nft's listing of a chain.
+std::vector<std::string> HandlesOf(const std::string& chain, const std::string& comment) {
+  constexpr std::string_view kHandle = "# handle ";
+  std::vector<std::string> handles;
+  std::istringstream lines(chain);
+  for (std::string line; std::getline(lines, line);) {
+    const auto handle = line.rfind(kHandle);
+    if (line.find('"' + comment + '"') == std::string::npos || handle == std::string::npos)
+      continue;
+    handles.push_back(line.substr(handle + kHandle.size()));
+  }
+  return handles;
+}
+
+/// Whether all that is left of Docker is its policy to drop. firewalld flushes the rest at its
+/// start.
+bool HasOnlyPolicy(const std::string& listing) {
+  std::istringstream lines(listing);
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_rule = line.starts_with("\t\t") && line.find("# handle ") != std::string::npos;
+    if (is_rule && line.find("comment \"shakenfist") == std::string::npos) return false;
+  }
+  return listing.find("policy drop") != std::string::npos;
+}
+
+/// The commands that give `chain` the two rules, or remove them.
+std::string ChangesOf(std::string_view chain, const std::string& listing, const std::string& links,
+                      const std::string& comment, bool wanted) {
+  const auto ours = HandlesOf(listing, comment);
+  std::string commands;
+  if (wanted && ours.size() == 2) return commands;
+  for (const std::string& handle : ours)
+    commands += fmt::format("delete rule {} handle {}\n", chain, handle);
+  for (const char* direction : {"iifname", "oifname"}) {
+    if (!wanted) break;
+    // The rules use only what iptables knows as well, because the chain is its own.
+    commands += fmt::format("insert rule {} {} \"{}\" counter accept comment \"{}\"\n", chain,
+                            direction, links, comment);
+  }
+  return commands;
+}
+
+}  // namespace
+
+Result<void> KeepDockerRules(const std::string& links, const std::string& comment, bool wanted) {
+  constexpr std::string_view kForward = "ip filter FORWARD";
+  Nftables nftables = TRY(Nftables::Open());
+  const auto docker = nftables.Run(fmt::format("list chain {}", kDockerChain));
+  std::string commands = docker ? ChangesOf(kDockerChain, *docker, links, comment, wanted) : "";
+  if (!docker || !wanted) {
+    const std::string forward = nftables.Run(fmt::format("list chain {}", kForward)).value_or("");
+    commands += ChangesOf(kForward, forward, links, comment, wanted && HasOnlyPolicy(forward));
+  }
+  if (!commands.empty()) TRY(nftables.Run(commands));
+  return {};
+}
+
+}  // namespace sf::net

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "node/base/result.h"
+
+namespace sf::net {
+
+/// The chain that Docker reserves for rules of others. Docker drops forwarded packets by policy,
+/// which an accept rule in another chain cannot override.
+inline constexpr std::string_view kDockerChain = "ip filter DOCKER-USER";
+
+/// Adds two rules to that chain which accept what comes or goes by `links`, or removes them. The
+/// `comment` tells them from other rules. If a firewall has flushed Docker's chains and left its
+/// policy, the rules go into the chain FORWARD. Does nothing without Docker.
+///
+/// Thread: worker (blocks).
+Result<void> KeepDockerRules(const std::string& links, const std::string& comment, bool wanted);
+
+}  // namespace sf::net
