@@ -11,6 +11,8 @@ namespace sf::net {
 using nlohmann::json;
 
 constexpr std::size_t kClusterIdLetters = 8;
+/// See the chain "cap" of gateway_guard.nft.
+constexpr int kFlowsOfShare = 128;
 
 std::string RulesTable(const std::string& cluster_id) {
   return fmt::format("shakenfist_{:.{}}", cluster_id, kClusterIdLetters);
@@ -96,7 +98,10 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
   for (const std::string& name : network.reach_names) names.push_back({{"set", SetOfName(name)}});
   for (const IpAddress server : network.dns_servers) dns_servers.push_back(ToString(server));
   if (egress.publish_address) own.push_back(ToString(*egress.publish_address));
+  const int shares = std::max(1, network.flows / kFlowsOfShare);
   const json values = {{"network", network.uuid.value},
+                       {"shares", shares},
+                       {"flows_of_share", network.flows / shares},
                        {"restricted", network.restricted},
                        {"names", names},
                        {"blocks", network.reach_blocks},

@@ -195,6 +195,7 @@ void ListFields(ServicesStatus::Network& network, auto field) {
   field("name_space", network.name_space);
   field("over_cap", network.over_cap);
   field("refused", network.refused);
+  field("full", network.full);
 }
 
 void ListFields(ServicesStatus& status, auto field) {

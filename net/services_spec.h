@@ -132,6 +132,7 @@ struct ServicesStatus {
     int name_space = -1;         ///< its descriptor of the network's namespace
     std::uint64_t over_cap = 0;  ///< packets that were dropped for WantedNetwork::flows
     std::vector<std::string> refused = {};  ///< names, within the last hour
+    std::vector<std::string> full = {};     ///< the sets of names that have no room for an address
     auto operator<=>(const Network&) const = default;
   };
   std::uint64_t term = 0;

@@ -7,9 +7,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <vector>
 
 #include "net/services/network_namespace.h"
 #include "net/services/served_network.h"
@@ -38,6 +39,21 @@ bool TakeSignals(int descriptor, sf::net::Services& services) {
     for (pid_t pid; (pid = ::waitpid(-1, nullptr, WNOHANG)) > 0;) services.Died(pid, BootTimeNow());
   }
   return true;
+}
+
+/// Returns after `idle`, at a signal, or when the daemon has asked for a guest. Reads logs
+/// meanwhile.
+void Wait(int signals, sf::net::Services& services, std::chrono::milliseconds idle) {
+  const auto end = BootTimeNow() + idle;
+  do {
+    std::vector<pollfd> inputs = {{signals, POLLIN, 0}, {services.door(), POLLIN, 0}};
+    for (const int log : services.Logs()) inputs.push_back({log, POLLIN, 0});
+    const int ready = ::poll(inputs.data(), inputs.size(), static_cast<int>(idle.count()));
+    if (inputs[1].revents != 0) services.AnswerDoor();
+    if (ready <= 0 || inputs[0].revents != 0 || inputs[1].revents != 0) return;
+    services.ReadLogs(BootTimeNow());
+    idle = std::chrono::ceil<std::chrono::milliseconds>(end - BootTimeNow());
+  } while (idle.count() > 0);
 }
 
 sf::Result<std::string> Ping(const char* path, const sf::NetworkId& network,
@@ -77,14 +93,9 @@ int main(int count, char** arguments) {
     sf::log::Error("{}", services.error().message);
     return 1;
   }
-  std::array<pollfd, 2> inputs = {{{.fd = OpenSignals(), .events = POLLIN, .revents = 0},
-                                   {.fd = services->door(), .events = POLLIN, .revents = 0}}};
+  const int signals = OpenSignals();
   sf::log::Info("services started");
-  while (TakeSignals(inputs[0].fd, *services)) {
-    const auto idle = services->Step(BootTimeNow());
-    ::poll(inputs.data(), inputs.size(), static_cast<int>(idle.count()));
-    if (inputs[1].revents != 0) services->AnswerDoor();
-  }
+  while (TakeSignals(signals, *services)) Wait(signals, *services, services->Step(BootTimeNow()));
   services->StopAll();
   sf::log::Info("services ended");
   return 0;

@@ -166,6 +166,13 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
   ::_exit(127);
 }
 
+/// The set of a name, if this line of dnsmasq says that an address could not be added to it.
+std::optional<std::string> FullSetIn(std::string_view line) {
+  const std::size_t set = line.find(": nftset ip guard name_");
+  if (set == line.npos || line.find("Error") == line.npos) return std::nullopt;
+  return std::string(line.substr(line.find("name_", set), SetOfName("").size()));
+}
+
 /// The hosts of `before` that have another address in `after`, or none.
 std::vector<DhcpHost> GoneHosts(const WantedNetwork& before, const WantedNetwork& after) {
   std::set<std::pair<std::string, IpAddress>> there;
@@ -378,11 +385,22 @@ Result<void> ServedNetwork::RouteIntoMesh() {
 
 // Each message is one line. Those about queries would fill the container's log.
 void ServedNetwork::ReadLog(BootTime now) {
-  if (now > refused_until_) refused_.clear();
+  constexpr int kMostLines = 1000;  // The other networks must not wait for a flood of queries.
+  if (now > refused_until_) {
+    refused_.clear();
+    full_.clear();
+  }
+  const auto note = [&](std::set<std::string>& names, std::string name) {
+    if (refused_.empty() && full_.empty()) refused_until_ = now + std::chrono::hours(1);
+    names.insert(std::move(name));
+  };
   char line[1024];
-  for (ssize_t size = 0;
-       log_.get() >= 0 && (size = ::recv(log_.get(), line, sizeof line, MSG_DONTWAIT)) > 0;) {
+  for (int count = 0; count < kMostLines && log_.get() >= 0; ++count) {
+    const ssize_t size = ::recv(log_.get(), line, sizeof line, MSG_DONTWAIT);
+    if (size == 0) log_ = FileDescriptor();
+    if (size <= 0) break;
     const std::string_view text(line, static_cast<std::size_t>(size));
+    if (const auto set = FullSetIn(text)) note(full_, *set);
     const std::size_t begin = text.find(": config "), end = text.rfind(" is NXDOMAIN");
     if (text.find("dnsmasq-dhcp") != text.npos || now - started_ < std::chrono::seconds(1))
       fmt::print(stderr, "{}", text);
@@ -391,8 +409,7 @@ void ServedNetwork::ReadLog(BootTime now) {
     if (!IsHostName(name) || name.find('.') == name.npos || name.ends_with(wanted().domain) ||
         name.ends_with(".arpa"))
       continue;
-    if (refused_.empty()) refused_until_ = now + std::chrono::hours(1);
-    refused_.insert(name);
+    note(refused_, name);
   }
 }
 

@@ -53,9 +53,13 @@ class ServedNetwork {
 
   const WantedNetwork& wanted() const { return network_.wanted; }
   ServicesStatus::Network status() const {
-    return {since_,    dnsmasq_,
-            starts_,   name_space_.get(),
-            over_cap_, {refused_.begin(), refused_.end()}};
+    return {since_,
+            dnsmasq_,
+            starts_,
+            name_space_.get(),
+            over_cap_,
+            {refused_.begin(), refused_.end()},
+            {full_.begin(), full_.end()}};
   }
   int bridge() const { return bridge_; }  ///< this node's end of the mesh
   /// The addresses that are routed here from outside.
@@ -80,6 +84,11 @@ class ServedNetwork {
   /// that began earlier would stay untranslated.
   Result<void> BeginForwarding(const Host& host);
 
+  /// Readable when dnsmasq has logged something; -1 if it logs elsewhere. dnsmasq answers no query
+  /// while its log is full, so call ReadLog() at once.
+  int log() const { return log_.get(); }
+  void ReadLog(BootTime now);
+
   /// For status().
   Result<void> ReadCounters(const Host& host);
 
@@ -98,7 +107,6 @@ class ServedNetwork {
 
   Result<void> KeepGateway(const Host& host);
   Result<void> RouteIntoMesh();
-  void ReadLog(BootTime now);
   Result<void> KeepDnsmasq(const Host& host, BootTime now);
   Result<void> Release(const Host& host, const std::vector<DhcpHost>& gone);
 
@@ -115,6 +123,7 @@ class ServedNetwork {
   std::string loaded_ = {};  ///< the same as rules_, unless a later step has failed
   FileDescriptor log_;       ///< of dnsmasq, if it refuses names
   std::set<std::string> refused_ = {};
+  std::set<std::string> full_ = {};
   BootTime refused_until_ = {};
   pid_t dnsmasq_ = 0;
   bool renewing_ = false;  ///< it was killed for a restart, which does not count as a failure

@@ -125,6 +125,18 @@ void Services::AnswerDoor() {
   served->second.Connect(Host(), *std::move(request));
 }
 
+std::vector<int> Services::Logs() const {
+  std::vector<int> logs;
+  for (const auto& [uuid, served] : served_) {
+    if (served.log() >= 0) logs.push_back(served.log());
+  }
+  return logs;
+}
+
+void Services::ReadLogs(BootTime now) {
+  for (auto& [uuid, served] : served_) served.ReadLog(now);
+}
+
 // Stops dnsmasq first. Removing leg after leg would take 20 ms each, but the kernel removes all
 // unused namespaces together, with their links.
 void Services::Stop(const std::function<bool(const ServedNetwork&)>& which) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "net/egress.h"
 #include "net/guest_door.h"
@@ -41,6 +42,10 @@ class Services {
   /// Readable when the daemon wants a connection to a guest.
   int door() const { return door_.descriptor(); }
   void AnswerDoor();
+
+  /// One of these is readable when a dnsmasq has logged something.
+  std::vector<int> Logs() const;
+  void ReadLogs(BootTime now);
 
  private:
   Services(std::filesystem::path folder, std::string dnsmasq, Netlink netlink, TermSocket terms,

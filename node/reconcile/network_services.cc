@@ -108,7 +108,8 @@ void NetworkServices::SayUntil(net::BootTime deadline) {
     const auto status =
         restricts_ ? folder_.ReadStatus().value_or(net::ServicesStatus()) : net::ServicesStatus();
     std::size_t refused = 0;
-    for (const auto& [uuid, network] : status.networks) refused += network.refused.size();
+    for (const auto& [uuid, network] : status.networks)
+      refused += network.refused.size() + network.full.size();
     if (std::exchange(refused_, refused) < refused) Wake();
   });
 }
@@ -187,6 +188,7 @@ void NetworkServices::NoteStatus(bool serving) {
     const int starts = now.starts - std::max(1, before[network].starts);
     if (starts > 0) dnsmasq_restarts_ += static_cast<std::uint64_t>(starts);
     over_cap_ += now.over_cap - std::min(now.over_cap, before[network].over_cap);
+    if (now.full != before[network].full) TellFullNames(network, now.full);
     std::vector<std::string> names;
     std::ranges::set_difference(now.refused, before[network].refused, std::back_inserter(names));
     if (names.empty()) continue;
@@ -194,6 +196,22 @@ void NetworkServices::NoteStatus(bool serving) {
                        .object = network.value,
                        .type = "status",
                        .message = fmt::format("names refused: {}", fmt::join(names, ", "))});
+  }
+}
+
+void NetworkServices::TellFullNames(const NetworkId& network,
+                                    const std::vector<std::string>& sets) {
+  const auto rows = rows_.Last();
+  const auto row = rows->networks.find(network);
+  if (row == rows->networks.end()) return;
+  for (const std::string& name : row->second->Reachable()) {
+    if (std::ranges::count(sets, net::SetOfName(name)) == 0) continue;
+    (void)events_.Add({.object_type = "network",
+                       .object = network.value,
+                       .type = "status",
+                       .message = fmt::format("{} has more addresses than can be kept, so new ones "
+                                              "are closed; list its netblocks instead",
+                                              name)});
   }
 }
 

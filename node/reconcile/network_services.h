@@ -113,7 +113,8 @@ class NetworkServices {
   Result<void> Serve(std::uint64_t term);  // worker
   Result<void> Prepare();                  // worker
   Result<void> StopServing();              // worker
-  void NoteStatus(bool serving);           // worker
+  void TellFullNames(const NetworkId& network, const std::vector<std::string>& sets);
+  void NoteStatus(bool serving);  // worker
   struct Wish {
     net::WantedEgress egress;
     net::Shield shield;

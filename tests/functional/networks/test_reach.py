@@ -14,6 +14,16 @@ NAMES = {"good.example": f"{OUTSIDE}.1", "cdn.elsewhere": f"{OUTSIDE}.2", "bad.e
          "more.example": f"{OUTSIDE}.4", "floating.good.example": "203.0.113.3"}
 LISTED = f"{OUTSIDE}.9"
 
+KNOCK = """
+import socket, sys
+socket.setdefaulttimeout(0.9)
+print(*(socket.socket().connect_ex((sys.argv[1], 443)) for _ in range(20)))
+"""
+FILL = """
+import sys
+addresses = ", ".join(f"198.18.{i // 256}.{i % 256}" for i in range(16384))
+print(f"flush set ip guard {sys.argv[1]}; add element ip guard {sys.argv[1]} {{ {addresses} }}")
+"""
 SEND = """
 import socket, sys
 link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
@@ -112,6 +122,18 @@ class Reach(Guarded):
             return " ".join(event["message"] for event in client.events("ci", "networks"))
 
         wait_for(lambda: "secret.bad.example" in refused(), 20, "the owner is told", refused)
+
+        self.assertEqual("111 " * 20, self.said("job", f"python3 -c '{KNOCK}' {NAMES['bad.example']}") + " ",
+                         "each connection is refused at once")
+        gateway = f"nsenter --net=/proc/$(pgrep -f '^[^ ]*dnsmasq.*{network['uuid']}')/ns/net"
+        self.bed.run(holder.host, "sh", "-ec", f"""
+            set=$({gateway} nft list sets | grep -o 'name_[0-9a-f]*')
+            python3 -c '{FILL}' $set | {gateway} nft -f -""")
+        self.assertFalse(self.reaches("good.example"))
+        wait_for(lambda: "good.example has more addresses than" in refused(), 20, "the owner is told", refused)
+        self.bed.run(holder.host, "sh", "-ec",
+                     f"{gateway} nft flush set ip guard $({gateway} nft list sets | grep -o 'name_[0-9a-f]*')")
+        self.assertTrue(self.reaches("good.example"))
 
         client.call("POST", f"/interfaces/{nic['uuid']}/float")
         floating = client.call("GET", f"/interfaces/{nic['uuid']}")["floating"]
