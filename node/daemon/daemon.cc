@@ -202,6 +202,8 @@ Result<void> Daemon::JoinCluster() {
                          .on_peers_changed =
                              [this] {
                                networks_.meshes.WakeForPeers();
+                               networks_.services.Wake();
+                               networks_.database.Wake();
                                files_.copies.Wake();
                              },
                          .on_role_changed = [this] { TellServices(); },

@@ -83,6 +83,7 @@ NetworkParts::NetworkParts(Core& core)
       services({.loop = core.loop,
                 .workers = core.workers,
                 .rows = core.rows,
+                .cluster = core.view,
                 .templates = core.templates,
                 .settings = ToServicesSettings(core.config, core.first.secrets),
                 .metrics = core.metrics,

@@ -55,6 +55,7 @@ NetworkServices::NetworkServices(Options options)
     : loop_(options.loop),
       workers_(options.workers),
       rows_(options.rows),
+      cluster_(std::move(options.cluster)),
       templates_(options.templates),
       events_(options.events),
       settings_(std::move(options.settings)),
@@ -251,8 +252,9 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
   Wish wish;
   wish.egress = TRY(net::DescribeEgress(netlink, settings_.egress_nic, floating));
   wish.shield = ShieldOf(rows->nodes);
-  WantedNetworks wanted = Describe(store::Records(rows->List(store::NetworkFilter{})),
-                                   rows->Guests(), settings_.dns_servers, mtu);
+  WantedNetworks wanted =
+      Describe(store::Records(rows->List(store::NetworkFilter{})),
+               AvoidDeadNodes(rows->Guests(), *cluster_()), settings_.dns_servers, mtu);
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
   std::size_t published = 0;
   std::set<std::uint16_t> taken;

@@ -21,6 +21,7 @@
 #include "node/base/periodic_job.h"
 #include "node/base/published.h"
 #include "node/base/worker_pool.h"
+#include "node/cluster/cluster_view.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/event_store.h"
 #include "templates/render.h"
@@ -67,6 +68,7 @@ class NetworkServices {
     EventLoop& loop;
     WorkerPool& workers;
     store::CurrentPicture& rows;
+    ReadCluster cluster;
     const Templates& templates;
     ServicesSettings settings;
     Metrics& metrics;
@@ -130,6 +132,7 @@ class NetworkServices {
   EventLoop& loop_;
   WorkerPool& workers_;
   store::CurrentPicture& rows_;
+  const ReadCluster cluster_;
   const Templates& templates_;
   store::EventStore& events_;
   const ServicesSettings settings_;

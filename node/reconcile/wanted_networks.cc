@@ -68,6 +68,23 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
 
 }  // namespace
 
+std::vector<store::Guest> AvoidDeadNodes(std::vector<store::Guest> guests,
+                                         const ClusterView& view) {
+  const auto is_on_dead_node = [&view](const store::Guest& guest) {
+    const MemberView* const node = view.Find(guest.node);
+    return node != nullptr && node->state == gossip::MemberState::kDead;
+  };
+  std::set<std::pair<NetworkId, std::string>> served;
+  for (const store::Guest& guest : guests) {
+    if (guest.ready && !is_on_dead_node(guest)) served.emplace(guest.network, guest.group);
+  }
+  for (store::Guest& guest : guests) {
+    if (is_on_dead_node(guest) && served.contains({guest.network, guest.group}))
+      guest.ready = false;
+  }
+  return guests;
+}
+
 WantedNetworks Describe(const std::vector<Network>& networks,
                         const std::vector<store::Guest>& guests,
                         const std::vector<IpAddress>& dns_servers, int mtu) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "net/services_spec.h"
+#include "node/cluster/cluster_view.h"
 #include "node/model/network.h"
 #include "node/store/cache/picture.h"
 
@@ -21,5 +22,9 @@ struct WantedNetworks {
 WantedNetworks Describe(const std::vector<Network>& networks,
                         const std::vector<store::Guest>& guests,
                         const std::vector<IpAddress>& dns_servers, int mtu);
+
+/// Sends no new connection to a member whose node is dead, without waiting for a health check. Only
+/// the daemon may have died, so the member stays in use if its group has no other one.
+std::vector<store::Guest> AvoidDeadNodes(std::vector<store::Guest> guests, const ClusterView& view);
 
 }  // namespace sf::reconcile

@@ -92,6 +92,7 @@ std::vector<Guest> Picture::Guests() const {
                                                one.floating, one.published, one.open_ports});
       if (group == groups.end()) continue;
       guest.group = group->name;
+      guest.node = instance->node;
       guest.ready = instance->member.ready && IsThere(*instance);
       const auto network = networks.find(one.network);
       if (has_shared || network == networks.end() || !network->second->provide_nat) continue;

@@ -79,6 +79,7 @@ struct Guest {
   /// Published ports that lead to all members of its group that are ready.
   std::vector<PublishedPort> shared = {};
   bool ready = true;  ///< whether it takes new connections for its group
+  NodeId node = {};   ///< of a member
 };
 
 /// A snapshot of the rows that a node works with, without deleted objects. It is immutable, and

@@ -92,4 +92,23 @@ TEST_CASE("Wanted networks: a row with an error does not affect the others") {
                                    {"02:00:00:00:00:04", Ip("10.1.0.13"), "good"}});
 }
 
+TEST_CASE("AvoidDeadNodes: a member on a dead node is left out, unless it is the last one") {
+  ClusterView view;
+  view.members.resize(2);
+  view.members[0].name = NodeId("dead");
+  view.members[0].state = gossip::MemberState::kDead;
+  view.members[1].name = NodeId("well");
+  const auto member = [](const char* group, const char* node) {
+    store::Guest guest;
+    guest.group = group;
+    guest.node = NodeId(node);
+    return guest;
+  };
+  const auto guests = reconcile::AvoidDeadNodes(
+      {member("web", "dead"), member("web", "well"), member("alone", "dead")}, view);
+  CHECK_FALSE(guests[0].ready);
+  CHECK(guests[1].ready);
+  CHECK(guests[2].ready);
+}
+
 }  // namespace
