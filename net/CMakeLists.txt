@@ -8,6 +8,7 @@ sf_library(sf_net
   guest_door.cc
   guest_nics.cc
   host_guard.cc
+  listening_ports.cc
   mesh.cc
   nat_rules.cc
   netlink.cc
@@ -15,7 +16,10 @@ sf_library(sf_net
   netlink_message.cc
   services/network_namespace.cc
   nftables.cc
+  node_link.cc
   packet_filter.cc
+  probe_socket.cc
+  public_ports.cc
   services/served_network.cc
   services/services.cc
   services_folder.cc

@@ -8,6 +8,7 @@
 #include "net/nat_rules.h"
 #include "net/netlink.h"
 #include "net/nftables.h"
+#include "net/node_link.h"
 #include "net/packet_filter.h"
 #include "net/term_notice.h"
 #include "node/base/log.h"
@@ -68,6 +69,13 @@ Result<void> HostGuard::Cover(Vni vni, const Senders& senders) {
   return guarded_.contains(vni) ? Result<void>() : KeepAll(senders);
 }
 
+Result<void> HostGuard::ReadFilterAgain() {
+  const std::lock_guard lock(mutex_);
+  const bool passes = PassesUntracked(TRY(TRY(Nftables::Open()).Run("list ruleset")), settings_);
+  if (std::exchange(untracked_, passes) != passes) guarded_.clear();
+  return {};
+}
+
 Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Senders& senders) const {
   json addresses = {ToString(settings_.local)};
   for (const IpAddress node : senders.nodes) addresses.push_back(ToString(node));
@@ -85,32 +93,37 @@ Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Sender
 }
 
 Result<void> HostGuard::KeepAll(const Senders& senders) {
+  const NodeLink node_link = NodeLink::Of(settings_.cluster_id);
   std::string bridges;
+  std::set<Vni> carried;
   for (const Link& link : TRY(TRY(Netlink::Open()).Links())) {
     const bool ours = link.alias.starts_with(fmt::format("shakenfist {} ", settings_.cluster_id));
     if (ours && link.kind == "bridge") bridges += link.name + ' ';
+    if (link.name == node_link.name) carried.insert(node_link.vni);
   }
-  std::set<Vni> vnis = VnisIn(bridges);
-  const bool same = std::exchange(guarded_, {}) == vnis && senders == senders_;
+  const std::set<Vni> vnis = VnisIn(bridges);
+  carried.insert(vnis.begin(), vnis.end());
+  const bool same = std::exchange(guarded_, {}) == carried && senders == senders_;
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = HostTable(settings_.cluster_id);
   std::set<std::string> ours = TRY(nftables.Tables());
   std::erase_if(ours, [&](const std::string& name) { return !name.ends_with(' ' + table); });
   if (ours.contains("inet " + table))
     dropped_ = nftables.Packets("inet " + table + " strangers").value_or(dropped());
-  const bool loaded = same && !vnis.empty() && ours.size() == (settings_.bandwidth > 0 ? 3 : 2) &&
+  const bool loaded = same && !carried.empty() &&
+                      ours.size() == (settings_.bandwidth > 0 ? 3 : 2) &&
                       VnisIn(nftables.Run("list table netdev " + table).value_or("")) == vnis;
 
   std::string commands;
   for (const std::string& name : ours) commands += fmt::format("delete table {}\n", name);
-  if (!loaded && !vnis.empty()) {
+  if (!loaded && !carried.empty()) {
     if (same) log::Warn("the guard of this host was removed, and is loaded again");
     if (!untracked_) untracked_ = PassesUntracked(TRY(nftables.Run("list ruleset")), settings_);
     commands += TRY(BridgeRules(table, vnis, templates_));
-    commands += TRY(MeshRules(vnis, senders));
+    commands += TRY(MeshRules(carried, senders));
   }
   if (!loaded && !commands.empty()) TRY(nftables.Run(commands));
-  guarded_ = std::move(vnis);
+  guarded_ = std::move(carried);
   senders_ = senders;
   return {};
 }

@@ -29,12 +29,16 @@ class HostGuard {
     bool operator==(const Senders&) const = default;
   };
 
-  /// Guards all existing meshes of the cluster, and restores removed rules. Without a mesh, no rule
-  /// is left.
+  /// Guards all existing meshes of the cluster, and restores removed rules. Without a mesh and a
+  /// node link, no rule is left.
   Result<void> Keep(const Senders& senders);
 
   /// The same, but does nothing if the last call guarded the mesh `vni`.
   Result<void> Cover(Vni vni, const Senders& senders);
+
+  /// Finds out again whether the host's own filter needs the mesh's packets to be tracked. The next
+  /// call of Keep() follows it.
+  Result<void> ReadFilterAgain();
 
   /// Packets of other senders that were dropped, as of the last Keep().
   std::uint64_t dropped() const { return dropped_; }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 
 namespace sf::net {
 
@@ -65,7 +66,19 @@ Result<std::string> PortRules(const WantedNetwork& network, const Templates& tem
   if (guests.empty() && guarded.empty()) return std::string();
   json outside = json::array({ToString(*network.floating_gateway)});
   if (network.publish_address) outside.push_back(ToString(*network.publish_address));
+  json nodes = json::array();
+  for (const IpAddress address : network.public_addresses) {
+    nodes.push_back(ToString(address));
+    outside.push_back(ToString(address));
+  }
+  std::set<std::uint16_t> public_ports;
+  for (const PublishedPort& port : network.published) {
+    if (port.is_public) public_ports.insert(port.port);
+  }
   return templates.Render("ports.nft", {{"network", network.uuid.value},
+                                        {"has_public", !nodes.empty()},
+                                        {"nodes", nodes},
+                                        {"public", public_ports},
                                         {"outside", outside},
                                         {"publishes", !published.empty()},
                                         {"published", published},
@@ -77,7 +90,17 @@ Result<std::string> PortRules(const WantedNetwork& network, const Templates& tem
                                         {"open", open}});
 }
 
+/// Whether guests of this network reach one of its public ports there.
+bool IsPublic(const WantedNetwork& network, const Endpoint& outside) {
+  const auto fits = [&](const PublishedPort& port) {
+    return port.is_public && port.port == outside.port;
+  };
+  return std::ranges::count(network.public_addresses, outside.address) > 0 &&
+         std::ranges::any_of(network.published, fits);
+}
+
 bool LeadsToGuest(const WantedNetwork& network, const Endpoint& outside) {
+  if (IsPublic(network, outside)) return true;
   if (outside.address == network.floating_gateway || outside.address == network.publish_address) {
     return std::ranges::count(network.published, outside.port, &PublishedPort::port) > 0;
   }
@@ -126,7 +149,8 @@ bool IsOutdated(const WantedNetwork& network, const Flow& flow) {
   if (!flow.inward && flow.seen_from.address == flow.from.address) return false;
   const IpAddress outside = flow.inward ? flow.to.address : flow.seen_from.address;
   const IpAddress inside = flow.inward ? flow.led_to.address : flow.from.address;
-  if (outside == network.floating_gateway || outside == network.publish_address) {
+  if (outside == network.floating_gateway || outside == network.publish_address ||
+      (flow.inward && IsPublic(network, flow.to))) {
     const auto leads = [&](const PublishedPort& port) {
       return port.port == flow.to.port && Endpoint{port.inside, port.to} == flow.led_to;
     };

@@ -59,7 +59,8 @@ Result<void> ForgetFlows(const std::function<bool(const Flow&)>& which) {
                 .from = Source(flow, kOriginal),
                 .to = Destination(flow, kOriginal),
                 .seen_from = Destination(flow, kReply),
-                .led_to = Source(flow, kReply)})) {
+                .led_to = Source(flow, kReply),
+                .is_udp = nfnl_ct_get_proto(flow) == IPPROTO_UDP})) {
       continue;
     }
     error = nfnl_ct_del(socket.get(), flow, 0);

@@ -23,6 +23,7 @@ struct Flow {
   Endpoint to;
   Endpoint seen_from;  ///< the translated source
   Endpoint led_to;     ///< the translated destination
+  bool is_udp = false;
 };
 
 /// Makes the kernel forget such flows of the current network namespace, so that their next packets

@@ -148,6 +148,7 @@ void ListFields(PublishedPort& port, auto field) {
   field("inside", port.inside, kRequired);
   field("to", port.to, kRequired);
   field("leaving", port.leaving);
+  field("public", port.is_public);
 }
 
 void ListFields(WantedNetwork& network, auto field) {
@@ -167,6 +168,7 @@ void ListFields(WantedNetwork& network, auto field) {
   field("routed", network.routed);
   field("published", network.published);
   field("publish_address", network.publish_address);
+  field("public_addresses", network.public_addresses);
   field("any_address", network.any_address);
   field("restricted", network.restricted);
 }

@@ -50,7 +50,8 @@ struct PublishedPort {
   std::uint16_t port = 0;
   IpAddress inside;
   std::uint16_t to = 0;
-  bool leaving = false;  ///< gets no new connections
+  bool leaving = false;    ///< gets no new connections
+  bool is_public = false;  ///< The nodes answer it at their own addresses, too.
   auto operator<=>(const PublishedPort&) const = default;
 };
 
@@ -79,6 +80,8 @@ struct WantedNetwork {
   std::vector<PublishedPort> published = {};
   /// Where others find the published ports as well: one address for all networks.
   std::optional<IpAddress> publish_address = {};
+  /// The addresses of the nodes, if a port of this network is public.
+  std::vector<IpAddress> public_addresses = {};
   int flows = 0;             ///< that each guest may have begun through the gateway; 0: any number
   int tunnel_overhead = 0;   ///< DHCP tells guests an MTU that is so much lower
   bool any_address = false;  ///< the gateway then has kGatewayMac

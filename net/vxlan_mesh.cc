@@ -2,6 +2,7 @@
 #include "net/vxlan_mesh.h"
 
 #include "net/netlink.h"
+#include "net/node_link.h"
 
 namespace sf::net {
 
@@ -25,6 +26,11 @@ Result<VxlanMesh::Outcome> VxlanMesh::Keep(const WantedMeshes& wanted, const Ker
                            .encrypted = wanted.encrypted};
   outcome.errors.merge(TRY(CarryOut(again, TRY(Read()))).errors);
   return outcome;
+}
+
+Result<void> VxlanMesh::KeepNodeLink(const WantedMeshes& wanted, const Kernel& kernel) const {
+  const auto changes = TRY(PlanNodeLink(settings_, wanted, kernel));
+  return changes.empty() ? Result<void>() : TRY(Netlink::Open()).Do(changes);
 }
 
 Result<VxlanMesh::Outcome> VxlanMesh::CarryOut(const WantedMeshes& wanted,

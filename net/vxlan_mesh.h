@@ -29,6 +29,9 @@ class VxlanMesh {
   /// Read `kernel` before `wanted`, so that a mesh that is created meanwhile is not removed.
   Result<Outcome> Keep(const WantedMeshes& wanted, const Kernel& kernel) const;
 
+  /// The same for the link between the nodes themselves: see net/node_link.h.
+  Result<void> KeepNodeLink(const WantedMeshes& wanted, const Kernel& kernel) const;
+
  private:
   Result<Outcome> CarryOut(const WantedMeshes& wanted, const Kernel& kernel) const;
 

@@ -26,6 +26,7 @@ add_subdirectory(reconcile)
 sf_library(sf_daemon
   daemon/certificates.cc
   daemon/daemon.cc
+  daemon/database_guard.cc
   daemon/host_metrics.cc
   daemon/jobs.cc
   daemon/parts.cc

@@ -17,6 +17,7 @@
 #include "node/cluster/key_rotation.h"
 #include "node/cluster/own_backups.h"
 #include "node/commands/clear_host.h"
+#include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/move_database.h"
 #include "node/commands/database/run_database.h"
@@ -152,6 +153,10 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kAddDatabase: return AddDatabaseCopy(invocation.config);
     case Command::kRecoverDatabase: return RecoverDatabase(invocation);
     case Command::kMoveDatabase: return MoveDatabase(invocation);
+    case Command::kCloseDatabase: return CloseDatabase(invocation.config);
+    case Command::kAdmitToDatabase:
+    case Command::kDenyDatabase: return ChangeDatabaseClients(invocation);
+    case Command::kGuardDatabase: return GuardLocalCopy();
     case Command::kRunDatabase: return RunDatabase();
     case Command::kLostFound:
     case Command::kExportLost:

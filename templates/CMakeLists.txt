@@ -2,7 +2,8 @@
 # All texts for other programs, and the function that fills them in. They are built into the binary,
 # so that a node needs no other files.
 set(SF_TEXTS backup.xml dnsmasq.conf domain.xml egress.nft gateway.nft guest.nft images.conf)
-set(SF_FIXED_TEXTS any_address.nft bridges.nft gateway_guard.nft mesh.nft ports.nft publish.nft shield.nft)
+set(SF_FIXED_TEXTS any_address.nft bridges.nft database.nft gateway_guard.nft mesh.nft ports.nft public.nft
+    publish.nft shield.nft)
 
 function(embed function output)
   add_custom_command(

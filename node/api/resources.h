@@ -112,6 +112,12 @@ namespace pages {
 void AddRoutes(RouteTable& table);
 }
 namespace ports {
+/// The addresses at which the nodes answer public ports.
+std::vector<PublicAddress> PublicAddresses(Context& api);
+/// The port that a call to …/ports or …/public-ports asks for.
+Result<PublishedPort> ReadPort(const Call& call, bool is_public);
+/// The answer for a port. Unless it is public, it is reached at PUBLISH_ADDRESS or at `gateway`.
+nlohmann::json PortView(Context& api, const PublishedPort& port, const std::string& gateway);
 void AddRoutes(RouteTable& table);
 }  // namespace ports
 namespace snapshots {

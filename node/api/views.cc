@@ -277,6 +277,7 @@ json View(const Namespace& space) {
           {"trust", {{"full", std::move(trusted)}}},
           {"limits", space.limits},
           {"reach", ReachView(space.reach)},
+          {"public_ports", space.public_ports.empty() ? json() : json(space.public_ports)},
           {"metadata", space.metadata},
           {"version", space.version}};
 }

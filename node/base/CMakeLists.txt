@@ -8,6 +8,7 @@ sf_library(sf_common
   host_name.cc
   json_text.cc
   netblock.cc
+  port_ranges.cc
   option_text.cc
   release.cc
   terminal_text.cc

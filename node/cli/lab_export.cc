@@ -16,7 +16,7 @@ namespace {
 using nlohmann::json;
 
 PortCreate RequestFor(const PublishedPort& port) {
-  return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to)};
+  return {port.port, port.to == port.port ? std::nullopt : std::optional(port.to), port.is_public};
 }
 
 /// The long form needs CPUs and memory even if they are the defaults.
@@ -104,7 +104,7 @@ std::vector<Entry> EntriesFor(const LabObjects& present,
 void ShortenPorts(json& owner) {
   if (!owner.contains("ports")) return;
   for (json& port : owner["ports"]) {
-    if (port.contains("network")) continue;
+    if (port.contains("network") || port.contains("public")) continue;
     port = port.contains("to") ? json(port["port"].dump() + ":" + port["to"].dump())
                                : json(port["port"]);
   }

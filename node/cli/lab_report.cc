@@ -41,6 +41,7 @@ std::string ShowFields(const json& object, std::initializer_list<const char*> fi
 std::string ShowPort(const json& port) {
   std::string text = ShowAny(port["port"]);
   if (port["to"] != port["port"]) text += ":" + ShowAny(port["to"]);
+  if (port.value("public", false)) text += " (public)";
   const int interface = port.value("interface", 0);
   return interface == 0 ? text : fmt::format("{} at interface {}", text, interface);
 }
@@ -215,8 +216,10 @@ std::set<std::string> NamesIn(const Plan& plan, ObjectKind kind) {
 
 void AddPorts(const std::string& address, const std::vector<PublishedPort>& ports,
               std::vector<std::string>& facts) {
-  for (const auto& [port, to] : ports)
-    facts.push_back(fmt::format("port {} at {}:{}", to, address, port));
+  for (const auto& [port, to, is_public] : ports) {
+    facts.push_back(is_public ? fmt::format("port {} at port {} of every node", to, port)
+                              : fmt::format("port {} at {}:{}", to, address, port));
+  }
 }
 
 std::string WhereIs(const InstanceView& instance,
@@ -236,6 +239,8 @@ std::string WhereIs(const InstanceView& instance,
 std::string WhereIs(const GroupView& group) {
   std::vector<std::string> facts = {fmt::format("{} of {} ready", group.members_ready, group.keep)};
   if (group.address) AddPorts(*group.address, group.published, facts);
+  for (const auto& [node, address] : group.public_addresses)
+    facts.push_back(fmt::format("{} is {}", node, address));
   return fmt::format("group {}: {}", group.name, Joined(facts));
 }
 

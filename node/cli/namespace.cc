@@ -18,6 +18,7 @@ View NamespaceRecord() {
                  {"Trusts", "/trust/full"},
                  {"Limits", "/limits"},
                  {"May reach", "/reach"},
+                 {"Public ports", "/public_ports"},
                  {"Used", "/used"},
                  {"Metadata", "/metadata"}});
 }
@@ -69,6 +70,21 @@ Verb LimitVerb() {
                   &LimitsOf);
 }
 
+Verb NamespaceReachVerb() {
+  return MakeVerb("reach", "PUT", "/auth/namespaces/{namespace}/reach",
+                  "Limit what all its networks may reach outside; for administrators.",
+                  "reach team1 debian.org,pypi.org", NamespaceRecord(),
+                  {kNamespace, {"list", kReachHelp, "reach", Type::kReach}});
+}
+
+Verb PublicPortsVerb() {
+  return MakeVerb("public-ports", "PUT", "/auth/namespaces/{namespace}/public-ports",
+                  "Set the ports that it may publish with --public; for administrators. What is "
+                  "public stays so.",
+                  "public-ports team1 80,443,20000-20099", NamespaceRecord(),
+                  {kNamespace, {"ports", "ports and ranges, with commas, or none", "ports"}});
+}
+
 /// Networks wait for instances that are still being deleted.
 Result<json> WaitForInstances(const Arguments&) { return json{{"clean_wait", true}}; }
 
@@ -112,10 +128,8 @@ Noun NamespaceNoun() {
                 "Delete a key.", "delete-key team1 deploy", Nothing(),
                 {kNamespace, {"keyname", "of the key"}}),
        LimitVerb(),
-       MakeVerb("reach", "PUT", "/auth/namespaces/{namespace}/reach",
-                "Limit what all its networks may reach outside; for administrators.",
-                "reach team1 debian.org,pypi.org", NamespaceRecord(),
-                {kNamespace, {"list", kReachHelp, "reach", Type::kReach}}),
+       NamespaceReachVerb(),
+       PublicPortsVerb(),
        InviteVerb(),
        MakeVerb(
            "add-trust", "POST", "/auth/namespaces/{namespace}/trust",

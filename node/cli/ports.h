@@ -10,8 +10,11 @@ namespace sf::cli {
 /// `sf instance publish`, `unpublish` and `ports`.
 std::vector<Verb> PortVerbs();
 
-/// The body for `sf ... publish`.
-Result<nlohmann::json> PublishRequest(const Arguments& given);
+/// `sf instance publish` or `sf group publish`. It adds --public to the `parameters`.
+Verb PublishVerb(std::vector<Call> calls, std::string_view help, std::string_view example,
+                 std::vector<Parameter> parameters);
+/// The table of the addresses at which the nodes answer public ports.
+Part PublicAddressesPart();
 
 /// --ports of the verbs that give a floating address.
 Parameter OpenPortsFlag();

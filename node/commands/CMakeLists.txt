@@ -4,6 +4,7 @@ sf_library(sf_commands
   database/database_copies.cc
   database/local_copy.cc
   database/move_database.cc
+  database/close_database.cc
   database/own_database.cc
   database/position.cc
   database/run_database.cc
@@ -13,6 +14,7 @@ sf_library(sf_commands
   join_token.cc
   lost_found.cc
   members.cc
+  public_ports.cc
   setup.cc
   systemd_unit.cc
   user_settings.cc)

@@ -10,6 +10,7 @@
 #include "net/docker.h"
 #include "net/guest_nics.h"
 #include "net/host_guard.h"
+#include "net/public_ports.h"
 #include "net/vxlan_mesh.h"
 #include "net/wireguard.h"
 #include "node/base/text.h"
@@ -18,6 +19,7 @@
 #include "node/commands/database/own_database.h"
 #include "node/commands/systemd_unit.h"
 #include "node/commands/user_settings.h"
+#include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/options/config_file.h"
@@ -61,6 +63,8 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
   const auto found = net::FindMeshes(mesh.settings(), kernel);
   const auto outcome = TRY(mesh.Keep({}, kernel));
   if (!outcome.errors.empty()) return tl::unexpected(outcome.errors.begin()->second);
+  TRY(net::PublicPorts(settings, "", templates).Keep({}));
+  TRY(mesh.KeepNodeLink({}, kernel));
   TRY(net::HostGuard(settings, templates).Keep({}));
   TRY(net::WireGuard(settings).RemoveLink());
   for (const auto& [vni, network] : found) {
@@ -137,6 +141,7 @@ Result<void> LeaveCluster(const Invocation& invocation) {
   // Before the copy here stops, because only then can the others be told.
   if (!has_last && !config.sql.hosts.empty()) DeleteRecord(config);
   if (has_database || HasReplacedCopy(config)) TRY(RemoveOwnDatabase(config));
+  TRY(RemoveDatabaseGuard(config));
   RemoveUserSettings(config);
   for (const char* name : kMemories) {
     std::error_code ignored;

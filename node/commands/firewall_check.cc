@@ -9,7 +9,8 @@
 #include <fstream>
 #include <iterator>
 #include <map>
-#include <sstream>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -19,11 +20,14 @@
 #include "net/nftables.h"
 #include "net/packet_filter.h"
 #include "net/wireguard.h"
+#include "node/base/file.h"
 #include "node/base/file_descriptor.h"
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/own_database.h"
+#include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
 #include "node/process/child_process.h"
+#include "node/store/cache/picture_text.h"
 
 namespace sf {
 namespace {
@@ -82,6 +86,8 @@ Result<std::vector<Rules>> ReadRules() {
 struct Port {
   std::string protocol;
   net::Range range;
+  /// It is opened only to these, if nothing else keeps strangers from it. Empty: to everybody.
+  std::vector<Netblock> sources = {};
 
   std::string Numbers(char between) const {
     if (range.first == range.last) return std::to_string(range.first);
@@ -91,7 +97,7 @@ struct Port {
 
 /// The ports for other nodes, including that of a database on this host, and those of screens and
 /// consoles if they are public.
-std::vector<Port> PortsOf(const Config& config) {
+std::vector<Port> PortsOf(const Config& config, const std::vector<Netblock>& nodes) {
   const auto one = [](const char* protocol, int port) {
     const auto number = static_cast<std::uint32_t>(port);
     return Port{protocol, {number, number}};
@@ -107,67 +113,125 @@ std::vector<Port> PortsOf(const Config& config) {
   const auto& hosts = config.sql.hosts;
   const bool may_get_copy = IsOwnDatabase(config) && hosts.size() < kDatabaseCopies;
   if (may_get_copy || HasDatabase(config)) {
-    ports.push_back({"tcp", {store::kOwnDatabasePort, kTransferPort}});
+    ports.push_back({"tcp",
+                     {store::kOwnDatabasePort, kTransferPort},
+                     Exists(DatabaseClientsPath(config)) ? std::vector<Netblock>() : nodes});
   } else {
     for (const auto& [host, port] : hosts) {
-      if (host == config.node_ip) ports.push_back(one("tcp", port));
+      if (host != config.node_ip) continue;
+      ports.push_back(one("tcp", port));
+      ports.back().sources = nodes;
     }
   }
   return ports;
 }
 
+/// The command that opens `port` to `source`; to everybody if that is empty.
+std::string CommandToOpen(Firewall firewall, const net::Rejection& by, const Port& port,
+                          const std::string& source) {
+  const auto from = [&](std::string_view word) {
+    return source.empty() ? "" : fmt::format(" {} {}", word, source);
+  };
+  switch (firewall) {
+    case Firewall::kFirewalld:
+      return fmt::format(
+          "firewall-cmd --permanent --add-rich-rule 'rule family=ipv4 source address={} port "
+          "port={} protocol={} accept'",
+          source, port.Numbers('-'), port.protocol);
+    case Firewall::kUfw:
+      if (source.empty()) return fmt::format("ufw allow {}/{}", port.Numbers(':'), port.protocol);
+      return fmt::format("ufw allow from {} to any port {} proto {}", source, port.Numbers(':'),
+                         port.protocol);
+    case Firewall::kNftables:
+      return fmt::format("nft insert rule {} {}{} {} dport {} accept", by.table, by.chain,
+                         from("ip saddr"), port.protocol, port.Numbers('-'));
+    case Firewall::kIptables:
+    case Firewall::kLegacyIptables: break;
+  }
+  return fmt::format("iptables{} -I {}{} -p {} --dport {} -j ACCEPT",
+                     firewall == Firewall::kIptables ? "" : "-legacy", by.chain, from("-s"),
+                     port.protocol, port.Numbers(':'));
+}
+
 std::vector<std::string> HowToOpen(Firewall firewall, const net::Rejection& by,
                                    const std::vector<Port>& ports) {
-  if (firewall == Firewall::kFirewalld) {
-    std::string command = "firewall-cmd --permanent";
-    for (const Port& port : ports) {
-      command += fmt::format(" --add-port={}/{}", port.Numbers('-'), port.protocol);
-    }
-    return {command, "firewall-cmd --reload"};
-  }
   std::vector<std::string> commands;
+  std::string added;  // firewalld opens all of these in one command.
   for (const Port& port : ports) {
-    if (firewall == Firewall::kUfw) {
-      commands.push_back(fmt::format("ufw allow {}/{}", port.Numbers(':'), port.protocol));
-    } else if (firewall == Firewall::kNftables) {
-      commands.push_back(fmt::format("nft insert rule {} {} {} dport {} accept", by.table, by.chain,
-                                     port.protocol, port.Numbers('-')));
-    } else {
-      commands.push_back(fmt::format("iptables{} -I {} -p {} --dport {} -j ACCEPT",
-                                     firewall == Firewall::kIptables ? "" : "-legacy", by.chain,
-                                     port.protocol, port.Numbers(':')));
-    }
+    for (const Netblock& source : port.sources)
+      commands.push_back(CommandToOpen(firewall, by, port, ToString(source)));
+    if (!port.sources.empty()) continue;
+    if (firewall != Firewall::kFirewalld) commands.push_back(CommandToOpen(firewall, by, port, ""));
+    added += fmt::format(" --add-port={}/{}", port.Numbers('-'), port.protocol);
   }
+  if (firewall != Firewall::kFirewalld) return commands;
+  if (!added.empty()) commands.push_back("firewall-cmd --permanent" + added);
+  commands.emplace_back("firewall-cmd --reload");
   return commands;
 }
 
-/// The network of this node's address, where other nodes usually are.
-net::Range Neighbours(IpAddress own) {
+/// The network of this node's address.
+Netblock Neighbours(IpAddress own) {
   auto netlink = net::Netlink::Open();
   const auto addresses = netlink ? netlink->Addresses() : tl::unexpected(netlink.error());
-  if (!addresses) return {own.value, own.value};
+  if (!addresses) return Netblock::Of(own);
   const auto found = std::ranges::find(*addresses, own, &net::LinkAddress::address);
   const int length = found == addresses->end() ? 32 : found->prefix_length;
   const auto others = static_cast<std::uint32_t>((std::uint64_t{1} << (32 - length)) - 1);
-  return {own.value & ~others, own.value | others};
+  return Netblock::Parse(fmt::format("{}/{}", ToString(IpAddress{own.value & ~others}), length))
+      .value_or(Netblock::Of(own));
+}
+
+/// The addresses of the other nodes, as this host's disk has them. After a boot, the database may
+/// be behind the very ports that are to be opened.
+std::set<Netblock> OtherNodes(const Config& config, IpAddress own) {
+  std::string list;
+  for (const NodeRecord& node : store::RecallPicture(config.storage_path).nodes)
+    list += "," + node.ip;
+  if (IsOwnDatabase(config)) {
+    for (const SqlUrl::Host& host : config.sql.hosts) list += "," + host.name;
+  }
+  std::set<Netblock> nodes = ParseDatabaseClients(list);
+  nodes.erase(Netblock::Of(own));
+  return nodes;
+}
+
+/// The rule that closes `port` to one of `callers`.
+std::optional<net::Rejection> FindClosing(const Config& config, const Rules& rules,
+                                          const Port& port, const std::set<Netblock>& callers) {
+  const IpAddress own = IpAddress::Parse(config.node_ip).value_or(IpAddress());
+  std::vector<std::string> links = {config.node_mesh_nic};
+  if (port.range.first == static_cast<std::uint32_t>(config.mesh_port))
+    links.push_back(net::WireGuard(ToMeshSettings(config, "")).link());
+  for (const Netblock& caller : callers) {
+    for (const std::string& link : links) {
+      auto rejection = net::FindRejection(rules.text, {.in = link,
+                                                       .from = net::Range::Of(caller),
+                                                       .to = {own.value, own.value},
+                                                       .protocol = port.protocol,
+                                                       .ports = port.range});
+      if (rejection) return rejection;
+    }
+  }
+  return std::nullopt;
 }
 
 std::vector<Finding> CheckPorts(const Config& config, const std::vector<Rules>& all) {
   const IpAddress own = IpAddress::Parse(config.node_ip).value_or(IpAddress());
+  std::set<Netblock> callers = OtherNodes(config, own);
+  // Later nodes are likely to be in the same private network. In a public one, others are
+  // strangers.
+  const Netblock near = IsPrivate(own) ? Neighbours(own) : Netblock::Of(own);
+  std::vector<Netblock> sources = {near};
+  std::ranges::copy_if(callers, std::back_inserter(sources),
+                       [&](const Netblock& node) { return !near.Overlaps(node); });
+  if (callers.empty()) callers = {near};
   std::vector<Finding> findings;
   for (const Rules& rules : all) {
     std::map<net::Rejection, std::vector<Port>> closed;
-    for (const Port& port : PortsOf(config)) {
-      net::Knock knock{.in = config.node_mesh_nic,
-                       .from = Neighbours(own),
-                       .to = {own.value, own.value},
-                       .protocol = port.protocol,
-                       .ports = port.range};
-      auto rejection = net::FindRejection(rules.text, knock);
-      knock.in = net::WireGuard(ToMeshSettings(config, "")).link();
-      if (!rejection && port.range.first == static_cast<std::uint32_t>(config.mesh_port))
-        rejection = net::FindRejection(rules.text, knock);
-      if (rejection) closed[*rejection].push_back(port);
+    for (const Port& port : PortsOf(config, sources)) {
+      if (const auto rejection = FindClosing(config, rules, port, callers))
+        closed[*rejection].push_back(port);
     }
     for (const auto& [by, ports] : closed) {
       std::string names;
@@ -221,11 +285,15 @@ Finding CheckEgress(const Config& config, const std::vector<Rules>& all) {
   const net::Knock knock = net::GuestsKnock({.nic = nic, .floating = config.floating_network});
   for (const Rules& rules : all) {
     if (const auto by = net::FindRejection(rules.text, knock)) {
+      const Firewall firewall = OwnerOf(*by, rules);
+      const std::string advice = HowToLetOut(firewall);
+      // Only that of firewalld concerns nothing but our links, and lasts.
       return {
           "egress", Verdict::kNote,
           fmt::format("{}{} {} keeps guests from leaving by {}: {}",
                       rules.legacy ? "legacy iptables, " : "", by->table, by->chain, nic, by->rule),
-          HowToLetOut(OwnerOf(*by, rules))};
+          advice,
+          firewall == Firewall::kFirewalld ? std::vector{advice} : std::vector<std::string>()};
     }
   }
   return {"egress", Verdict::kOk, "by " + nic, ""};
@@ -250,9 +318,8 @@ Result<void> OpenPorts(const Config& config) {
   if (config.node_ip.empty()) return Fail(Code::kNotReady, "this host has no address yet");
   for (const Finding& finding : CheckFirewall(config)) {
     for (const std::string& command : finding.commands) {
-      std::istringstream text(command);
-      const std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
-      const auto done = RunChild(words, {});
+      // The commands have no text from users, and those of firewalld have quotes.
+      const auto done = RunChild({"sh", "-c", command}, {});
       fmt::print("{}: {}\n", command, done ? "done" : done.error().message);
     }
   }

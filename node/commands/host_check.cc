@@ -27,6 +27,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
+#include "node/cluster/database_hosts.h"
 #include "node/commands/firewall_check.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/settings.h"
@@ -116,7 +117,11 @@ std::vector<Finding> CheckDatabase(const Config& config) {
   const auto ended = std::chrono::system_clock::now();
   if (!rows) {
     return {{"MySQL", Verdict::kFailed, rows.error().message,
-             "start the server, and check SQL_URL: host, user, password, database"}};
+             IsOwnDatabase(config)
+                 ? fmt::format("start the database. If it is closed to this host, run on a node: "
+                               "sudo sf-node database admit {}",
+                               config.node_ip)
+                 : "start the server, and check SQL_URL: host, user, password, database"}};
   }
   // The other clock was read at some moment in between. On a slow host, that can be a long time.
   const auto seconds = [](auto time) {

@@ -10,6 +10,7 @@
 #include "node/base/text.h"
 #include "node/http/authority.h"
 #include "node/protocols/http_client.h"
+#include "node/store/schema.h"
 
 namespace sf {
 namespace {
@@ -48,9 +49,11 @@ Result<OptionTexts> Ask(const std::string& address, const JoinToken& token, cons
   HttpRequest request{.method = "POST", .url = url + "/join"};
   request.trust.authorities = TRY(FindAuthority(url, token.fingerprint));
   request.headers = {{"Content-Type", "application/json"}};
-  request.body =
-      json{{"secret", token.secret}, {"name", config.node_name}, {"address", config.node_ip}}
-          .dump();
+  request.body = json{{"secret", token.secret},
+                      {"name", config.node_name},
+                      {"address", config.node_ip},
+                      {"schema", store::NewestStep()}}
+                     .dump();
   const HttpResponse response = TRY(HttpClient().Request(request));
   const json answer = json::parse(response.body, nullptr, false);
   OptionTexts options;

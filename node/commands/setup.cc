@@ -13,18 +13,22 @@
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
+#include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/encrypt.h"
 #include "node/commands/firewall_check.h"
 #include "node/commands/host_check.h"
 #include "node/commands/join_token.h"
+#include "node/commands/public_ports.h"
 #include "node/commands/systemd_unit.h"
 #include "node/commands/user_settings.h"
 #include "node/daemon/certificates.h"
+#include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_checks.h"
 #include "node/options/config.h"
+#include "node/options/host_facts.h"
 
 namespace sf {
 namespace {
@@ -43,8 +47,12 @@ Result<void> CheckCanBegin(const Config& config) {
                 config.storage_path.string());
   }
   const auto missing = config.missing.find("NODE_IP");
-  if (missing == config.missing.end()) return {};
-  return Fail(Code::kNotReady, "{}", missing->second);
+  if (missing != config.missing.end()) return Fail(Code::kNotReady, "{}", missing->second);
+  if (IsOwnAddress(config.node_ip)) return {};
+  return Fail(Code::kInvalid,
+              "no interface of this machine has the address {}: give --node-ip one that ip address "
+              "shows. If a provider translates it to another one, that is --public-address",
+              config.node_ip);
 }
 
 /// Prints the values that were detected, with the flags that change them.
@@ -143,6 +151,8 @@ Result<Config> ReadBack(const std::string& file) {
 Result<void> SetUp(const Invocation& invocation) {
   Config config = invocation.config;
   TRY(CheckCanBegin(config));
+  const PortRanges public_ports =
+      TRY(ReadPublicPorts(config, invocation.public_ports.value_or("")));
   const auto known = RecallSecrets(config);
   if (known && config.sql.hosts.empty()) {
     return Fail(Code::kConflict,
@@ -168,9 +178,15 @@ Result<void> SetUp(const Invocation& invocation) {
     // Before the database is created, so that its password cannot be lost.
     TRY(WriteOptions(invocation.config_file, options));
   }
+  const bool is_new = !known && HasOwnDatabase(config) && !Exists(config.storage_path / "database");
+  if (is_new) TRY(MakeFolders(config.storage_path));
+  if (is_new) TRY(AdmitOnly(config, ParseDatabaseClients(config.node_ip)));
   if (HasOwnDatabase(config)) TRY(StartOwnDatabase(config));
   config = TRY(MakeNode(config, options, invocation));
+  const auto store = OpenStore(config);
+  if (invocation.public_ports) TRY(OfferPublicPorts(*store, public_ports));
   const auto well = PrintConcerns(config);
+  fmt::print("{}", DescribeOpenPorts(config, *store));
 
   const auto token = MakeToken(config);
   if (!token) {
@@ -205,10 +221,22 @@ Result<void> Join(const Invocation& invocation) {
     if (found != shared.end() && found->second != own) options[name] = found->second;
   }
   config.sql = TRY(ParseSqlUrl(shared.at("SQL_URL")));
-  if (options.contains("SQL_TLS_CA")) config.sql_tls_ca = options["SQL_TLS_CA"];
   TRY(MakeFolders(config.storage_path));
+  if (shared.contains(store::kServerAuthority) && options.contains("SQL_TLS_CA") &&
+      !Exists(options["SQL_TLS_CA"])) {
+    options["SQL_TLS_CA"] = config.storage_path / "server_authority.pem";
+    TRY(WriteWhole(options["SQL_TLS_CA"], shared.at(store::kServerAuthority), Readable::kByAll,
+                   Durability::kLasting));
+  }
+  if (options.contains("SQL_TLS_CA")) config.sql_tls_ca = options["SQL_TLS_CA"];
   if (shared.contains(store::kDatabaseAuthority))
     TRY(TrustDatabase(config, shared.at(store::kDatabaseAuthority)));
+  if (shared.contains(store::kDatabaseClients)) {
+    std::string clients = shared.at(store::kDatabaseClients);
+    for (const SqlUrl::Host& host : config.sql.hosts) clients += "," + host.name;
+    TRY(AdmitOnly(config, ParseDatabaseClients(clients)));
+    AwaitAdmission(config);
+  }
   config = TRY(MakeNode(config, options, invocation));
   if (!invocation.no_database) OfferDatabaseCopy(config);
   return PrintConcerns(config);
@@ -221,7 +249,11 @@ Result<Config> MakeNode(Config config, OptionTexts options, const Invocation& in
   TRY(FetchSecrets(config, *store));
   TRY(AddCertificate(config, *store, options));
   TRY(PublishOwnDatabase(config, *store));
-  if (TRY(store->nodes.List()).empty()) TRY(EncryptNewMesh(config, *store));
+  if (TRY(store->nodes.List()).empty()) {
+    TRY(EncryptNewMesh(config, *store));
+    if (HasOwnDatabase(config) && Exists(DatabaseClientsPath(config)))
+      TRY(CloseNewDatabase(*store));
+  }
   options.emplace("NODE_NAME", config.node_name);  // also if the host is called otherwise one day
   const bool changed = TRY(WriteOptions(invocation.config_file, options));
   config = TRY(ReadBack(invocation.config_file));

@@ -86,8 +86,10 @@ Exposure ExposureOf(const std::vector<InterfaceSpec>& interfaces) {
     if (interfaces[i].floating) exposure.floating.push_back(i);
     auto published = interfaces[i].published;
     std::ranges::sort(published, {}, &PublishedPort::port);
-    for (const auto& [port, to] : published)
-      exposure.ports.push_back({{"interface", i}, {"port", port}, {"to", to}});
+    for (const PublishedPort& port : published) {
+      exposure.ports.push_back(ToApi(port));
+      exposure.ports.back()["interface"] = i;
+    }
   }
   return exposure;
 }

@@ -264,6 +264,8 @@ void Daemon::Stop() {
   guests_.reconciler.Stop();
   guests_.agents.Stop();
   networks_.meshes.Stop();
+  networks_.public_ports.Stop();
+  networks_.database.Stop();
   files_.copies.Stop();
   front_.groups.Stop();
   networks_.services.Stop([this] { core_.cluster->Leave([this] { core_.loop.Stop(); }); });
@@ -279,6 +281,8 @@ void Daemon::TellServices() {
 void Daemon::Tick() {
   guests_.reconciler.Tick();
   networks_.meshes.Tick();
+  networks_.public_ports.Tick();
+  networks_.database.Tick();
   files_.copies.Tick();
   core_.cluster->Tick();
   core_.rows.Tick();

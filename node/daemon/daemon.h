@@ -71,7 +71,7 @@ class Daemon {
   Core core_;
   const api::Wake wake_ = [this](const NodeId& node) { WakeNode(node); };
   FileParts files_{core_, wake_};
-  NetworkParts networks_{core_};
+  NetworkParts networks_{core_, wake_};
   GuestParts guests_{core_, files_, networks_, std::bind_front(&Daemon::Report, this)};
   ApiParts front_{core_, files_, networks_, guests_, wake_};
 

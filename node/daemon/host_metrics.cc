@@ -80,6 +80,17 @@ double MemoryField(std::string_view name) {
 double MemoryBytes() { return MemoryField("MemTotal:"); }
 double AvailableMemoryBytes() { return MemoryField("MemAvailable:"); }
 
+/// A figure of the kernel's table of connections. It is 0 until the kernel tracks any.
+double FlowFigure(const std::string& name) {
+  double figure = 0;
+  std::ifstream("/proc/sys/net/netfilter/nf_conntrack_" + name) >> figure;
+  return figure;
+}
+
+/// The limit holds for each network namespace by itself, and the host's has the flows of all.
+double Flows() { return FlowFigure("count"); }
+double MostFlows() { return FlowFigure("max"); }
+
 double LoadAverage() {
   double load = 0;
   ::getloadavg(&load, 1);
@@ -130,6 +141,8 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
   metrics.Gauge("shakenfist_host_memory_bytes", "Memory of the host.", MemoryBytes);
   metrics.Gauge("shakenfist_host_memory_available_bytes",
                 "The part of it that programs can still take.", AvailableMemoryBytes);
+  metrics.Gauge("shakenfist_host_flows", "Connections that the host tracks.", Flows);
+  metrics.Gauge("shakenfist_host_flows_limit", "How many it can track.", MostFlows);
   AddProcess(metrics);
   metrics.AddSteps();
   const auto disk = [&](const char* name, const char* help, auto figure) {
@@ -155,7 +168,9 @@ api::HealthValues::Host ReadHostValues(const Config& config, const std::string& 
                                .storage_reserve_bytes = ReserveBytes(config),
                                .emulated = accelerator.type() == compute::VirtType::kQemu &&
                                            config.virt_type != VirtTypeChoice::kQemu,
-                               .backup_missing = IsBackupDue(config, cluster_id)};
+                               .backup_missing = IsBackupDue(config, cluster_id),
+                               .flows = Flows(),
+                               .most_flows = MostFlows()};
   if (const auto space = compute::ReadDiskSpace(config.storage_path))
     host.storage_free_bytes = static_cast<double>(space->free_bytes);
   return host;

@@ -23,7 +23,9 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
                                         .capable = cluster.role.ready,
                                         .failed = networks.services.networks_failed(),
                                         .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
-                                        .mesh_encrypted = networks.meshes.IsEncrypted()},
+                                        .mesh_encrypted = networks.meshes.IsEncrypted(),
+                                        .mesh_problem = networks.meshes.ProbeProblem(),
+                                        .public_ports_problem = networks.public_ports.problem()},
                            .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
                            .calls = api::CountCalls(router.answers(), router.took()),
                            .passes = guests.reconciler.passes(),
@@ -70,15 +72,30 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
               .wake_other = wake,
               .metrics = core.metrics}) {}
 
-NetworkParts::NetworkParts(Core& core)
-    : meshes({.self = core.self,
+NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
+    : public_ports({.self = core.self,
+                    .loop = core.loop,
+                    .workers = core.workers,
+                    .rows = core.rows,
+                    .cluster = core.view,
+                    .ports = {ToMeshSettings(core.config, core.cluster_id),
+                              core.config.node_egress_nic, core.templates},
+                    .metrics = core.metrics,
+                    .wake = wake}),
+      database(core.config, core.loop, core.workers, core.rows, core.view),
+      meshes({.self = core.self,
               .loop = core.loop,
               .workers = core.workers,
               .rows = core.rows,
               .templates = core.templates,
               .cluster = core.view,
               .settings = ToMeshSettings(core.config, core.cluster_id),
-              .metrics = core.metrics}),
+              .metrics = core.metrics,
+              .on_pass =
+                  [this] {
+                    public_ports.Wake();
+                    database.Wake();
+                  }}),
       voice(meshes, core.rows, core.config.node_lost_grace),
       services({.loop = core.loop,
                 .workers = core.workers,

@@ -7,11 +7,13 @@
 #include "node/api/forwarding/peer_blobs.h"
 #include "node/cluster/cluster.h"
 #include "node/daemon/certificates.h"
+#include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/reconcile/copy_keeper.h"
 #include "node/reconcile/group_keeper.h"
 #include "node/reconcile/mesh_keeper.h"
+#include "node/reconcile/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
 #include "node/store/cache/picture_text.h"
 
@@ -69,8 +71,10 @@ struct FileParts {
 };
 
 struct NetworkParts {
-  explicit NetworkParts(Core& core);
+  NetworkParts(Core& core, const api::Wake& wake);
 
+  reconcile::PublicPortKeeper public_ports;
+  DatabaseGuard database;
   reconcile::MeshKeeper meshes;
   reconcile::MemberVoice voice;
   reconcile::NetworkServices services;

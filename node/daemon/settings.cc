@@ -9,6 +9,7 @@
 
 #include "compute/capacity.h"
 #include "compute/kvm_probe.h"
+#include "net/public_ports.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
@@ -194,6 +195,10 @@ NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t
   if (ram_ratio == 0)
     node.overhead_mb = virt_type == compute::VirtType::kKvm ? kQemuMib : kEmulatorMib;
   node.mtu = MtuOf(config.node_mesh_nic);
+  node.public_ip = config.public_address;
+  const auto on_nic = net::AddressOnNic(config.node_egress_nic,
+                                        IpAddress::Parse(config.node_ip).value_or(IpAddress()));
+  if (node.public_ip.empty() && on_nic) node.public_ip = ToString(*on_nic);
   node.virt_type = virt_type == compute::VirtType::kKvm ? "kvm" : "qemu";
   return node;
 }

@@ -44,7 +44,8 @@ struct Namespace {
   Limits limits = {};
   nlohmann::json metadata = nlohmann::json::object();
   std::int64_t version = 0;
-  Reach reach = {};  ///< binds all its networks
+  Reach reach = {};               ///< binds all its networks
+  std::string public_ports = {};  ///< that it may make public, as PortRanges reads them
 };
 
 }  // namespace sf

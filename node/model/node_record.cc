@@ -26,6 +26,14 @@ std::string NodeUuid(const std::string& cluster_id, const NodeId& node) {
   return hex;
 }
 
+std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes) {
+  std::set<IpAddress> addresses;
+  for (const NodeRecord& node : nodes) {
+    if (const auto address = IpAddress::Parse(node.public_ip)) addresses.insert(*address);
+  }
+  return addresses;
+}
+
 bool IsDatabaseNode(const NodeRecord& node, const std::string& database_hosts) {
   return ("," + database_hosts).find("," + node.ip + ":") != std::string::npos;
 }

@@ -3,9 +3,12 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "node/base/id.h"
+#include "node/base/netblock.h"
 
 namespace sf {
 
@@ -49,7 +52,10 @@ struct NodeRecord {
   std::string mesh_key = {};      ///< its public key for WireGuard
   int mesh_stage = 0;             ///< the net::Encryption that it has reached
   std::string mesh_problem = {};  ///< of that encryption
+  std::string public_ip = {};     ///< where it answers public ports; empty: nowhere
 };
+
+std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);
 
 /// A UUID for clients that expect one. It is computed from the arguments, so all nodes give the
 /// same one without storing it.

@@ -70,6 +70,10 @@ const std::map<std::string, Command> kCommands = {
     {"add", Command::kAddDatabase},
     {"recover", Command::kRecoverDatabase},
     {"move", Command::kMoveDatabase},
+    {"close", Command::kCloseDatabase},
+    {"admit", Command::kAdmitToDatabase},
+    {"deny", Command::kDenyDatabase},
+    {"guard-database", Command::kGuardDatabase},
     {"run-database", Command::kRunDatabase},
     {"lost-found", Command::kLostFound},
     {"export", Command::kExportLost},
@@ -88,14 +92,22 @@ void AddSetupCommands(CLI::App& app, CommandLine& line) {
       "Make this host the first node of a cluster: database, certificates, service, and settings "
       "for\nsf. Print the command for the next machine. Options are written to the configuration "
       "file.\nWithout SQL_URL the host gets a MariaDB of its own for the cluster. May be "
-      "repeated.");
+      "repeated.\n--publish 80,443,20000-29999 names the ports that guests may get on the nodes' "
+      "own addresses.");
   setup->add_flag("--yes", line.yes, "Do not ask.");
   setup->add_flag("--dry-run", line.dry_run, "Print what would be done, and change nothing.");
   setup->add_flag("--open-ports", line.open_ports, kOpenPorts);
+  setup
+      ->add_option_function<std::string>(
+          "--publish", [&line](const std::string& ports) { line.public_ports = ports; },
+          "The ports that guests may get on the nodes' own addresses, such as 80,443,20000-29999, "
+          "or none. The list replaces the one before.")
+      ->type_name("PORTS");
   auto* const join = app.add_subcommand(
       "join",
       "Make this host a node of the cluster that TOKEN is from: sf-node setup prints it. Without "
       "TOKEN,\nit is read from standard input.");
+  join->add_flag("--yes", line.yes, "As for setup; join asks nothing.");
   join->add_option("TOKEN", line.join_token);
   join->add_flag("--open-ports", line.open_ports, kOpenPorts);
   join->add_flag("--no-database", line.no_database,
@@ -107,7 +119,8 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
   auto* const database = app.add_subcommand(
       "database",
       "Print the copies of the database and their state. The first three machines of a "
-      "cluster have one.");
+      "cluster have one.\ndatabase close admits only nodes to it. database admit NETBLOCK admits "
+      "others, and deny undoes that.");
   database->require_subcommand(0, 1);
   database->add_subcommand("add",
                            "Make a copy on this host, or replace one that does not answer by it.");
@@ -120,6 +133,14 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
       "move",
       "Move the cluster's database from the server in SQL_URL to this host, where it can have "
       "copies.\nThe nodes may run, and follow.");
+  database->add_subcommand(
+      "close", "Admit only nodes to the database, and only with TLS. A new cluster begins so.");
+  database->add_subcommand("admit", "Let an address or a netblock reach the closed database.")
+      ->add_option("NETBLOCK", line.netblock)
+      ->required();
+  database->add_subcommand("deny", "Take that back.")
+      ->add_option("NETBLOCK", line.netblock)
+      ->required();
 }
 
 void AddLostFoundCommands(CLI::App& app, CommandLine& line) {
@@ -188,6 +209,7 @@ void AddCommands(CLI::App& app, CommandLine& line) {
       ->add_flag("--defaults", line.defaults);
   app.add_subcommand("probe-kvm", "")->group("");
   app.add_subcommand("open-ports", "")->group("");
+  app.add_subcommand("guard-database", "")->group("");
   app.add_subcommand("run-database", "")->group("");
   auto* const bootstrap =
       app.add_subcommand("bootstrap-system-key",

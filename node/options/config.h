@@ -65,6 +65,7 @@ struct Config {
   int mesh_port = 0;
   Netblock floating_network;
   std::optional<IpAddress> publish_address;
+  std::string public_address;   ///< Empty: that of the egress NIC.
   std::string node_egress_nic;  ///< Empty if there is no default route.
   std::string services_image;
   std::string dns_server;  ///< Empty: guests get none.
@@ -117,6 +118,10 @@ enum class Command {
   kAddDatabase,
   kRecoverDatabase,
   kMoveDatabase,
+  kCloseDatabase,
+  kAdmitToDatabase,
+  kDenyDatabase,
+  kGuardDatabase,
   kRunDatabase,
   kLostFound,
   kExportLost,
@@ -132,21 +137,23 @@ struct Invocation {
   Command command = Command::kRun;
   std::string encrypted;  ///< For kEncrypt: "mesh" or "database".
   bool off = false;
-  Config config;                     ///< Not for kProbeKvm and kPrint.
-  std::string text;                  ///< kPrint: help, version or the settings in force.
-  bool json = false;                 ///< kMembers
-  std::string backup_file;           ///< kBackup, kRestore; "-" is standard output or input.
-  bool replace = false;              ///< kRestore
-  bool yes = false;                  ///< kSetup, kRecoverDatabase: ask nothing
-  bool dry_run = false;              ///< kSetup
-  bool open_ports = false;           ///< kSetup, kJoin
-  std::string join_token;            ///< kJoin; empty: it is on standard input
-  bool no_database = false;          ///< kJoin
-  bool all = false;                  ///< kClearHost, kDeleteLost
-  std::vector<std::string> entries;  ///< kExportLost, kDeleteLost
-  int disk = 0;                      ///< kExportLost
-  std::string export_file;           ///< kExportLost
-  std::string config_file;           ///< kSetup, kJoin, kClearHost: they write to it
+  Config config;                            ///< Not for kProbeKvm and kPrint.
+  std::string text;                         ///< kPrint: help, version or the settings in force.
+  bool json = false;                        ///< kMembers
+  std::string backup_file;                  ///< kBackup, kRestore; "-" is standard output or input.
+  bool replace = false;                     ///< kRestore
+  bool yes = false;                         ///< kSetup, kRecoverDatabase: ask nothing
+  bool dry_run = false;                     ///< kSetup
+  bool open_ports = false;                  ///< kSetup, kJoin
+  std::optional<std::string> public_ports;  ///< kSetup; none: they stay as they are
+  std::string netblock;                     ///< kAdmitToDatabase, kDenyDatabase
+  std::string join_token;                   ///< kJoin; empty: it is on standard input
+  bool no_database = false;                 ///< kJoin
+  bool all = false;                         ///< kClearHost, kDeleteLost
+  std::vector<std::string> entries;         ///< kExportLost, kDeleteLost
+  int disk = 0;                             ///< kExportLost
+  std::string export_file;                  ///< kExportLost
+  std::string config_file;                  ///< kSetup, kJoin, kClearHost: they write to it
   std::map<std::string, std::string> given;  ///< kSetup, kJoin: options that are not in the file
   std::string key_name = "bootstrap";        ///< kBootstrapSystemKey
   std::optional<std::string> system_key;     ///< kBootstrapSystemKey; none: make one and print it.

@@ -393,6 +393,10 @@ std::vector<ConfigOption> NetworkOptions() {
        "part of the\nnetwork of NODE_EGRESS_NIC, outgoing traffic is masqueraded with the host's "
        "own address.",
        "192.168.20.0/24", SetFloatingNetwork},
+      {"PUBLIC_ADDRESS", "ADDRESS",
+       "The address at which others reach the public ports of this node, if a provider translates\n"
+       "it. Empty: the address of NODE_EGRESS_NIC.",
+       "", Text(&Config::public_address, IsIpv4OrEmpty)},
       {"PUBLISH_ADDRESS", "ADDRESS",
        "A free address in the network of NODE_EGRESS_NIC, where published ports of all instances\n"
        "can be reached. It must be the same on all nodes. Empty: they are reached at the floating\n"

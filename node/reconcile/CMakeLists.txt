@@ -18,6 +18,9 @@ sf_library(sf_reconcile
   lost_nodes.cc
   mesh_encryption.cc
   mesh_keeper.cc
+  mesh_prober.cc
+  probe_rounds.cc
+  public_port_keeper.cc
   mesh_peers.cc
   network_services.cc
   nvram.cc

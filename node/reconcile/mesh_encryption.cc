@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/reconcile/mesh_encryption.h"
 
+#include <algorithm>
+#include <functional>
+#include <vector>
+
 #include "net/nftables.h"
 #include "net/packet_filter.h"
 #include "node/base/number.h"
@@ -29,13 +33,16 @@ Encryption MeshEncryption::Stage(const store::Picture& rows, bool current) const
 }
 
 MeshEncryption::State MeshEncryption::Keep(const store::Picture& rows, bool current,
-                                           const ClusterView& view) {
+                                           const ClusterView& view, bool fails) {
   const std::lock_guard lock(mutex_);
   const Encryption stage = Stage(rows, current);
   std::optional<std::map<IpAddress, net::WireGuard::Peer>> peers;
   std::map<IpAddress, NodeId> alive;
   if (current || !wireguard_.Remembered()) peers.emplace();
-  for (const NodeRecord& node : rows.nodes) {
+  // If a machine has got the address of a node that is gone, the newer row counts.
+  std::vector<NodeRecord> nodes = rows.nodes;
+  std::ranges::sort(nodes, std::greater(), &NodeRecord::last_seen);
+  for (const NodeRecord& node : nodes) {
     const auto address = IpAddress::Parse(node.ip);
     if (!peers || !address || node.name == self_) continue;
     peers->emplace(*address, net::WireGuard::Peer{node.mesh_key, node.gossip_port + 1});
@@ -46,7 +53,7 @@ MeshEncryption::State MeshEncryption::Keep(const store::Picture& rows, bool curr
   }
   const auto silent = wireguard_.Keep(stage, peers);
   if (!silent) return {stage, silent.error().message, /*broken=*/stage >= Encryption::kSending};
-  if (stage == Encryption::kPrepared) {
+  if (stage == Encryption::kPrepared || (fails && stage != Encryption::kOff)) {
     if (const auto open = CheckIsOpen(wireguard_.link(), port_); !open)
       return {stage, open.error().message};
   }

@@ -25,8 +25,8 @@ class MeshEncryption {
     bool broken = false;  ///< the problem is on this node
   };
 
-  /// `current`: whether the rows are from the database.
-  State Keep(const store::Picture& rows, bool current, const ClusterView& view);
+  /// `current`: whether the rows are from the database. `fails`: frames are known to be lost.
+  State Keep(const store::Picture& rows, bool current, const ClusterView& view, bool fails = false);
 
   /// The stage that Keep() would aim at.
   net::Encryption Stage(const store::Picture& rows, bool current) const;

@@ -71,12 +71,15 @@ MeshKeeper::MeshKeeper(Options options)
       nics_(options.settings.cluster_id, options.templates),
       encryption_(self_, options.settings),
       cluster_(std::move(options.cluster)),
+      prober_(options.loop, options.settings, options.metrics),
       mesh_(std::move(options.settings)),
+      on_pass_(std::move(options.on_pass)),
       job_(options.loop, options.workers, "meshes", kMeshTicks,
            [this] { return [this, pass = Keep()] { OnKept(pass); }; }),
       filters_job_(options.loop, options.workers, "filters", kMeshTicks, [this] {
         return [this, restored = RestoreFilters()] {
           if (!restored) job_.Begin();
+          on_pass_();
         };
       }) {
   WatchFilters();
@@ -90,6 +93,12 @@ MeshKeeper::MeshKeeper(Options options)
   options.metrics.Gauge("shakenfist_mesh_encryption_problem",
                         "1 if WireGuard does not lead to all living nodes.",
                         [this] { return !encrypted_.Read()->problem.empty(); });
+}
+
+void MeshKeeper::Tick() {
+  // A pass repairs what is ours to repair, and looks for the cause of the rest.
+  if (prober_.Tick(*cluster_())) job_.Begin();
+  job_.Tick();
 }
 
 void MeshKeeper::Describe(NodeRecord& node) {
@@ -134,7 +143,10 @@ Result<MeshKeeper::Pass> MeshKeeper::Keep() {
   if (!rows) peers_changed_ = true;
 
   net::WantedMeshes wanted = Meshes(rows ? rows->get() : nullptr, kernel);
-  const auto state = encryption_.Keep(*rows.value_or(rows_.Last()), rows.has_value(), *cluster_());
+  const bool fails = !prober_.problem().empty();
+  if (fails) log::IfFailed("reading the packet filter", guard_.ReadFilterAgain());
+  const auto state =
+      encryption_.Keep(*rows.value_or(rows_.Last()), rows.has_value(), *cluster_(), fails);
   wanted.encrypted = state.stage >= net::Encryption::kSending;
   if (state.problem != encrypted_.Read()->problem && !state.problem.empty())
     log::Warn("{}", state.problem);
@@ -144,6 +156,12 @@ Result<MeshKeeper::Pass> MeshKeeper::Keep() {
   pass.outcome = TRY(mesh_.Keep(wanted, kernel));
   if (const std::size_t changed = pass.outcome.changed; changed > 0) {
     log::Info("meshes changed networks={} all={}", changed, wanted.networks.size());
+  }
+  if (const auto linked = mesh_.KeepNodeLink(wanted, kernel); !linked) {
+    pass.outcome.errors[NetworkId("of the nodes")] = linked.error();
+  } else if (!wanted.peers.empty()) {
+    const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
+    pass.line = {mtu - (wanted.encrypted ? net::kWireGuardOverhead : 0), wanted.encrypted};
   }
   const auto guarded = guard_.Keep(Senders(kernel));
   if (!nics) {
@@ -219,10 +237,12 @@ Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,
 }
 
 void MeshKeeper::OnKept(const Result<Pass>& pass) {
+  on_pass_();
   if (!pass) {
     LogNew({{NetworkId("all"), pass.error()}});
     return job_.BeginIn(1);
   }
+  prober_.SetLine(pass->line);
   if (!pass->settled) job_.BeginIn(kTicksUntilSettled);
   LogNew(pass->outcome.errors);
   const std::string error = pass->nics ? "" : pass->nics.error().message;

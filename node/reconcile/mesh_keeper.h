@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "node/model/network.h"
 #include "node/reconcile/instance_builder.h"
 #include "node/reconcile/mesh_encryption.h"
+#include "node/reconcile/mesh_prober.h"
 #include "node/store/cache/current_picture.h"
 
 namespace sf::reconcile {
@@ -45,6 +47,8 @@ class MeshKeeper {
     ReadCluster cluster;
     net::MeshSettings settings;
     Metrics& metrics;
+    /// Called on the loop when links or filters of this host, or the last rows, may have changed.
+    std::function<void()> on_pass = [] {};
   };
 
   explicit MeshKeeper(Options options);
@@ -58,11 +62,12 @@ class MeshKeeper {
   }
   /// Call every second. Retries failures, and repeats everything a whole period after the last
   /// pass.
-  void Tick() { job_.Tick(); }
+  void Tick();
   void Stop() {
     job_.Stop();
     filters_job_.Stop();
     watch_.reset();
+    prober_.Stop();
   }
 
   /// Does not wait for a pass, so that an instance finds its bridge. Thread: worker.
@@ -81,6 +86,8 @@ class MeshKeeper {
 
   /// Whether this node sends and accepts only encrypted frames.
   bool IsEncrypted() const { return encrypted_.Read()->stage == net::Encryption::kOnly; }  // any
+  /// What the probes of the mesh have found. It is empty if all is well. Thread: any.
+  std::string ProbeProblem() const { return prober_.problem(); }
 
  private:
   using Clock = store::CurrentPicture::Clock;
@@ -89,6 +96,7 @@ class MeshKeeper {
     net::VxlanMesh::Outcome outcome;
     Result<void> nics = {};
     bool settled = false;  ///< it had the rows, and all handshakes
+    MeshProber::Line line = {};
   };
 
   Result<Pass> Keep();            // worker
@@ -117,7 +125,9 @@ class MeshKeeper {
   MeshEncryption encryption_;
   Published<MeshEncryption::State> encrypted_;  ///< as of the last whole pass
   const ReadCluster cluster_;
+  MeshProber prober_;
   const net::VxlanMesh mesh_;
+  const std::function<void()> on_pass_;
 
   PeriodicJob job_;
   PeriodicJob filters_job_;  ///< not part of a pass, which may wait for the database

@@ -33,6 +33,12 @@ constexpr auto kShieldAge = 5s;
 constexpr net::BootTime kAtOnce{0};
 constexpr std::size_t kClusterIdLetters = 8;
 
+bool HostHas(IpAddress address) {
+  auto netlink = net::Netlink::Open();
+  const auto own = netlink ? netlink->Addresses() : tl::unexpected(netlink.error());
+  return own && std::ranges::count(*own, address, &net::LinkAddress::address) > 0;
+}
+
 /// The IPv4 addresses of `host`, a name or an address; none if they cannot be found.
 std::set<IpAddress> Resolve(const std::string& host) {
   addrinfo hints = {};
@@ -219,6 +225,7 @@ void NetworkServices::TellFullNames(const NetworkId& network,
 // If a name cannot be resolved now, its last known addresses are used.
 net::Shield NetworkServices::ShieldOf(const std::vector<NodeRecord>& nodes) {
   net::Shield shield;
+  shield.nodes = PublicAddressesOf(nodes);
   for (const NodeRecord& node : nodes) {
     if (const auto address = IpAddress::Parse(node.ip)) shield.nodes.insert(*address);
   }
@@ -235,7 +242,7 @@ net::Shield NetworkServices::ShieldOf(const std::vector<NodeRecord>& nodes) {
 std::optional<IpAddress> NetworkServices::PublishAddressBeside(
     const net::Shield& shield, std::set<std::string>& faults) const {
   const auto& address = settings_.publish_address;
-  if (!address || !shield.nodes.contains(*address)) return address;
+  if (!address || (!shield.nodes.contains(*address) && !HostHas(*address))) return address;
   faults.insert(
       fmt::format("PUBLISH_ADDRESS {} is not used, because a node has it", ToString(*address)));
   return std::nullopt;
@@ -256,6 +263,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
       Describe(store::Records(rows->List(store::NetworkFilter{})),
                AvoidDeadNodes(rows->Guests(), *cluster_()), settings_.dns_servers, mtu);
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
+  const std::set<IpAddress> public_addresses = PublicAddressesOf(rows->nodes);
   std::size_t published = 0;
   std::set<std::uint16_t> taken;
   const bool encrypted = net::WireGuard(settings_.mesh).Remembered() >= net::Encryption::kSending;
@@ -263,6 +271,8 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
     network.flows = settings_.guest_flows;
     if (encrypted) network.tunnel_overhead = net::kWireGuardOverhead;
     published += network.published.size();
+    if (std::ranges::any_of(network.published, &net::PublishedPort::is_public))
+      network.public_addresses.assign(public_addresses.begin(), public_addresses.end());
     if (network.published.empty() || !wish.egress.publish_address) continue;
     network.publish_address = wish.egress.publish_address;
     std::set<std::uint16_t> ports;  // A port of a group is there for each member.

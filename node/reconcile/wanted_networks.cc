@@ -48,11 +48,13 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
   const IpAddress address = TRY(IpAddress::Parse(guest.ipv4));
   network.hosts.push_back({guest.mac, address, guest.name});
   const auto to_port = [](int port) { return static_cast<std::uint16_t>(port); };
-  for (const auto& [port, to] : guest.published) {
-    network.published.push_back({to_port(port), address, to_port(to)});
+  for (const auto& [port, to, is_public] : guest.published) {
+    network.published.push_back(
+        {to_port(port), address, to_port(to), /*leaving=*/false, is_public});
   }
-  for (const auto& [port, to] : guest.shared) {
-    network.published.push_back({to_port(port), address, to_port(to), /*leaving=*/!guest.ready});
+  for (const auto& [port, to, is_public] : guest.shared) {
+    network.published.push_back(
+        {to_port(port), address, to_port(to), /*leaving=*/!guest.ready, is_public});
   }
   // Several members have the name of their group. A record of the network's owner replaces it.
   const std::string name = Lowered(guest.group);

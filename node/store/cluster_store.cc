@@ -6,6 +6,8 @@
 namespace sf::store {
 namespace {
 
+constexpr std::string_view kDatabaseHosts = "database_hosts";
+
 std::string HostOf(const std::string& ip) { return fmt::format("{}:{}", ip, kOwnDatabasePort); }
 
 constexpr int kLifetime = 3600;              // seconds
@@ -43,32 +45,54 @@ Result<void> ClusterStore::Replace(std::string_view name, const std::string& fro
   return {};
 }
 
-Result<std::string> ClusterStore::DatabaseHosts() {
-  const auto list = Get("database_hosts");
-  return !list && list.error().code == Code::kNotFound ? std::string() : list;
+Result<std::string> ClusterStore::GetOrEmpty(std::string_view name) {
+  const auto value = Get(name);
+  return !value && value.error().code == Code::kNotFound ? std::string() : value;
 }
 
-Result<void> ClusterStore::AddDatabaseHost(const std::string& ip) {
+Result<void> ClusterStore::Set(std::string_view name, const std::string& value) {
   TRY(
-      database_.Execute("INSERT INTO cluster (name, value) VALUES ('database_hosts', ?)"
+      database_.Execute("INSERT INTO cluster (name, value) VALUES (?, ?) ON DUPLICATE KEY UPDATE "
+                        "value = VALUES(value)",
+                        name, value));
+  return {};
+}
+
+Result<void> ClusterStore::AddToList(std::string_view name, const std::string& entry) {
+  TRY(
+      database_.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)"
                         " ON DUPLICATE KEY UPDATE value = IF(FIND_IN_SET(VALUES(value), value) > 0,"
                         " value, CONCAT_WS(',', NULLIF(value, ''), VALUES(value)))",
-                        HostOf(ip)));
+                        name, entry));
   return {};
+}
+
+Result<void> ClusterStore::RemoveFromList(std::string_view name, const std::string& entry) {
+  return database_.OnOneConnection<void>(
+      [&](Session& session) { return store::RemoveFromList(session, name, entry); });
+}
+
+Result<std::string> ClusterStore::DatabaseHosts() { return GetOrEmpty(kDatabaseHosts); }
+
+Result<void> ClusterStore::AddDatabaseHost(const std::string& ip) {
+  return AddToList(kDatabaseHosts, HostOf(ip));
 }
 
 Result<void> ClusterStore::RemoveDatabaseHost(const std::string& ip) {
-  return database_.OnOneConnection<void>(
-      [&](Session& session) { return store::RemoveDatabaseHost(session, ip); });
+  return RemoveFromList(kDatabaseHosts, HostOf(ip));
 }
 
-Result<void> RemoveDatabaseHost(Session& session, const std::string& ip) {
+Result<void> RemoveFromList(Session& session, std::string_view name, const std::string& entry) {
   TRY(
       session.Execute("UPDATE cluster SET value = TRIM(BOTH ',' FROM"
                       " REPLACE(CONCAT(',', value, ','), CONCAT(',', ?, ','), ','))"
-                      " WHERE name = 'database_hosts'",
-                      HostOf(ip)));
+                      " WHERE name = ?",
+                      entry, name));
   return {};
+}
+
+Result<void> RemoveDatabaseHost(Session& session, const std::string& ip) {
+  return RemoveFromList(session, kDatabaseHosts, HostOf(ip));
 }
 
 Result<void> JoinTokenStore::Add(const std::string& secret) {

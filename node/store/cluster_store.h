@@ -18,6 +18,13 @@ inline constexpr int kOwnDatabasePort = 13306;
 inline constexpr const char* kDatabaseAuthority = "database_authority";
 inline constexpr const char* kMeshEncryption = "mesh_encryption";
 inline constexpr int kEncryptionSchema = 31;
+/// The answer to a join has the text of the file SQL_TLS_CA under this name.
+inline constexpr const char* kServerAuthority = "server_authority";
+/// The setting with the ports that may be public, as PortRanges reads them.
+inline constexpr const char* kPublicPorts = "public_ports";
+/// The setting that closes that database. It lists, with commas, the word "nodes", the addresses of
+/// machines that have joined, and the netblocks that the operator admits.
+inline constexpr const char* kDatabaseClients = "database_clients";
 
 /// The few settings that all nodes share. The first node that needs one stores it, and the others
 /// read it.
@@ -31,8 +38,14 @@ class ClusterStore {
   Result<std::string> GetOrMake(std::string_view name, const std::string& fresh);
 
   Result<std::string> Get(std::string_view name);  ///< kNotFound
+  Result<std::string> GetOrEmpty(std::string_view name);
+  Result<void> Set(std::string_view name, const std::string& value);
   /// kConflict if the value is no longer `from`.
   Result<void> Replace(std::string_view name, const std::string& from, const std::string& to);
+
+  /// These two change a setting that is a list with commas. An entry is in it only once.
+  Result<void> AddToList(std::string_view name, const std::string& entry);
+  Result<void> RemoveFromList(std::string_view name, const std::string& entry);
 
   /// The hosts of a database that `sf-node setup` made, in the order in which nodes use them, as in
   /// an SQL_URL. Empty for other databases.
@@ -44,7 +57,8 @@ class ClusterStore {
   Database& database_;
 };
 
-/// Does nothing if it is not there.
+/// These do nothing if it is not there.
+Result<void> RemoveFromList(Session& session, std::string_view name, const std::string& entry);
 Result<void> RemoveDatabaseHost(Session& session, const std::string& ip);
 
 /// Secrets with which machines join the cluster. Each is valid once, for an hour.

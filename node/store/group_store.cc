@@ -13,6 +13,7 @@
 #include "node/store/interface_store.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/network_store.h"
+#include "node/store/node_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
@@ -196,9 +197,12 @@ Result<Group> GroupStore::Change(const GroupId& id, const Edit& change) {
 
 Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceSpec>& interfaces,
                                  const PublishedPort& port, bool in_cluster) {
+  if (port.is_public) TRY(NodeStore(database_, events_).CheckAllKnow(kPublicSchema));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Group group = TRY(LockGroup(session, id));
     if (std::ranges::find(group.published, port) != group.published.end()) return {};
+    // A port becomes public without being closed first.
+    std::erase(group.published, PublishedPort{port.port, port.to});
     if (group.published.size() >= kMaxPorts) {
       return Fail(Code::kInvalid, "group {} has {} published ports, which is the limit", group.name,
                   kMaxPorts);
@@ -209,8 +213,8 @@ Result<void> GroupStore::Publish(const GroupId& id, const std::vector<InterfaceS
     }
     group.published.push_back(port);
     TRY(ClaimGroupPorts(session, group, interfaces, in_cluster));
-    return SetGroupPorts(session, events_, group,
-                         fmt::format("port {} was published as {}", port.to, port.port));
+    if (port.is_public) TRY(CheckMayBePublic(session, group.name_space, port.port));
+    return SetGroupPorts(session, events_, group, PublishedMessage(port));
   });
 }
 

@@ -8,8 +8,12 @@
 #include <sstream>
 #include <utility>
 
+#include "node/base/port_ranges.h"
+#include "node/model/namespace.h"
 #include "node/store/address_pool.h"
+#include "node/store/cluster_store.h"
 #include "node/store/interface_store.h"
+#include "node/store/node_store.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -57,9 +61,15 @@ Result<void> CheckPortsAreFree(Session& session, const NetworkId& network,
 
 std::string ToText(const std::vector<PublishedPort>& published) {
   std::vector<std::string> texts;
-  std::ranges::transform(published, std::back_inserter(texts),
-                         [](const PublishedPort& p) { return fmt::format("{}:{}", p.port, p.to); });
+  std::ranges::transform(published, std::back_inserter(texts), [](const PublishedPort& p) {
+    return fmt::format("{}{}{}", p.port, p.is_public ? '=' : ':', p.to);
+  });
   return fmt::format("{}", fmt::join(texts, " "));
+}
+
+std::string PublishedMessage(const PublishedPort& port) {
+  return fmt::format("port {} was published as {}{}", port.to,
+                     port.is_public ? "the public port " : "", port.port);
 }
 
 std::vector<PublishedPort> ParsePublished(const std::string& text) {
@@ -67,9 +77,40 @@ std::vector<PublishedPort> ParsePublished(const std::string& text) {
   std::istringstream ports(text);
   for (auto [port, colon] = std::pair(PublishedPort(), ' ');
        ports >> port.port >> colon >> port.to;) {
+    port.is_public = colon == '=';
     published.push_back(port);
   }
   return published;
+}
+
+Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int port) {
+  const auto rows =
+      TRY(session.Query("SELECT COALESCE((SELECT value FROM cluster WHERE name = ?), ''), "
+                        "public_ports FROM namespaces WHERE name = ?",
+                        kPublicPorts, owner));
+  const auto offered = TRY(PortRanges::Parse(rows.empty() ? "" : rows[0].Text(0)));
+  if (!offered.Contains(port)) {
+    return Fail(Code::kConflict,
+                "port {} cannot be public: the nodes offer {}. An administrator names the ports "
+                "with sf-node setup --publish",
+                port, offered.empty() ? "none" : offered.Text());
+  }
+  const auto granted = TRY(PortRanges::Parse(rows[0].Text(1)));
+  if (owner != kSystemNamespace && !granted.Contains(port)) {
+    return Fail(Code::kForbidden,
+                "port {} is not granted to namespace {}, which has {}. An administrator grants it "
+                "with sf namespace public-ports",
+                port, owner, granted.empty() ? "none" : granted.Text());
+  }
+  TRY(LockNetwork(session, kFloatingNetwork));
+  const auto taken = TRY(
+      session.Query("SELECT 1 FROM interfaces WHERE live = 1 AND CONCAT(' ', published) LIKE ? "
+                    "UNION ALL SELECT 1 FROM instance_groups WHERE CONCAT(' ', published) LIKE ?",
+                    fmt::format("% {}=%", port), fmt::format("% {}=%", port)));
+  if (taken.empty()) return {};
+  return Because(
+      Reason::kAddressInUse,
+      Fail(Code::kConflict, "port {} is public already, for another instance or group", port));
 }
 
 Result<void> ClaimGroupPorts(Session& session, const Group& group,
@@ -103,11 +144,15 @@ Result<void> ClaimGroupPorts(Session& session, const Group& group,
 // The locked networks keep others from publishing the same port meanwhile.
 Result<void> InterfaceStore::Publish(const InterfaceId& id, const PublishedPort& port,
                                      bool in_cluster) {
+  if (port.is_public) TRY(NodeStore(database_, events_).CheckAllKnow(kPublicSchema));
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     Interface interface = TRY(LockInterface(session, id));
     auto& published = interface.published;
     if (interface.state == "deleted") return Fail(Code::kConflict, "interface {} is deleted", id);
     if (std::ranges::find(published, port) != published.end()) return {};
+    // A port becomes public without being closed first.
+    if (std::erase(published, PublishedPort{port.port, port.to}) > 0)
+      TRY(SetPublished(session, interface));
     if (published.size() >= kMaxPorts) {
       return Fail(Code::kInvalid, "interface {} has {} published ports, which is the limit", id,
                   kMaxPorts);
@@ -118,12 +163,16 @@ Result<void> InterfaceStore::Publish(const InterfaceId& id, const PublishedPort&
                   network.provide_nat ? "address" : "NAT in its network (provide_nat)");
     }
     TRY(CheckPortsAreFree(session, interface.network, {port}, in_cluster));
+    if (port.is_public) {
+      const auto owner =
+          TRY(session.Query("SELECT namespace FROM instances WHERE uuid = ?", interface.instance));
+      TRY(CheckMayBePublic(session, NamespaceId(owner.at(0).Text(0)), port.port));
+    }
     published.push_back(port);
     TRY(SetPublished(session, interface));
-    return events_.Add(session,
-                       {.object_type = "instance",
-                        .object = interface.instance.value,
-                        .message = fmt::format("port {} was published as {}", port.to, port.port)});
+    return events_.Add(session, {.object_type = "instance",
+                                 .object = interface.instance.value,
+                                 .message = PublishedMessage(port)});
   });
 }
 

@@ -66,9 +66,16 @@ class InterfaceStore {
 /// errors of TakeAddress().
 Result<std::vector<Interface>> MakeInterfaces(Session& session, const Instance& instance);
 
-/// The column of published ports: "443:8443 80:80".
+/// The column of published ports: "443:8443 80=80". A public port has "=", which older releases
+/// read as ":".
 std::string ToText(const std::vector<PublishedPort>& published);
 std::vector<PublishedPort> ParsePublished(const std::string& text);
+/// The text of the event.
+std::string PublishedMessage(const PublishedPort& port);
+
+/// An error unless the nodes offer the port, `owner` is granted it, and it is public for nobody.
+/// It stays free until the transaction ends. Lock the owner's networks before.
+Result<void> CheckMayBePublic(Session& session, const NamespaceId& owner, int port);
 
 /// Reserves the published ports of `group` in the first network of `interfaces` that has NAT.
 /// kInvalid if there is none. kConflict if others have published a port there, in the network of a

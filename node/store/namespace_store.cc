@@ -26,6 +26,7 @@ void ListFields(NamespaceRow& row, auto field) {
   field("metadata", row.space.metadata);
   field("version", row.space.version);
   field("reach", row.space.reach);
+  field("public_ports", row.space.public_ports);
   field("", row.space.key_names,
         "(SELECT GROUP_CONCAT(k.name SEPARATOR ' ') FROM namespace_keys k"
         " WHERE k.namespace = n.name)");
@@ -214,10 +215,11 @@ Result<void> NamespaceStore::Delete(const NamespaceId& name) {
              "SELECT uuid FROM artifacts WHERE namespace = ? AND live = 1 ORDER BY uuid", name))) {
       TRY(DeleteArtifact(session, ArtifactId(row.Text(0))));
     }
-    TRY(session.Execute(
-        "UPDATE namespaces SET state = 'deleted', reach = NULL, version = version + 1,"
-        " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE name = ?",
-        name));
+    TRY(
+        session.Execute("UPDATE namespaces SET state = 'deleted', reach = NULL, public_ports = '', "
+                        "version = version + 1,"
+                        " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE name = ?",
+                        name));
     return Record(session, name, "namespace deleted");
   });
 }
@@ -300,6 +302,16 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
         "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
         name));
     return Record(session, name, "reach set: " + ReachView(reach).dump());
+  });
+}
+
+Result<void> NamespaceStore::SetPublicPorts(const NamespaceId& name, const std::string& ports) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockLive(session, name));
+    TRY(session.Execute(
+        "UPDATE namespaces SET public_ports = ?, version = version + 1 WHERE name = ?", ports,
+        name));
+    return Record(session, name, "public ports granted: " + (ports.empty() ? "none" : ports));
   });
 }
 

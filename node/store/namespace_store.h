@@ -44,6 +44,8 @@ class NamespaceStore {
   /// Replaces all limits. What exceeds a new limit stays. kNotFound.
   Result<void> SetLimits(const NamespaceId& name, const Limits& limits);
   Result<void> SetReach(const NamespaceId& name, const Reach& reach);
+  /// Ports that are public already stay so.
+  Result<void> SetPublicPorts(const NamespaceId& name, const std::string& ports);
 
   /// Makes `name` trust `other`, or ends that. kNotFound if one of the two does not exist, or if
   /// there is no trust to end.

@@ -53,11 +53,12 @@ Result<void> Report(auto& database, const NodeRecord& node) {
       "UPDATE nodes SET heartbeat = UNIX_TIMESTAMP(NOW(6)), cpu_limit = ?, memory_limit_mb = ?,"
       " disk_limit_gb = ?, key_ring = ?, virt_type = ?, overhead_mb = ?, mtu = ?, mesh_key = ?, "
       "mesh_stage = ?,"
-      " mesh_problem = LEFT(?, 1024), knows_schema = ?, knew_at = heartbeat WHERE name = ? AND "
+      " mesh_problem = LEFT(?, 1024), public_ip = ?, knows_schema = ?, knew_at = heartbeat WHERE "
+      "name = ? AND "
       "state <> 'deleted'",
       node.limit.cpus, node.limit.memory_mb, node.limit.disk_gb, node.key_ring, node.virt_type,
-      node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, NewestStep(),
-      node.name));
+      node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, node.public_ip,
+      NewestStep(), node.name));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node.name);
   return {};
 }
@@ -259,6 +260,7 @@ Result<void> NodeStore::Delete(const NodeId& node) {
       TRY(session.Execute(fmt::format("DELETE FROM {} WHERE node = ?", table), node));
     }
     TRY(RemoveDatabaseHost(session, rows[0].Text(2)));
+    TRY(RemoveFromList(session, kDatabaseClients, rows[0].Text(2)));
     TRY(
         session.Execute("UPDATE nodes SET state = 'deleted', metadata = '{}', drained = FALSE,"
                         " version = version + 1 WHERE name = ?",

@@ -26,6 +26,8 @@ inline constexpr int kThinSchema = 23;
 inline constexpr int kShortNameSchema = 27;
 /// The same for leases, spare disk space and rebuilds.
 inline constexpr int kLeaseSchema = 28;
+/// The one from which on nodes answer public ports, and close their copy of the database.
+inline constexpr int kPublicSchema = 35;
 /// The one from which on nodes set files without a row aside.
 inline constexpr int kLostFoundSchema = 25;
 

@@ -61,6 +61,7 @@ inline Result<void> DecodeInto(const nlohmann::json& from, InstanceSpec& spec, s
 void ListFields(PublishedPort& port, auto field) {
   field("port", port.port);
   field("to", port.to);
+  field("public", port.is_public);
 }
 
 void ListFields(Interface& nic, auto field) {
@@ -204,6 +205,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("mesh_key", node.mesh_key);
   field("mesh_stage", node.mesh_stage);
   field("mesh_problem", node.mesh_problem);
+  field("public_ip", node.public_ip);
 }
 
 void ListFields(NamespaceKey& key, auto field) {

@@ -151,14 +151,15 @@ nlohmann::json ToApi(const T& value, Spelling spelling = Spelling::kWhole) {
     auto object = nlohmann::json::object();
     // One list serves both directions, and this direction only reads the members.
     // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
-    ListApiFields(const_cast<T&>(value),
-                  [&](const char* key, const auto& member, const FieldRules& rules) {
-                    const bool is_default = spelling == Spelling::kShortest && !rules.required &&
-                                            ToApi(member) == defaults.value(key, nlohmann::json());
-                    nlohmann::json written = ToApi(member, spelling);
-                    if (!is_default && !(rules.omitted_if_unset && written.is_null()))
-                      object[key] = std::move(written);
-                  });
+    ListApiFields(
+        const_cast<T&>(value), [&](const char* key, const auto& member, const FieldRules& rules) {
+          const bool is_default = spelling == Spelling::kShortest && !rules.required &&
+                                  ToApi(member) == defaults.value(key, nlohmann::json());
+          nlohmann::json written = ToApi(member, spelling);
+          const bool is_omitted =
+              rules.omitted_if_unset && written == ToApi(std::remove_cvref_t<decltype(member)>());
+          if (!is_default && !is_omitted) object[key] = std::move(written);
+        });
     return object;
   } else if constexpr (HasNames<T>) {
     return ToString(value);

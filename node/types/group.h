@@ -112,6 +112,7 @@ struct GroupView : GroupSettings {
   std::int64_t members_ready = 0;
   std::int64_t members_serving = 0;
   std::optional<std::string> address;
+  std::vector<PublicAddress> public_addresses;
   bool complete = false;
   std::vector<PublishedPort> published;
   std::optional<std::string> problem;
@@ -127,6 +128,8 @@ void ListApiFields(GroupView& view, auto field) {
   field("members_ready", view.members_ready, {.about = "How many serve and are as requested"});
   field("members_serving", view.members_serving, {.about = "How many serve, also outdated ones"});
   field("address", view.address, {.about = "Of its published ports"});
+  field("public_addresses", view.public_addresses,
+        {.about = "Of its public ports", .omitted_if_unset = true});
   field("complete", view.complete,
         {.about = "Whether all instances are ready and as they are wanted"});
   field("published", view.published, {});

@@ -68,6 +68,7 @@ struct PublishedPort {
 
   int port = 0;
   int to = 0;
+  bool is_public = false;
 
   bool operator==(const PublishedPort&) const = default;
 };
@@ -75,6 +76,21 @@ struct PublishedPort {
 void ListApiFields(PublishedPort& port, auto field) {
   field("port", port.port, {.about = "That others use"});
   field("to", port.to, {.about = "That of the instance"});
+  field("public", port.is_public,
+        {.about = "Each node answers it at its own address", .omitted_if_unset = true});
+}
+
+/// Where a node answers public ports.
+struct PublicAddress {
+  static constexpr std::string_view kSchema = "PublicAddress";
+
+  std::string node;
+  std::string address;
+};
+
+void ListApiFields(PublicAddress& where, auto field) {
+  field("node", where.node, {});
+  field("address", where.address, {});
 }
 
 struct PortCreate {
@@ -82,8 +98,9 @@ struct PortCreate {
 
   int port = 0;
   std::optional<int> to = {};
+  bool is_public = false;
 
-  PublishedPort published() const { return {port, to.value_or(port)}; }
+  PublishedPort published() const { return {port, to.value_or(port), is_public}; }
 };
 
 void ListApiFields(PortCreate& port, auto field) {
@@ -91,6 +108,8 @@ void ListApiFields(PortCreate& port, auto field) {
         {.about = "That others use", .required = true, .least = 1, .most = kLastPort});
   field("to", port.to,
         {.about = "That of the instance; default: the same", .least = 1, .most = kLastPort});
+  field("public", port.is_public,
+        {.about = "Let each node answer it at its own address", .omitted_if_unset = true});
 }
 
 struct InstancePortCreate : PortCreate {

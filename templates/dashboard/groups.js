@@ -9,6 +9,12 @@ import { eventsOf } from "./events.js";
 import { metadataOf } from "./metadata.js";
 import { publish } from "./ports.js";
 
+function reachedAt(group, port) {
+  const isPublic = group.published.some((one) => one.port === port && one.public);
+  const places = isPublic ? group.public_addresses ?? [] : [group];
+  return places.map(({ address }) => `${address ?? ""}:${port}`).join(", ");
+}
+
 export function showGroups(place, { live, say }) {
   const list = h("div");
   morph(place, h("div", { class: "tools" }, button("Create group", () => createGroup(say), { class: "main" })), list);
@@ -53,7 +59,7 @@ export function showGroup(place, tools, ref) {
         ["Memory", `${group.instance.memory} MiB`],
         ["Images", group.instance.disk.map((disk) => disk.base ?? "none").join(", ")],
         ["Published ports", group.published.length === 0 ? null : group.published.map(({ port, to }) => h("span", { class: "line" },
-          `${group.address ?? ""}:${port} to ${to} `, button("Close", () => act(() => call("DELETE", path("groups", ref, "ports", port)),
+          `${reachedAt(group, port)} to ${to} `, button("Close", () => act(() => call("DELETE", path("groups", ref, "ports", port)),
             `Port ${port} is closed`), { class: "quiet", "aria-label": `Close port ${port}` })))]]));
     morph(members, h("h2", null, "Members"), table("Members", [
       ["Name", (one) => link(one.name, "instances", one.uuid)],

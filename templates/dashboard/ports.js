@@ -3,7 +3,7 @@
 
 import { call, get, path } from "./api.js";
 import { ask } from "./dialog.js";
-import { button, copyable, field, h, morph, table } from "./dom.js";
+import { button, copyable, field, h, morph, table, tick } from "./dom.js";
 
 const PORT = { type: "number", min: 1, max: 65535 };
 
@@ -13,7 +13,8 @@ export function publishedPortsOf({ live, act }, ref) {
   const at = path("instances", ref, "ports");
   live.watch(() => get(at), (ports) => morph(section, h("h2", null, "Published ports"),
     table("Published ports", [
-      ["Reached at", (one) => copyable(`${one.address}:${one.port}`)],
+      ["Reached at", (one) => (one.public_addresses ?? [one]).map(({ address }) =>
+        h("span", { class: "line" }, copyable(`${address}:${one.port}`)))],
       ["Leads to port", (one) => one.to],
       ["", (one) => button("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Port ${one.port} is closed`),
         { class: "quiet", "aria-label": `Close port ${one.port}` })],
@@ -25,11 +26,13 @@ export function publishedPortsOf({ live, act }, ref) {
 /** Asks for a port, and publishes it at this path. */
 export async function publish(at, act) {
   const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "That others use, for TCP and UDP"),
-    field("Port of the instance", "to", PORT, "If it is another one")];
+    field("Port of the instance", "to", PORT, "If it is another one"),
+    tick("Public: each node answers it at its own address", "public", false)];
   let port = 0;
   const done = await ask("Publish a port", fields, "Publish", ({ elements }) => {
     port = Number(elements.port.value);
-    return call("POST", at, { port, to: Number(elements.to.value) || null });
+    const route = elements.public.checked ? at.replace(/ports$/, "public-ports") : at;
+    return call("POST", route, { port, to: Number(elements.to.value) || null });
   });
   if (done) act(async () => {}, `Port ${port} is published`);
 }

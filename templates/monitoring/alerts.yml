@@ -75,6 +75,32 @@ groups:
           description: "Their guests cannot reach each other. `sf status` and `sudo sf-node check` name the cause."
           row: "WireGuard fails between two nodes"
 
+      - alert: ShakenFistMeshLosesFrames
+        expr: shakenfist_mesh_failing_peers > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} gets no full-size frame back from a living node"
+          description: "Their guests lose packets. `sf status` names the nodes and the likely cause."
+          row: "The mesh loses frames between two nodes"
+
+      - alert: ShakenFistPublicPortClosed
+        expr: shakenfist_public_ports_problem == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer a public port"
+          description: "Clients that call this node do not reach the guest. `sf status` names the port and the cause."
+          row: "A program of a node listens on a public port"
+
+      - alert: ShakenFistFlowTableFull
+        expr: shakenfist_host_flows > 0.9 * shakenfist_host_flows_limit
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The table of connections on {{ $labels.instance }} is nearly full"
+          description: "Raise net.netfilter.nf_conntrack_max there, or lower GUEST_FLOWS."
+          row: "Guests fill the host's table of connections"
+
       - alert: ShakenFistCannotServeNetworks
         expr: shakenfist_network_services_capable == 0
         for: 15m

@@ -32,6 +32,10 @@ TEST_CASE("IsOutdated: a flow that the current rules would translate differently
     CHECK(inward(At(outside, 443), At("10.1.0.10", 8443)));
     CHECK(inward(At(outside, 80), At("10.1.0.11", 80)));
   }
+  network.public_addresses = {At("203.0.113.7").address};
+  CHECK(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
+  network.published[0].is_public = true;
+  CHECK_FALSE(inward(At("203.0.113.7", 443), At("10.1.0.11", 8443)));
   const auto outward = [&](const Endpoint& guest, const Endpoint& seen_from) {
     Flow flow;
     flow.from = guest;

@@ -117,6 +117,37 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="ShakenFistMeshBroken"}', value: 1}]
 
+  - name: the mesh loses frames
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_mesh_failing_peers{instance="n1"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="ShakenFistMeshLosesFrames"}', value: 1}]
+
+  - name: a program takes a public port
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_public_ports_problem{instance="n1"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="ShakenFistPublicPortClosed"}', value: 1}]
+
+  - name: the table of connections fills
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_host_flows{instance="n1"}', values: '900x20 901x20'}
+      - {series: 'shakenfist_host_flows_limit{instance="n1"}', values: '1000x41'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="ShakenFistFlowTableFull"}', value: 1}]
+
   - name: Docker stays away on a node
     interval: 30s
     input_series:

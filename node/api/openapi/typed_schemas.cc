@@ -108,6 +108,7 @@ void AddTypedSchemas(ordered_json& schemas) {
 
   AddSchema<DiskView>(schemas, Direction::kAnswer);
   AddSchema<PublishedPort>(schemas, Direction::kAnswer);
+  AddSchema<PublicAddress>(schemas, Direction::kAnswer);
   AddSchema<InterfaceView>(schemas, Direction::kAnswer);
   AddSchema<LoginView>(schemas, Direction::kAnswer);
   AddSchema<InstanceView>(schemas, Direction::kAnswer);

@@ -58,6 +58,8 @@ Result<json> Describe(Context& api, const Call& call, const Group& group) {
         view.address = gateway;
     }
   }
+  if (std::ranges::any_of(group.published, &PublishedPort::is_public))
+    view.public_addresses = ports::PublicAddresses(api);
   view.complete = IsComplete(group, members);
   view.members_serving = std::ranges::count_if(members, Serves);
   view.members_ready =
@@ -136,14 +138,12 @@ Answer Take(Context& api, const Call& call) {
   return Json(View(instance));
 }
 
+template <bool kIsPublic>
 Answer Publish(Context& api, const Call& call) {
   const Group group = TRY(Resolve(api, call));
-  const PublishedPort port = TRY(ReadRequest<PortCreate>(call.body)).published();
+  const PublishedPort port = TRY(ports::ReadPort(call, kIsPublic));
   const Network network = TRY(control::PublishGroupPort(api.control, group, port));
-  return Json(
-      {{"address", api.publish_address ? ToString(*api.publish_address) : network.floating_gateway},
-       {"port", port.port},
-       {"to", port.to}});
+  return Json(ports::PortView(api, port, network.floating_gateway));
 }
 
 Answer Unpublish(Context& api, const Call& call) {
@@ -176,7 +176,8 @@ void AddRoutes(RouteTable& table) {
   table.push_back({"POST", "/groups/{ref}/roll", Roll});
   table.push_back({"POST", "/groups/{ref}/undo", Undo});
   table.push_back({"POST", "/groups/{ref}/take", Take});
-  table.push_back({"POST", "/groups/{ref}/ports", Publish});
+  table.push_back({"POST", "/groups/{ref}/ports", Publish<false>});
+  table.push_back({"POST", "/groups/{ref}/public-ports", Publish<true>});
   table.push_back({"DELETE", "/groups/{ref}/ports/{port}", Unpublish});
   table.push_back({"GET", "/groups/{ref}/events", Events});
   AddMetadataRoutes(table, "/groups/{ref}", store::kGroupMetadata, FindMetadata);

@@ -32,6 +32,15 @@ constexpr Condition kConditions[] = {
     {"MeshBroken",
      "Guests on these nodes cannot reach each other. Run `sudo sf-node check` on both: is the port "
      "of WireGuard open?"},
+    {"MeshLosesFrames",
+     "Guests on these nodes lose packets. Run `sudo sf-node check` on both: it names closed ports, "
+     "and compares the MTUs."},
+    {"PublicPortClosed",
+     "The other nodes still answer. Stop the program there (`ss -tulpn` names it), or publish "
+     "another port."},
+    {"FlowTableFull",
+     "New connections will soon be dropped. Raise net.netfilter.nf_conntrack_max there, or lower "
+     "GUEST_FLOWS."},
     {"CannotServeNetworks", "Start Docker there; `sudo sf-node check` names other causes."},
     {"NetworksNotServed",
      "`docker logs` of the container shakenfist-services-… there says which, and why."},
@@ -90,6 +99,12 @@ json ProblemsOf(const HealthValues& is) {
     problems["NetworksNotServed"] =
         fmt::format("networks without DHCP, DNS or NAT: {}", is.networks.failed);
   }
+  if (!is.networks.mesh_problem.empty()) problems["MeshLosesFrames"] = is.networks.mesh_problem;
+  if (!is.networks.public_ports_problem.empty())
+    problems["PublicPortClosed"] = is.networks.public_ports_problem;
+  if (is.host.flows * 100 > is.host.most_flows * thresholds::kFullPercent)
+    problems["FlowTableFull"] =
+        fmt::format("it tracks {} of at most {} connections", is.host.flows, is.host.most_flows);
   if (is.blobs_out_of_reach > 0) {
     problems["BlobsOutOfReach"] =
         fmt::format("uploads or snapshots whose nodes are all away: {}", is.blobs_out_of_reach);

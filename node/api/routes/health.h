@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -61,6 +62,8 @@ struct HealthValues {
     std::uint64_t failed = 0;  ///< networks that this node is to serve and cannot
     std::uint64_t dnsmasq_restarts = 0;
     bool mesh_encrypted = false;
+    std::string mesh_problem = {};  ///< that probes have found
+    std::string public_ports_problem = {};
   };
   struct Host {
     unsigned cpus = 0;
@@ -71,6 +74,8 @@ struct HealthValues {
     double storage_reserve_bytes = 0;
     bool emulated = false;  ///< because KVM does not work, and not by choice
     bool backup_missing = false;
+    double flows = 0;       ///< that the kernel tracks
+    double most_flows = 0;  ///< 0 if it tracks none
   };
 
   Database database;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // POST /join: the options that a new node needs, for a token of `sf-node setup`.
+#include <cstdint>
 #include "node/api/resources.h"
+#include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/release.h"
 #include "node/options/sql_url.h"
 
 namespace sf::api::joins {
@@ -10,12 +13,32 @@ namespace {
 /// Two machines that were copied from one often have the same name. The token stays valid.
 Result<void> CheckIsFree(const store::NodeStore& nodes, const NodeId& name,
                          const std::string& address) {
-  const auto known = nodes.Find(name);
-  if (!known || known->state == "deleted" || known->ip == address) return {};
-  return Fail(Code::kConflict,
-              "the cluster has a node {} already, at {}: give this machine another name"
-              " (hostnamectl hostname NAME), or delete that node (sf node delete {})",
-              name, known->ip, name);
+  for (const NodeRecord& known : TRY(nodes.List())) {
+    if (known.name == name && known.ip != address) {
+      return Fail(Code::kConflict,
+                  "the cluster has a node {} already, at {}: give this machine another name"
+                  " (hostnamectl hostname NAME), or delete that node (sf node delete {})",
+                  name, known.ip, name);
+    }
+    if (known.name != name && known.ip == address) {
+      return Fail(Code::kConflict,
+                  "the node {0} has the address {1}. If this machine was that node, delete it "
+                  "first: sf node delete {0}",
+                  known.name, address);
+    }
+  }
+  return {};
+}
+
+/// Lets a machine reach a closed database, and returns the new list of its clients. The machine's
+/// packets may come from another address than its own.
+Result<std::string> AdmitToDatabase(Context& api, const std::string& address,
+                                    const std::string& source) {
+  for (const std::string& each : {address, source}) {
+    if (IpAddress::Parse(each)) TRY(api.store.cluster.AddToList(store::kDatabaseClients, each));
+  }
+  control::WakeAll(api.control);
+  return api.store.cluster.Get(store::kDatabaseClients);
 }
 
 Answer Join(Context& api, const Call& call) {
@@ -46,7 +69,17 @@ Answer Join(Context& api, const Call& call) {
   const auto authority = api.store.cluster.Get(store::kDatabaseAuthority);
   if (authority || authority.error().code != Code::kNotFound)
     options[store::kDatabaseAuthority] = TRY(authority);
+  if (const std::string& path = options.at("SQL_TLS_CA"); !path.empty())
+    options[store::kServerAuthority] = TRY(ReadWhole(path));
+  const bool is_closed = !TRY(api.store.cluster.GetOrEmpty(store::kDatabaseClients)).empty();
+  if (is_closed && TRY(fields.Integer("schema", 0, INT32_MAX)).value_or(0) < store::kPublicSchema) {
+    return Fail(Code::kConflict,
+                "this machine has an older release, which would leave its copy of the database "
+                "open; install {}",
+                ThisRelease());
+  }
   TRY(api.store.join_tokens.Use(secret, name));
+  if (is_closed) options[store::kDatabaseClients] = TRY(AdmitToDatabase(api, address, source));
   log::Info("a machine joins with a token node={} address={}", name, source);
   return Json(options);
 }

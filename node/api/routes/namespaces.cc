@@ -6,6 +6,7 @@
 #include <utility>
 #include "node/api/resources.h"
 #include "node/base/line_end.h"
+#include "node/base/port_ranges.h"
 #include "node/types/error.h"
 
 namespace sf::api::namespaces {
@@ -193,6 +194,14 @@ Answer SetReach(Context& api, const Call& call) {
   return Json(View(TRY(api.store.namespaces.Find(name))));
 }
 
+Answer SetPublicPorts(Context& api, const Call& call) {
+  const NamespaceId name = TRY(Resolve(api, call)).name;
+  const auto ports = PortRanges::Parse(TRY(Fields(call.body).Required("ports")));
+  if (!ports) return InField("ports", tl::unexpected(ports.error()));
+  TRY(api.store.namespaces.SetPublicPorts(name, ports->Text()));
+  return Json(View(TRY(api.store.namespaces.Find(name))));
+}
+
 /// A key that replaces another one has its rights, unless the call names others.
 Answer PutKey(Context& api, const Call& call, const Namespace& space, const std::string& name) {
   const Fields fields(call.body);
@@ -278,6 +287,7 @@ void AddRoutes(RouteTable& table) {
   table.push_back({"DELETE", "/auth/namespaces/{name}/keys/{key}", DeleteKey});
   table.push_back({"PUT", "/auth/namespaces/{name}/limits", SetLimits, Access::kAdmin});
   table.push_back({"PUT", "/auth/namespaces/{name}/reach", SetReach, Access::kAdmin});
+  table.push_back({"PUT", "/auth/namespaces/{name}/public-ports", SetPublicPorts, Access::kAdmin});
   table.push_back({"POST", "/auth/namespaces/{name}/trust", Trust});
   table.push_back({"DELETE", "/auth/namespaces/{name}/trust/{other}", EndTrust});
   AddMetadataRoutes(table, "/auth/namespaces/{name}", store::kNamespaceMetadata, FindMetadata);

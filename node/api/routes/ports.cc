@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/ports: ports of an instance that others can reach at the gateway of its
-// network, or at one address for the whole cluster.
+// network, at one address for the whole cluster, or at the address of each node.
 #include <algorithm>
 #include "node/api/resources.h"
 #include "node/base/number.h"
@@ -15,17 +15,14 @@ Result<json> ListOf(Context& api, const Call& call, const Instance& instance) {
   json list = json::array();
   for (const Interface& interface : instance.interfaces) {
     if (interface.published.empty()) continue;
-    std::string address = api.publish_address ? ToString(*api.publish_address) : "";
-    const store::NetworkFilter of{.uuid = interface.network};
-    for (const Network& network : TRY(ListRows(call, api.store.networks, of))) {
-      if (address.empty()) address = network.floating_gateway;
-    }
-    for (const auto& [port, to] : interface.published) {
-      list.push_back({{"address", address},
-                      {"port", port},
-                      {"to", to},
-                      {"interface_uuid", interface.uuid.value},
-                      {"network_uuid", interface.network.value}});
+    const auto networks =
+        TRY(ListRows(call, api.store.networks, store::NetworkFilter{.uuid = interface.network}));
+    std::string gateway;
+    for (const Network& network : networks) gateway = network.floating_gateway;
+    for (const PublishedPort& port : interface.published) {
+      list.push_back(PortView(api, port, gateway));
+      list.back().update(
+          {{"interface_uuid", interface.uuid.value}, {"network_uuid", interface.network.value}});
     }
   }
   return list;
@@ -53,9 +50,10 @@ Result<Interface> Choose(Context& api, const Call& call, const Instance& instanc
               instance.uuid);
 }
 
+template <bool kIsPublic>
 Answer Publish(Context& api, const Call& call) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  const PublishedPort port = TRY(ReadRequest<PortCreate>(call.body)).published();
+  const PublishedPort port = TRY(ReadPort(call, kIsPublic));
   const Interface interface = TRY(Choose(api, call, instance));
   TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
   TRY(api.store.interfaces.Publish(interface.uuid, port, api.publish_address.has_value()));
@@ -83,9 +81,37 @@ Answer Unpublish(Context& api, const Call& call) {
 
 }  // namespace
 
+std::vector<PublicAddress> PublicAddresses(Context& api) {
+  std::vector<PublicAddress> addresses;
+  const auto rows = api.rows.Read().picture;
+  for (const NodeRecord& node : rows->nodes) {
+    if (!node.public_ip.empty()) addresses.push_back({node.name.value, node.public_ip});
+  }
+  return addresses;
+}
+
+// The bodies of POST …/ports must keep their fields: see about_frozen_schemas in openapi.json.
+Result<PublishedPort> ReadPort(const Call& call, bool is_public) {
+  PublishedPort port = TRY(ReadRequest<PortCreate>(call.body)).published();
+  if (port.is_public && !is_public) return WrongField("public", "needs the route …/public-ports");
+  port.is_public = is_public;
+  return port;
+}
+
+json PortView(Context& api, const PublishedPort& port, const std::string& gateway) {
+  json view = ToApi(port);
+  view["address"] = api.publish_address ? ToString(*api.publish_address) : gateway;
+  if (!port.is_public) return view;
+  const auto addresses = PublicAddresses(api);
+  view["public_addresses"] = ToApi(addresses);
+  if (!addresses.empty()) view["address"] = addresses.front().address;
+  return view;
+}
+
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/instances/{ref}/ports", List});
-  table.push_back({"POST", "/instances/{ref}/ports", Publish});
+  table.push_back({"POST", "/instances/{ref}/ports", Publish<false>});
+  table.push_back({"POST", "/instances/{ref}/public-ports", Publish<true>});
   table.push_back({"DELETE", "/instances/{ref}/ports/{port}", Unpublish});
 }
 

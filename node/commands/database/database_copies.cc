@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 #include "node/base/file.h"
 #include "node/cluster/database_hosts.h"
+#include "node/commands/database/close_database.h"
 #include "node/commands/database/local_copy.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
@@ -133,6 +134,7 @@ Result<void> ShowDatabase(const Config& config) {
   auto copies = AskAll(config);
   AskWaiting(copies);
   fmt::print("{}", ToTable(copies));
+  fmt::print(stderr, "{}", DescribeDatabaseClients(config));
   const auto ready = std::ranges::count_if(copies, &Copy::ready);
   if (ready == static_cast<std::ptrdiff_t>(copies.size())) return {};
   return Fail(Code::kUnavailable, "{} of {} copies are ready", ready, copies.size());

@@ -204,9 +204,13 @@ Result<void> BeginNewHistory(const LocalCopy& copy, const DatabasePosition& posi
 
 Result<void> RunDatabase() {
   const LocalCopy copy = TRY(LocalCopy::Read());
+  const bool was_mounted = Exists(copy.folder);
   AwaitMount(copy.folder);
   if (!Exists(copy.folder))
     return Fail(Code::kNotFound, "{} is missing: mount its disk", copy.folder.string());
+  // The list of its clients is on that disk, and the service loads it before each start.
+  if (!was_mounted)
+    return Fail(Code::kNotReady, "its disk is there now, so the database starts again");
   if (!copy.has_galera) return BecomeServer(copy, {});
   TRY(RemoveAll(copy.folder / ".new"));  // an unfinished whole copy
   const std::string state = ReadWhole(copy.StatePath()).value_or("");

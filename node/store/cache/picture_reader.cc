@@ -33,7 +33,7 @@ constexpr char kChanges[] =
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
     " UNION ALL SELECT 'cluster', name, value, '' FROM cluster"
     " WHERE name IN ('id', 'gossip_keys', 'database_hosts', 'database_authority', "
-    "'mesh_encryption')"
+    "'mesh_encryption', 'public_ports', 'database_clients')"
     " UNION ALL SELECT 'role', holder, CAST(term AS CHAR), '' FROM roles"
     " WHERE role = 'network-services'"
     " UNION ALL SELECT 'lease', uuid, CAST(lease AS CHAR), '' FROM instances WHERE lease > 0"
@@ -90,6 +90,8 @@ bool TakeClusterRow(const Row& row, ClusterRows& cluster) {
    : row.Text(1) == "gossip_keys"      ? cluster.key_ring
    : row.Text(1) == kDatabaseAuthority ? cluster.database_authority
    : row.Text(1) == kMeshEncryption    ? cluster.mesh_encryption
+   : row.Text(1) == kPublicPorts       ? cluster.public_ports
+   : row.Text(1) == kDatabaseClients   ? cluster.database_clients
                                        : cluster.database_hosts) = row.Text(2);
   return true;
 }
@@ -144,7 +146,9 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_nodes) {
   if (with_nodes || !objects.instances.empty()) CountUse(picture);
   const bool same_nodes =
       std::ranges::equal(picture.nodes, last.nodes, {}, &NodeRecord::name, &NodeRecord::name);
-  if (!objects.empty() || !same_nodes || !same_groups || changes.tasks != last.tasks)
+  const bool same_ports = changes.cluster.public_ports == last.cluster.public_ports &&
+                          changes.cluster.database_clients == last.cluster.database_clients;
+  if (!objects.empty() || !same_nodes || !same_groups || !same_ports || changes.tasks != last.tasks)
     ++picture.changes;
 
   picture.cluster = std::move(changes.cluster);

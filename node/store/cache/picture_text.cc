@@ -44,6 +44,8 @@ Result<Picture> ParseBody(std::string_view body) {
   Picture picture;
   picture.as_of = text.at("as_of");
   picture.cluster.mesh_encryption = text.value("mesh_encryption", "");
+  picture.cluster.public_ports = text.value("public_ports", "");
+  picture.cluster.database_clients = text.value("database_clients", "");
   TRY(DecodeInto(text.at("nodes"), picture.nodes, "nodes"));
   TRY(DecodeInto(text.value("groups", json::array()), picture.groups, "groups"));
   for (const auto& [name, by] : text.at("trusted_by").items()) {
@@ -109,6 +111,8 @@ std::string ToText(const Picture& picture) {
   for (const auto& [uuid, network] : picture.networks) networks.push_back(ToJson(*network));
   const json all = {{"as_of", picture.as_of},
                     {"mesh_encryption", picture.cluster.mesh_encryption},
+                    {"public_ports", picture.cluster.public_ports},
+                    {"database_clients", picture.cluster.database_clients},
                     {"nodes", Encoded(picture.nodes)},
                     {"groups", Encoded(picture.groups)},
                     {"keys", std::move(keys)},

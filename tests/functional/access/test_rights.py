@@ -25,6 +25,7 @@ PUBLIC = {("GET", "/livez"), ("GET", "/readyz"), ("GET", "/healthz"), ("GET", "/
 ADMIN = {
     ("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"), ("GET", "/blobs"),
     ("PUT", "/auth/namespaces/{name}/limits"), ("PUT", "/auth/namespaces/{name}/reach"),
+    ("PUT", "/auth/namespaces/{name}/public-ports"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
     ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"),
     ("GET", "/nodes/{name}/events"), ("GET", "/nodes/{name}/metadata"),

@@ -17,7 +17,8 @@ from support.three_nodes import ThreeNodes
 OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/admin/cacert", "/join",
           "/groups", "/authority", "/events", "/status", "/livez", "/readyz", "/healthz", "/instances/{ref}/lease",
           "/instances/{ref}/rebuild", "/dry-run", "/apply-lock", "/networks/{ref}/reach",
-          "/auth/namespaces/{name}/reach", "/images/{name}")
+          "/auth/namespaces/{name}/reach", "/images/{name}", "/auth/namespaces/{name}/public-ports",
+          "/instances/{ref}/public-ports")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 

@@ -207,6 +207,16 @@ class AllSteps(GroupSteps):
         self.call(f"POST /groups/{group['uuid']}/ports", port=port)
         return {("groups", group["uuid"]): {"published": [{"port": port, "to": port}]}}
 
+    @step("POST /instances/{ref}/public-ports", "POST /groups/{ref}/public-ports",
+          "PUT /auth/namespaces/{name}/public-ports", kind=one_of("instances", "groups"), port=PORTS)
+    def ask_for_a_public_port(self, kind, port):
+        """The nodes of the histories offer no port, so a grant alone must open nothing."""
+        one = self.pick(kind)
+        self.admin("PUT /auth/namespaces/OWNER/public-ports", ports=str(port))
+        answer = self.send(self.owner, self.key, f"POST /{kind}/{one['uuid']}/public-ports", {"port": port})
+        promise(answer.status in (400, 404, 409), "only a port that the nodes offer becomes public", answer)
+        return {}
+
     # ---- networks --------------------------------------------------------------------------------
 
     @step("POST /networks", name=one_of("front", "back"),

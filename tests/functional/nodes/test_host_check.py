@@ -125,6 +125,17 @@ class HostCheck(unittest.TestCase):
                 self.inside(advice)
                 self.assertEqual(("ok", "open to other nodes", None), self.check("ports"))
 
+    def test_a_firewall_that_admits_the_nodes_is_open_and_the_database_is_opened_only_to_them(self):
+        self.give_address()
+        url = "mysql://sf:secret@198.51.100.7:13306,203.0.113.8:13306/sf"
+        self.inside("iptables -P INPUT DROP; iptables -A INPUT -s 198.51.100.7 -j ACCEPT")
+        verdict, _, advice = self.check("ports", SQL_URL=url)
+        self.assertEqual("note", verdict)
+        self.assertIn("-s 203.0.113.8/32 -p tcp --dport 13306:13309", advice)
+        self.assertNotIn("INPUT -p tcp --dport 13306", advice)
+        self.inside("iptables -A INPUT -s 203.0.113.8 -j ACCEPT")
+        self.assertEqual("ok", self.check("ports", SQL_URL=url)[0])
+
     def test_legacy_iptables_that_keeps_guests_in_is_named(self):
         self.give_address()
         self.assertEqual("ok", self.check("egress")[0])

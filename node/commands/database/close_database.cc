@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/database/close_database.h"
+
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <thread>
+#include <vector>
+
+#include "node/base/file.h"
+#include "node/cluster/database_hosts.h"
+#include "node/commands/database/local_copy.h"
+#include "node/commands/systemd_unit.h"
+#include "node/daemon/database_guard.h"
+#include "node/daemon/settings.h"
+
+namespace sf {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* kAllNodes = "nodes";
+
+/// Galera passes this on to the other copies.
+Result<void> RequireTls() {
+  TRY(AskLocalCopy("ALTER USER shakenfist@'%' REQUIRE SSL"));
+  return {};
+}
+
+bool Admits(const Config& config, const SqlUrl::Host& host) {
+  store::DatabaseOptions options = ToDatabaseOptions(config);
+  options.hosts = {{host.name, host.port}};
+  options.connections = 1;
+  options.patience = 1s;
+  return store::Database(options).Query("SHOW STATUS LIKE 'wsrep_ready'").has_value();
+}
+
+}  // namespace
+
+Result<void> CloseNewDatabase(store::Store& store) {
+  TRY(store.cluster.AddToList(store::kDatabaseClients, kAllNodes));
+  return RequireTls();
+}
+
+Result<void> CloseDatabase(const Config& config) {
+  TRY(CheckCanChangeServices());
+  if (!IsOwnDatabase(config) || !HasDatabase(config))
+    return Fail(Code::kConflict,
+                "run this on a machine with a copy of the database that sf-node setup has made");
+  const auto store = OpenStore(config);
+  TRY(store->nodes.CheckAllKnow(store::kPublicSchema));
+  TRY(store->cluster.AddToList(store::kDatabaseClients, kAllNodes));
+  fmt::print(
+      "Within 10 s, each copy admits only nodes. For others: sudo sf-node database admit "
+      "NETBLOCK\n");
+  if (TRY(store->cluster.GetOrEmpty(store::kDatabaseAuthority)).empty()) {
+    fmt::print(
+        "The database does not use TLS yet. Run sudo sf-node encrypt database, and then this "
+        "command again.\n");
+    return {};
+  }
+  TRY(RequireTls());
+  fmt::print("It refuses connections without TLS.\n");
+  return {};
+}
+
+Result<void> ChangeDatabaseClients(const Invocation& invocation) {
+  const std::string& typed = invocation.netblock;
+  const Netblock netblock = typed.find('/') == std::string::npos
+                                ? Netblock::Of(TRY(IpAddress::Parse(typed)))
+                                : TRY(Netblock::Parse(typed));
+  const auto store = OpenStore(invocation.config);
+  const std::string list = TRY(store->cluster.GetOrEmpty(store::kDatabaseClients));
+  if (list.empty())
+    return Fail(Code::kConflict,
+                "the database is open to all; sudo sf-node database close changes that");
+  if (invocation.command == Command::kAdmitToDatabase) {
+    TRY(store->cluster.AddToList(store::kDatabaseClients, ToString(netblock)));
+    fmt::print("Within 10 s, each copy admits {}.\n", ToString(netblock));
+    return {};
+  }
+  if (!ParseDatabaseClients(list).contains(netblock))
+    return Fail(Code::kNotFound, "{} is not in the list, which is: {}", ToString(netblock), list);
+  TRY(store->cluster.RemoveFromList(store::kDatabaseClients, ToString(netblock)));
+  if (netblock.size() == 1)
+    TRY(store->cluster.RemoveFromList(store::kDatabaseClients, ToString(netblock.network())));
+  fmt::print("Within 10 s, no copy takes new connections from {}, except from nodes.\n",
+             ToString(netblock));
+  return {};
+}
+
+Result<void> GuardLocalCopy() {
+  Config config;
+  config.storage_path = TRY(LocalCopy::Read()).folder.parent_path();
+  return GuardDatabase(config);
+}
+
+void AwaitAdmission(const Config& config) {
+  const auto deadline = std::chrono::steady_clock::now() + 20s;
+  std::vector<SqlUrl::Host> waiting = config.sql.hosts;
+  for (;;) {
+    std::erase_if(waiting, [&](const SqlUrl::Host& host) { return Admits(config, host); });
+    if (waiting.empty()) return;
+    if (std::chrono::steady_clock::now() > deadline) break;
+    std::this_thread::sleep_for(200ms);
+  }
+  fmt::print("The database does not answer at {}. A copy admits this machine when its node runs.\n",
+             ToText(waiting));
+}
+
+std::string DescribeDatabaseClients(const Config& config) {
+  const auto list = ReadWhole(DatabaseClientsPath(config));
+  if (!list)
+    return "The database takes connections from anywhere; to close it: sudo sf-node database "
+           "close\n";
+  std::vector<std::string> clients;
+  for (const Netblock& client : ParseDatabaseClients(*list))
+    clients.push_back(client.size() == 1 ? ToString(client.network()) : ToString(client));
+  return fmt::format("The database admits only {}.\n", fmt::join(clients, ", "));
+}
+
+}  // namespace sf

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "net/public_ports.h"
+#include "node/base/metrics.h"
+#include "node/base/periodic_job.h"
+#include "node/base/published.h"
+#include "node/cluster/cluster_view.h"
+#include "node/store/cache/current_picture.h"
+
+namespace sf::reconcile {
+
+/// The public ports in `rows` that the cluster still offers, and the nodes that share in them.
+net::WantedPublicPorts DescribePublicPorts(const store::Picture& rows, const ClusterView& view);
+
+/// Makes this node answer the public ports. It uses the last rows and never waits for the database,
+/// so it follows a take-over even while that is away.
+///
+/// Thread: loop, but for problem().
+class PublicPortKeeper {
+ public:
+  struct Options {
+    NodeId self;
+    EventLoop& loop;
+    WorkerPool& workers;
+    const store::CurrentPicture& rows;
+    ReadCluster cluster;
+    net::PublicPorts ports;
+    Metrics& metrics;
+    std::function<void(const NodeId&)> wake;
+  };
+
+  explicit PublicPortKeeper(Options options);
+
+  void Wake() { job_.Wake(); }
+  /// Call every second.
+  void Tick();
+  void Stop() { job_.Stop(); }
+
+  /// Why this node does not answer a public port. It is empty if it answers all. Thread: any.
+  std::string problem() const { return *problem_.Read(); }
+
+ private:
+  void Keep();  // worker
+
+  const NodeId self_;
+  const store::CurrentPicture& rows_;
+  const ReadCluster cluster_;
+  const std::function<void(const NodeId&)> wake_;
+  net::PublicPorts ports_;                       // of the worker
+  std::map<std::uint16_t, IpAddress> gateways_;  // of the worker
+  NodeId holder_;
+  Published<std::string> problem_;
+  PeriodicJob job_;
+};
+
+}  // namespace sf::reconcile
