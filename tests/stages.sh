@@ -26,6 +26,7 @@ fuzz          2   4  -      compiler
 api_fuzz      2   2  -      hosts compiler
 chaos         4   4  -      hosts compiler
 upgrade      10  20  -      hosts compiler
+provider     15  15  -      hosts compiler
 life         15  25  -      hosts compiler
 machine      25  25  -      hosts compiler
 vagrant      45  45  -      hosts packages:vagrant compiler
@@ -206,6 +207,7 @@ stage_life() {
   tests/package/life build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)" ${SF_SEEDS:-1 2 3}
 }
 
+stage_provider() { build "$preset" deb && tests/guests/tiny && tests/package/provider build/"$preset"/shakenfist_*.deb; }
 stage_machine() { build release deb && tests/guests/tiny && tests/package/machine build/release/shakenfist_*.deb; }
 stage_vagrant() { build release deb && tests/package/vagrant build/release/shakenfist_*.deb; }
 stage_quickstart() { tests/package/quickstart; }

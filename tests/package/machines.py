@@ -60,7 +60,7 @@ class Machine:
     """A host `name` at `address`, on the bridge of the network namespace `lan`."""
 
     def __init__(self, folder, lan, name, number, root):
-        self.root, self.commands = root, set()
+        self.root, self.commands, self.lan, self.number = root, set(), lan, number
         self.folder, self.name, self.address, self.unshare = folder / name, name, f"10.98.0.{number}", None
         self.netns, self.cgroup = f"{lan}-{name}", f"{lan}/{name}"
         for part in ("changes", "work", "root", "fresh"):
@@ -68,8 +68,12 @@ class Machine:
         self.disk = self.folder / "fresh/srv"
         subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "-o", "size=100G,mode=755", "tmpfs", self.disk], check=True)
         for command in (f"netns add {self.netns}", f"-n {lan} link add {name} type veth peer eth0 netns {self.netns}",
-                        f"-n {lan} link set {name} master lan up", f"-n {self.netns} link set eth0 up"):
+                        f"-n {lan} link set {name} up", f"-n {self.netns} link set eth0 up"):
             subprocess.run(["ip", *command.split()], check=True)
+        self.connect()
+
+    def connect(self):
+        subprocess.run(["ip", "-n", self.lan, "link", "set", self.name, "master", "lan"], check=True)
         self.get_address()
 
     def boot(self, until=("running", "degraded")):
@@ -182,7 +186,7 @@ def token_in(text):
     return re.search(r"sudo sf-node join (\S+)$", text.strip())[1]
 
 
-def try_on(names, packages, test, root="/", without=()):
+def try_on(names, packages, test, root="/", without=(), kind=Machine):
     """Calls `test` with new machines, which have copies of the packages in their root folders.
     The units in `without` are masked."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -194,7 +198,7 @@ def try_on(names, packages, test, root="/", without=()):
                         f"-n {lan} address add 10.98.0.1/24 dev lan"):
             subprocess.run(["ip", *command.split()], check=True)
         for number, name in enumerate(names, 11):
-            machines.append(Machine(folder, lan, name, number, root))
+            machines.append(kind(folder, lan, name, number, root))
             for copy, package in packages.items():
                 shutil.copy(package, machines[-1].folder / "changes" / copy)
             units = machines[-1].folder / "changes/etc/systemd/system"
