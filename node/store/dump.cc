@@ -2,6 +2,8 @@
 #include "node/store/dump.h"
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
 #include <vector>
 
 #include "node/store/database_move.h"
@@ -151,10 +153,20 @@ Result<void> DumpTable(Session& session, const Table& table,
 // ---- in --------------------------------------------------------------------------------------
 
 /// If a running daemon found empty or different tables, it would change its host to match them.
+/// The hosts of other clients. The server lists a client for a moment after it has gone.
+Result<std::vector<Row>> OtherClients(Session& session) {
+  constexpr int kTries = 20;
+  for (int attempt = 1;; ++attempt) {
+    auto others = TRY(session.Query(
+        "SELECT DISTINCT SUBSTRING_INDEX(host, ':', 1) FROM information_schema.processlist"
+        " WHERE db = DATABASE() AND id <> CONNECTION_ID() ORDER BY 1"));
+    if (others.empty() || attempt == kTries) return others;
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
+}
+
 Result<void> CheckUnused(Session& session, const std::vector<std::string>& tables) {
-  const auto others = TRY(session.Query(
-      "SELECT DISTINCT SUBSTRING_INDEX(host, ':', 1) FROM information_schema.processlist"
-      " WHERE db = DATABASE() AND id <> CONNECTION_ID() ORDER BY 1"));
+  const auto others = TRY(OtherClients(session));
   if (!others.empty()) {
     return Fail(Code::kConflict,
                 "the database is in use from {}: stop sf-node on all nodes, and whatever else is"

@@ -190,7 +190,8 @@ TEST_CASE("Load: no daemon takes an unfinished load for an empty database", "[ho
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.error().message, Contains("schema version 1") && Contains("incomplete"));
   // The load can be repeated.
-  CHECK(Load(target.database, dumped.head.schema, true, SourceOf(dumped.parts)));
+  const auto repeated = Load(target.database, dumped.head.schema, true, SourceOf(dumped.parts));
+  if (!repeated) FAIL(repeated.error().message);
 }
 
 TEST_CASE("Load: a database that is in use, has live nodes or has tables is not changed",
