@@ -66,8 +66,7 @@ Verb PublishVerb(std::vector<Call> calls, std::string_view help, std::string_vie
 
 std::vector<Verb> PortVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};
-  const std::vector<Column> columns = {
-      {"ADDRESS", "/address"}, {"PORT", "/port"}, {"TO", "/to"}, {"PUBLIC", "/public"}};
+  const std::vector<Column> columns = {{"ADDRESS", "/address"}, {"PORT", "/port"}, {"TO", "/to"}};
   return {
       PublishVerb(
           {{"POST", "/instances/{instance}/ports"}, {"POST", "/instances/{instance}/public-ports"}},
