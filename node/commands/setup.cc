@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/setup.h"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <iostream>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -112,6 +115,10 @@ Result<JoinToken> MakeToken(const Config& config) {
   return token;
 }
 
+bool IsMeshFault(const Finding& finding) {
+  return finding.part == "mesh" && finding.verdict == Finding::Verdict::kFailed;
+}
+
 /// Prints problems of this host. An error means that the node runs, but cannot work yet.
 Result<void> PrintConcerns(const Config& config) {
   // At its first call libvirt examines QEMU, which takes minutes on a slow host.
@@ -119,6 +126,13 @@ Result<void> PrintConcerns(const Config& config) {
   auto findings = CheckHost(config);
   // Services that were just installed may still be starting.
   if (!AllWell(findings)) findings = CheckHost(config);
+  // After a join, the row of this node says for up to two heartbeats that a handshake is missing.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(25);
+  while (std::ranges::any_of(findings, IsMeshFault) &&
+         std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::seconds(2));
+    findings = CheckHost(config);
+  }
   fmt::print("{}", ToLines(findings, /*also_ok=*/false));
   if (AllWell(findings)) return {};
   return Fail(Code::kUnavailable,
