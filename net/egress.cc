@@ -68,12 +68,16 @@ std::string DeletionOf(const std::string& rules) {
 
 }  // namespace
 
+bool IsRouter() {
+  char forwards = '0';
+  std::ifstream("/proc/sys/net/ipv4/ip_forward") >> forwards;
+  return forwards == '1';
+}
+
 Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
                                     const Netblock& floating) {
   WantedEgress egress{.nic = nic, .floating = floating, .masquerade = true};
-  char forwards = '0';
-  std::ifstream("/proc/sys/net/ipv4/ip_forward") >> forwards;
-  egress.router = forwards == '1';
+  egress.router = IsRouter();
   if (nic.empty()) return egress;
   const int link = TRY(netlink.FindLink(nic)).index;
   std::set<int> prefix_lengths;

@@ -18,6 +18,9 @@ namespace sf::net {
 /// The name of each way out on the host begins like this, followed by the VNI.
 inline constexpr char kWayOut[] = "sf-out-";
 
+/// Whether the host forwards for others as well, as it does with Docker.
+bool IsRouter();
+
 /// Reads the host's links and settings for the way out by `nic`.
 Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
                                     const Netblock& floating);

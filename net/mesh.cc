@@ -183,6 +183,14 @@ std::string BridgeName(Vni vni) { return fmt::format("{}{:0{}x}", kBridgePrefix,
 
 std::string VxlanName(Vni vni) { return fmt::format("{}{:0{}x}", kVxlanPrefix, vni, kVniDigits); }
 
+Vxlan VxlanOf(const MeshSettings& settings, Vni vni, int nic, bool encrypted) {
+  return {.vni = vni,
+          .local = settings.local,
+          .nic = nic,
+          .port = settings.port,
+          .source_port = encrypted ? settings.gossip_port : std::uint16_t{0}};
+}
+
 Result<MeshPlan> PlanMeshes(const MeshSettings& settings, const WantedMeshes& wanted,
                             const Kernel& kernel) {
   const Link* const nic = TRY(FindNic(settings, kernel));
@@ -199,11 +207,7 @@ Result<MeshPlan> PlanMeshes(const MeshSettings& settings, const WantedMeshes& wa
       continue;
     }
     const auto ends = meshes.ours.find(vni);
-    const Vxlan vxlan{.vni = vni,
-                      .local = settings.local,
-                      .nic = nic->index,
-                      .port = settings.port,
-                      .source_port = wanted.encrypted ? settings.gossip_port : std::uint16_t{0}};
+    const Vxlan vxlan = VxlanOf(settings, vni, nic->index, wanted.encrypted);
     auto changes = PlanOne(vni, Alias(settings, network), vxlan, mtu,
                            ends == meshes.ours.end() ? Ends() : ends->second, wanted.peers, meshes);
     if (!changes.empty()) plan.changes.push_back({{network}, std::move(changes)});

@@ -62,6 +62,9 @@ struct MeshPlan {
 std::string BridgeName(Vni vni);
 std::string VxlanName(Vni vni);
 
+/// The settings of a device that sends by the link `nic`. Its source port leads it into WireGuard.
+Vxlan VxlanOf(const MeshSettings& settings, Vni vni, int nic, bool encrypted);
+
 /// Plans the changes that turn the kernel's links into the wanted ones. Our links have an alias
 /// with the cluster's id. Another link of the same name is reported as an error and never changed.
 /// If the result is an Error, there can be no mesh at all.

@@ -66,11 +66,7 @@ Result<std::vector<Change>> PlanNodeLink(const MeshSettings& settings, const Wan
   }
   const auto nic = std::ranges::find(kernel.links, settings.nic, &Link::name);
   if (nic == kernel.links.end()) return Fail(Code::kUnavailable, "NODE_MESH_NIC does not exist");
-  const Vxlan vxlan{.vni = link.vni,
-                    .local = settings.local,
-                    .nic = nic->index,
-                    .port = settings.port,
-                    .source_port = wanted.encrypted ? settings.gossip_port : std::uint16_t{0}};
+  const Vxlan vxlan = VxlanOf(settings, link.vni, nic->index, wanted.encrypted);
   const bool fits = exists && found->vxlan == vxlan;
   if (exists && !fits) changes.emplace_back(RemoveLink{found->index});
   if (!fits) changes.emplace_back(AddVxlan{link.index, link.name, vxlan});

@@ -5,11 +5,11 @@
 #include <linux/ip.h>
 
 #include <algorithm>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <vector>
 
 #include "net/docker_chain.h"
+#include "net/egress.h"
 #include "net/listening_ports.h"
 #include "net/netlink.h"
 #include "net/netlink_flows.h"
@@ -27,13 +27,6 @@ std::string PublicTable(const std::string& cluster_id) {
 
 std::string MacText(IpAddress node) {
   return fmt::format("{:02x}", fmt::join(MacOfNode(node), ":"));
-}
-
-/// Whether the host forwards for others as well, as it does with Docker.
-bool IsRouter() {
-  char forwards = '0';
-  std::ifstream("/proc/sys/net/ipv4/ip_forward") >> forwards;
-  return forwards == '1';
 }
 
 /// The values of public.nft that follow from the cluster alone.

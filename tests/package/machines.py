@@ -43,6 +43,15 @@ mkdir -p "$1/root/run/old"; pivot_root . run/old; umount -l run/old
 exec env -i container=test PATH=/usr/sbin:/usr/bin /lib/systemd/systemd --unit=multi-user.target
 """
 SQL = "mariadb --skip-ssl --socket /run/sf-database/socket shakenfist"
+# This unit lets wireguard-go make the link of the mesh.
+LINK = """[Unit]
+Before=sf-node.service
+[Service]
+ExecStart=wireguard-go -f sf-wg-13003
+ExecStartPost=sh -c 'until wg show sf-wg-13003; do sleep 0.1; done'
+[Install]
+WantedBy=multi-user.target
+"""
 BEGAN = time.monotonic()
 TEST = pathlib.Path(sys.argv[0]).name
 
@@ -173,6 +182,12 @@ def refuses(what, machine, command, reason, **more):
 def log_of(machines):
     return "\n".join(f"== {m.name}\n" + m.run("sf-node database; journalctl -u sf-node -n 15 -o cat; journalctl -u sf-database -o cat | grep -v Aborted.conn | tail -n 40").stdout
                      for m in machines if m.is_on())
+
+
+def comes(what, machine, command, seconds=180):
+    wait_for(lambda: machine.run(command).returncode == 0, seconds, what,
+             lambda: f"{machine.run(command)}\n{log_of([machine])}")
+    check(what, True)
 
 
 def have_equal_copies(machines, but="nodes"):
