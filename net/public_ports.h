@@ -13,7 +13,7 @@
 
 namespace sf::net {
 
-/// What this node needs to answer public ports: see templates/public.nft.
+/// This node answers public ports by these values: see templates/public.nft.
 struct WantedPublicPorts {
   std::map<std::uint16_t, IpAddress> gateways = {};  ///< by port; the floating gateway behind it
   std::set<IpAddress> addresses = {};                ///< the public ones of all nodes

@@ -79,8 +79,8 @@ Verb NamespaceReachVerb() {
 
 Verb PublicPortsVerb() {
   return MakeVerb("public-ports", "PUT", "/auth/namespaces/{namespace}/public-ports",
-                  "Set the ports that it may publish with --public; for administrators. What is "
-                  "public stays so.",
+                  "Set the ports that it may publish with --public; for administrators. A smaller "
+                  "list closes no port.",
                   "public-ports team1 80,443,20000-20099", NamespaceRecord(),
                   {kNamespace, {"ports", "ports and ranges, with commas, or none", "ports"}});
 }

@@ -86,7 +86,7 @@ class MeshKeeper {
 
   /// Whether this node sends and accepts only encrypted frames.
   bool IsEncrypted() const { return encrypted_.Read()->stage == net::Encryption::kOnly; }  // any
-  /// What the probes of the mesh have found. It is empty if all is well. Thread: any.
+  /// Names the peers that fail the probes. It is empty if none does. Thread: any.
   std::string ProbeProblem() const { return prober_.problem(); }
 
  private:

@@ -80,7 +80,7 @@ class GroupStore {
   Result<void> SetProblem(const Group& group, const std::string& problem);
   Result<void> SetComplete(const Group& group);
 
-  /// What a member becomes when it is taken.
+  /// Take() gives the member these settings.
   struct Taken {
     std::string name;
     nlohmann::json commands = nlohmann::json::array();  ///< for its agent, which must answer
