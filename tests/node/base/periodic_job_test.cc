@@ -5,6 +5,7 @@
 #include <atomic>
 #include <functional>
 #include <latch>
+#include <memory>
 #include <thread>
 
 namespace sf {
@@ -13,6 +14,7 @@ namespace {
 constexpr int kPeriod = 3;
 
 /// A job on a loop that runs in the test's thread. Counts its passes.
+/// Declare whatever the workers use before the Bed: they run until it is destroyed.
 struct Bed {
   Bed() { loop.Stop(); }  // Each Run() then handles what was posted, and returns.
 
@@ -38,9 +40,9 @@ struct Bed {
   void Settle() {
     loop.Stop();  // so that the loop wakes up
     loop.Run();
-    std::latch idle(1);
-    REQUIRE(workers.Submit("job", [&] { idle.count_down(); }));  // after the pass
-    idle.wait();
+    const auto idle = std::make_shared<std::latch>(1);
+    REQUIRE(workers.Submit("job", [idle] { idle->count_down(); }));  // after the pass
+    idle->wait();
     loop.Stop();
     loop.Run();
   }
@@ -71,10 +73,10 @@ TEST_CASE("PeriodicJob: a pass runs on a worker and is finished on the loop") {
 }
 
 TEST_CASE("PeriodicJob: wake-ups during a pass lead to one more pass") {
-  Bed bed;
   std::latch woken(1);
   std::atomic<int> at_once = 0;
   std::atomic<bool> overlapped = false;
+  Bed bed;
   bed.during = [&] {
     if (++at_once > 1) overlapped = true;
     woken.wait();
@@ -106,8 +108,8 @@ TEST_CASE("PeriodicJob: the next pass starts as early as the last one requested"
 }
 
 TEST_CASE("PeriodicJob: a pass that the workers refuse starts at the next tick") {
+  std::latch busy(2), go(1), emptied(1);
   Bed bed;
-  std::latch busy(2), go(1);
   for (const char* key : {"a", "b"}) {
     REQUIRE(bed.workers.Submit(key, [&] {
       busy.arrive_and_wait();
@@ -119,7 +121,6 @@ TEST_CASE("PeriodicJob: a pass that the workers refuse starts at the next tick")
   }
   bed.job.Begin();
   go.count_down();
-  std::latch emptied(1);
   while (!bed.workers.Submit("full", [&] { emptied.count_down(); })) std::this_thread::yield();
   emptied.wait();
   CHECK(bed.begun == 0);
@@ -128,8 +129,8 @@ TEST_CASE("PeriodicJob: a pass that the workers refuse starts at the next tick")
 }
 
 TEST_CASE("PeriodicJob: after Stop() no pass starts, and a running one is not finished") {
-  Bed bed;
   std::latch running(1), go(1);
+  Bed bed;
   bed.during = [&] {
     running.count_down();
     go.wait();

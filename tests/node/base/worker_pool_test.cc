@@ -58,13 +58,13 @@ TEST_CASE("WorkerPool: jobs with the same key run one at a time, in order") {
 }
 
 TEST_CASE("WorkerPool: a job belongs to the request that submitted it, the next one does not") {
-  WorkerPool pool(1, 10);
   std::string first, second;
+  std::latch done(1);
+  WorkerPool pool(1, 10);
   {
     const RequestScope scope("r1");
     REQUIRE(pool.Submit("one", [&] { first = RequestScope::Id(); }));
   }
-  std::latch done(1);
   REQUIRE(pool.Submit("two", [&] {
     second = RequestScope::Id();
     done.count_down();
@@ -76,9 +76,9 @@ TEST_CASE("WorkerPool: a job belongs to the request that submitted it, the next 
 
 TEST_CASE("WorkerPool: jobs with different keys run in parallel, up to the number of threads") {
   constexpr std::ptrdiff_t kThreads = 4;
-  WorkerPool pool(kThreads, 100);
   std::latch all_here(kThreads);  // passed only if all run at once
   std::atomic<int> done = 0;
+  WorkerPool pool(kThreads, 100);
   for (int i = 0; i < kThreads; ++i) {
     REQUIRE(pool.Submit(std::to_string(i), [&] {
       all_here.arrive_and_wait();
