@@ -103,12 +103,29 @@ std::string GuestText(std::string_view name) {
 }
 
 /// Only a boothook runs at each boot, and survives user data with commands of its own.
-json VendorData(const ConfigDriveSpec& spec) {
-  if (!spec.has_agent) return json::object();
+std::string AgentHook() {
   constexpr std::string_view kPlace = "@guest_agent.py@\n";
   std::string hook = GuestText("guest_agent.sh");
   hook.replace(hook.find(kPlace), kPlace.size(), GuestText("guest_agent.py"));
-  return {{"cloud-init", "#cloud-boothook\n" + hook}};
+  return "#cloud-boothook\n" + hook;
+}
+
+/// cloud-init sets it at the first boot. A password in the user data wins.
+std::string PasswordConfig(const std::string& hash) {
+  return "#cloud-config\n" + Dump({{"password", hash}, {"chpasswd", {{"expire", false}}}}) + "\n";
+}
+
+/// Two parts need MIME, because cloud-init 25.1 crashes on a JSON list.
+json VendorData(const ConfigDriveSpec& spec) {
+  if (spec.password_hash.empty())
+    return spec.has_agent ? json{{"cloud-init", AgentHook()}} : json::object();
+  const std::string config = PasswordConfig(spec.password_hash);
+  if (!spec.has_agent) return {{"cloud-init", config}};
+  return {{"cloud-init",
+           fmt::format("Content-Type: multipart/mixed; boundary={0}\nMIME-Version: 1.0\n\n"
+                       "--{0}\nContent-Type: text/cloud-boothook\n\n{1}\n"
+                       "--{0}\nContent-Type: text/cloud-config\n\n{2}\n--{0}--\n",
+                       "shakenfist-part", AgentHook(), config)}};
 }
 
 }  // namespace

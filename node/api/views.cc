@@ -109,6 +109,8 @@ json View(const Instance& instance) {
     view.interfaces.push_back(ToView(interface));
   view.machine_type = spec.secure_boot ? "q35" : "pc";
   view.has_agent = spec.has_agent;
+  view.has_password = !spec.password_hash.empty();
+  view.disk_total_gb = DiskTotalGb(instance);
   view.login = ToView(instance.login, instance.power_state);
   view.agent_state = instance.agent.state;
   view.agent_start_time = IfSet(instance.agent.start_time);
@@ -116,6 +118,7 @@ json View(const Instance& instance) {
   view.node = instance.node.value;
   view.power_state = FromName<PowerState>(instance.power_state).value_or(PowerState::kOff);
   view.state = instance.state;
+  view.status = StatusOf(view.state, view.power_state, !instance.error_message.empty());
   view.error_message = IfSet(instance.error_message);
   view.delete_after_s = LifetimeOf(instance);
   view.delete_at = IfSet(instance.delete_at);

@@ -2,6 +2,7 @@
 #include "node/base/terminal_text.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sf {
 namespace {
@@ -33,9 +34,28 @@ bool OnlyDraws(std::string_view sequence) {
 
 }  // namespace
 
+std::size_t UnicodeControlLength(std::string_view text) {
+  // UTF-8 keeps the order of the characters, so these are ranges of their encodings.
+  constexpr std::pair<std::string_view, std::string_view> kRanges[] = {
+      {"\xc2\x80", "\xc2\x9f"},           // U+0080 to U+009F
+      {"\xd8\x9c", "\xd8\x9c"},           // U+061C
+      {"\xe2\x80\x8e", "\xe2\x80\x8f"},   // U+200E and U+200F
+      {"\xe2\x80\xa8", "\xe2\x80\xae"},   // U+2028 to U+202E
+      {"\xe2\x81\xa6", "\xe2\x81\xa9"}};  // U+2066 to U+2069
+  for (const auto& [first, last] : kRanges) {
+    const std::string_view character = text.substr(0, first.size());
+    if (character >= first && character <= last) return character.size();
+  }
+  return 0;
+}
+
 std::string WithoutTerminalQueries(std::string_view text) {
   std::string kept;
   while (!text.empty()) {
+    if (const std::size_t length = UnicodeControlLength(text); length > 0) {
+      text.remove_prefix(length);
+      continue;
+    }
     const bool is_sequence = text.front() == kEscape;
     const std::string_view next = text.substr(0, is_sequence ? SequenceLength(text) : 1);
     if (is_sequence ? OnlyDraws(next) : next.front() != kEnquiry) kept += next;

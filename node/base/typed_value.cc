@@ -40,25 +40,36 @@ std::optional<bool> ToFlag(std::string_view text) {
 }
 
 std::size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
+  std::vector<std::size_t> row(b.size() + 1), above = row, two_above = row;
   std::iota(row.begin(), row.end(), std::size_t{0});
   for (std::size_t i = 0; i < a.size(); ++i) {
-    std::size_t diagonal = std::exchange(row[0], i + 1);
+    two_above.swap(above);
+    above.swap(row);
+    row[0] = i + 1;
     for (std::size_t j = 0; j < b.size(); ++j) {
-      const std::size_t replaced = diagonal + (a[i] == b[j] ? 0 : 1);
-      diagonal = std::exchange(row[j + 1], std::min({replaced, row[j] + 1, row[j + 1] + 1}));
+      row[j + 1] = std::min({above[j] + (a[i] == b[j] ? 0 : 1), row[j] + 1, above[j + 1] + 1});
+      if (i > 0 && j > 0 && a[i] == b[j - 1] && a[i - 1] == b[j])
+        row[j + 1] = std::min(row[j + 1], two_above[j - 1] + 1);
     }
   }
   return row.back();
 }
 
-std::string NearestWord(const std::vector<std::string>& candidates, std::string_view word,
-                        std::size_t limit) {
+std::string NearestWord(const std::vector<std::string>& candidates, std::string_view word) {
+  const auto letters_of = [](std::string_view text) {
+    return text.substr(std::min(text.find_first_not_of('-'), text.size()));
+  };
+  word = letters_of(word);
+  constexpr std::size_t kShortest = 3;
+  const std::size_t most_mistakes = std::min<std::size_t>(word.size() / kShortest, 2);
   std::string nearest;
+  std::size_t least = SIZE_MAX;
   for (const std::string& candidate : candidates) {
-    const std::size_t distance = EditDistance(word, candidate);
-    if (distance >= limit) continue;
-    limit = distance;
+    const std::size_t distance = EditDistance(word, letters_of(candidate));
+    const bool is_shortened = letters_of(candidate).starts_with(word) &&
+                              (word.size() >= kShortest || distance < word.size());
+    if (distance >= least || (distance > most_mistakes && !is_shortened)) continue;
+    least = distance;
     nearest = candidate;
   }
   return nearest;

@@ -20,12 +20,12 @@ std::optional<std::uint64_t> ToSize(std::string_view text, std::uint64_t unit);
 /// true, yes, on and 1, or false, no, off and 0, in upper or lower case.
 std::optional<bool> ToFlag(std::string_view text);
 
-/// How many letters must be changed, added or removed to turn one word into the other.
+/// How many letters must be changed, added, removed or swapped with their neighbour to turn one
+/// word into the other.
 std::size_t EditDistance(std::string_view a, std::string_view b);
 
-/// The first of the `candidates` that are nearest to `word`, with a distance below `limit`; empty
-/// if there is none.
-std::string NearestWord(const std::vector<std::string>& candidates, std::string_view word,
-                        std::size_t limit = std::string_view::npos);
+/// The candidate that `word` is a mistyped or shortened form of; empty if there is none. A longer
+/// word may have more mistakes. Hyphens at the beginning do not count.
+std::string NearestWord(const std::vector<std::string>& candidates, std::string_view word);
 
 }  // namespace sf

@@ -15,6 +15,8 @@ sf_library(sf_control
   metadata.cc
   network_request.cc
   networks.cc
+  password.cc
   scheduler.cc
   upgrade_check.cc)
-target_link_libraries(sf_control PUBLIC sf_model sf_store sf_cluster_view sf_compute sf_images)
+target_link_libraries(sf_control PUBLIC sf_model sf_store sf_cluster_view sf_compute sf_images
+  PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

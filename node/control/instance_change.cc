@@ -90,6 +90,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
                 old.spec.name, old.waits_for_node);
   }
   TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
+  if (wanted.spec.has_config_drive()) wanted.spec.password_hash = old.spec.password_hash;
   TRY(CheckNodesKnow(context, wanted));
   const bool all_nodes_know = TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
   TRY(ChooseDefaults(context, wanted.spec));

@@ -5,10 +5,12 @@
 #include <chrono>
 #include <map>
 
+#include "node/base/fields.h"
 #include "node/base/uuid.h"
 #include "node/control/disk_bases.h"
 #include "node/control/instance_request.h"
 #include "node/control/networks.h"
+#include "node/control/password.h"
 #include "node/control/scheduler.h"
 #include "node/control/upgrade_check.h"
 #include "node/types/error.h"
@@ -45,6 +47,12 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
   parsed.idempotency_key = repeatable.key;
   parsed.body_digest = repeatable.body;
   PlacedInstance placed;
+  if (TRY(Fields(request.body).Flag("password", false))) {
+    if (!parsed.spec.has_config_drive()) return WrongField("password", "needs a config drive");
+    Password password = TRY(MakePassword());
+    parsed.spec.password_hash = std::move(password.hash);
+    placed.password = std::move(password.text);
+  }
   TRY(WithDefaultNetwork(context, request.caller, parsed.spec,
                          [&](Context& within) -> Result<void> {
                            Instance wanted = parsed;

@@ -43,6 +43,7 @@ struct Repeatable {
 struct PlacedInstance {
   Instance instance;
   Placement placement;
+  std::string password;  ///< The request has asked for it. Nobody can read it again.
 };
 
 /// Stores the instance and its place, and returns. The reconciler of the chosen node creates it, so

@@ -23,6 +23,7 @@ json ToJson(const InstanceSpec& spec) {
   stored["has_hyperv"] = spec.has_hyperv;
   stored["placed_on"] = spec.placed_on ? json(spec.placed_on->value) : json(nullptr);
   if (spec.lifetime_s) stored["delete_after"] = *spec.lifetime_s;
+  if (!spec.password_hash.empty()) stored["password_hash"] = spec.password_hash;
   if (spec.keeps_old_disks) stored["keeps_old_disks"] = true;
   return stored;
 }
@@ -43,6 +44,7 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.has_agent = TRY(fields.Flag("has_agent", false));
   spec.has_hyperv = TRY(fields.Flag("has_hyperv", spec.new_devices));
   if (const auto node = TRY(fields.Text("placed_on"))) spec.placed_on = NodeId(*node);
+  spec.password_hash = TRY(fields.Text("password_hash")).value_or("");
   spec.lifetime_s = TRY(fields.Integer("delete_after", 0, INT64_MAX));
   spec.keeps_old_disks = TRY(fields.Flag("keeps_old_disks", false));
   return spec;

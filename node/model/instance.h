@@ -31,6 +31,7 @@ struct InstanceSpec : InstanceSettings {
   // These were chosen when it was made, by `agent` and `hyperv` or by their defaults.
   bool has_agent = false;
   bool has_hyperv = false;
+  std::string password_hash = {};  ///< for the login user, as in /etc/shadow; empty: none
   std::vector<InterfaceSpec> interfaces = {};  ///< not stored: see Instance::interfaces
   std::vector<InstancePortCreate> ports = {};  ///< not stored: see InterfaceSpec::published
   std::int64_t delete_after_s = 0;             ///< not stored: see Instance::delete_at

@@ -36,8 +36,8 @@ tl::unexpected<Error> UnknownArgument(const std::string& argument) {
     return Fail(Code::kInvalid, "unknown command {}; see sf-node --help", Quotable(argument));
   }
   const std::string name = OptionNameOf(argument.substr(2));
-  return Fail(Code::kInvalid, "{} is not an option; the nearest is {}", Quotable(argument),
-              FlagOf(NearestOption(name)));
+  return Fail(Code::kInvalid, "{} is not an option; {}", Quotable(argument),
+              NearestOption(name, FlagOf));
 }
 
 /// The arguments for CLI11: in reverse order, and without "--name=", after which it would take the

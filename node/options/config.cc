@@ -40,8 +40,8 @@ Result<void> ReadLine(std::string_view line, const std::string& origin, Settings
     return Fail(Code::kInvalid, "{}: the line is not of the form NAME=value", origin);
   }
   if (FindOption(name) == nullptr) {
-    return Fail(Code::kInvalid, "{}: {} is not an option; the nearest is {}", origin,
-                Quotable(typed), NearestOption(name));
+    return Fail(Code::kInvalid, "{}: {} is not an option; {}", origin, Quotable(typed),
+                NearestOption(name, [](auto near) { return std::string(near); }));
   }
   const auto value = OptionValueOf(line.substr(equals + 1));
   if (!value) return Fail(Code::kInvalid, "{}: write the value of {} without quotes", origin, name);
@@ -77,8 +77,9 @@ Result<Settings> ReadVariables(const Environment& environment) {
       settings[name] = {value, variable};
     } else if (std::find(kOtherVariables.begin(), kOtherVariables.end(), name) ==
                kOtherVariables.end()) {
-      return Fail(Code::kInvalid, "the environment's {} is not an option; the nearest is {}{}",
-                  variable, kVariablePrefix, NearestOption(name));
+      const auto spell = [](auto near) { return fmt::format("{}{}", kVariablePrefix, near); };
+      return Fail(Code::kInvalid, "the environment's {} is not an option; {}", variable,
+                  NearestOption(name, spell));
     }
   }
   return settings;

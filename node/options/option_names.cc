@@ -24,12 +24,14 @@ const ConfigOption* FindOption(std::string_view name) {
   return nullptr;
 }
 
-std::string NearestOption(std::string_view name) {
+std::string NearestOption(std::string_view name,
+                          const std::function<std::string(std::string_view)>& spell) {
   std::vector<std::string> names;
   for (const ConfigGroup& group : ConfigGroups()) {
     for (const ConfigOption& option : group.options) names.emplace_back(option.name);
   }
-  return NearestWord(names, name);
+  const std::string near = NearestWord(names, name);
+  return near.empty() ? "sf-node --help lists all" : "the nearest is " + spell(near);
 }
 
 std::string Quotable(std::string_view argument) {

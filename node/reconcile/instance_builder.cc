@@ -260,6 +260,7 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
     }
   }
   drive.has_agent = instance.spec.has_agent;
+  drive.password_hash = instance.spec.password_hash;
   drive.metadata = instance.metadata;
   for (const Nic& nic : nics) {
     drive.interfaces.push_back(ToDriveInterface(nic.interface, nic.network, nic.end.mtu));

@@ -21,6 +21,8 @@ inline constexpr int kSchemaVersion = 24;
 inline constexpr int kChangeSchema = 32;
 /// The step from which on nodes know the fields agent and hyperv of an instance.
 inline constexpr int kLoginSchema = 34;
+/// The step from which on nodes give the password of an instance to its guest and its successor.
+inline constexpr int kPasswordSchema = 35;
 
 /// The last step that this program knows.
 int NewestStep();

@@ -10,6 +10,21 @@ namespace sf {
 
 using nlohmann::json;
 
+InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error) {
+  if (state == InstanceState::kDeleted) return InstanceStatus::kDeleted;
+  if (state == InstanceState::kDeleteWait) return InstanceStatus::kDeleting;
+  if (state == InstanceState::kError) return InstanceStatus::kFailed;
+  if (IsUnderConstruction(state)) return InstanceStatus::kStarting;
+  switch (power) {
+    case PowerState::kInitial: return InstanceStatus::kStarting;
+    case PowerState::kOn: return InstanceStatus::kRunning;
+    case PowerState::kPaused: return InstanceStatus::kPaused;
+    case PowerState::kOff: return has_error ? InstanceStatus::kFailed : InstanceStatus::kOff;
+    case PowerState::kCrashed: break;
+  }
+  return InstanceStatus::kFailed;
+}
+
 Result<json> InLongForm(json request) {
   const auto image = TRY(Fields(request).NonEmpty("image"));
   if (!image && request.contains("image") && request["image"].is_string() &&

@@ -62,6 +62,30 @@ constexpr auto NamesOf(PowerState /*any*/) {
                                            {PowerState::kCrashed, "crashed"}});
 }
 
+/// One word for people, in place of the state and the power state.
+enum class InstanceStatus : std::uint8_t {
+  kStarting,
+  kRunning,
+  kPaused,
+  kOff,
+  kFailed,
+  kDeleting,
+  kDeleted
+};
+
+constexpr auto NamesOf(InstanceStatus /*any*/) {
+  return std::to_array<Named<InstanceStatus>>({{InstanceStatus::kStarting, "starting"},
+                                               {InstanceStatus::kRunning, "running"},
+                                               {InstanceStatus::kPaused, "paused"},
+                                               {InstanceStatus::kOff, "off"},
+                                               {InstanceStatus::kFailed, "failed"},
+                                               {InstanceStatus::kDeleting, "deleting"},
+                                               {InstanceStatus::kDeleted, "deleted"}});
+}
+
+/// `has_error`: whether the instance has an error message.
+InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error);
+
 enum class ConfigDrive : std::uint8_t { kOpenstackDisk, kNone };
 
 constexpr auto NamesOf(ConfigDrive /*any*/) {

@@ -48,7 +48,10 @@ struct InstanceView : InstanceSettings {
   std::vector<DiskView> disks;
   std::vector<InterfaceView> interfaces;
   std::string machine_type;
+  std::int64_t disk_total_gb = 0;
   bool has_agent = false;
+  bool has_password = false;
+  std::optional<std::string> password;
   std::optional<LoginView> login;
   std::string agent_state;
   std::optional<double> agent_start_time;
@@ -56,6 +59,7 @@ struct InstanceView : InstanceSettings {
   std::string node;
   PowerState power_state = PowerState::kInitial;
   InstanceState state = InstanceState::kInitial;
+  InstanceStatus status = InstanceStatus::kStarting;
   std::optional<std::string> error_message;
   std::int64_t delete_after_s = 0;
   std::optional<double> delete_at;
@@ -77,9 +81,13 @@ void ListApiFields(InstanceView& view, auto field) {
   ListApiFields(static_cast<InstanceSettings&>(view), field);
   field("disk_spec", view.disk_spec, {.about = "The disks as requested"});
   field("disks", view.disks, {.about = "The disks as the guest sees them"});
+  field("disk_total", view.disk_total_gb, {.about = "GB that its disks count for in the quota"});
   field("interfaces", view.interfaces, {});
   field("machine_type", view.machine_type, {.about = "pc or q35"});
   field("has_agent", view.has_agent, {.about = "Whether its config drive has the agent"});
+  field("has_password", view.has_password, {.about = "Whether a node has made a password for it"});
+  field("password", view.password,
+        {.about = "Only in the answer to the request that asked for it", .omitted_if_unset = true});
   field("login", view.login, {.about = "Null before its start, and on nodes of older releases"});
   field("agent_state", view.agent_state,
         {.about = "ready, ready (degraded), or not ready with the reason"});
@@ -88,6 +96,7 @@ void ListApiFields(InstanceView& view, auto field) {
   field("node", view.node, {});
   field("power_state", view.power_state, {.about = "initial before the first start"});
   field("state", view.state, {});
+  field("status", view.status, {.about = "The state and the power state in one word, for people"});
   field("error_message", view.error_message, {.about = "The reason for the state error"});
   field("delete_after", view.delete_after_s, {.about = "As in its request"});
   field("delete_at", view.delete_at,

@@ -16,6 +16,12 @@ constexpr std::size_t kLongestKey = 3000;
 constexpr std::array<std::string_view, 5> kKeyTypes = {
     "ssh-ed25519", "ssh-rsa", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521"};
 
+/// Sets `entry` to the user's line of /etc/passwd. Images give their first user the ID 1000.
+constexpr std::string_view kFindUser = R"sh(set -e
+entry=$(grep -m 1 "^${SF_LOGIN_USER-}:" /etc/passwd ||
+  grep -m 1 '^[^:]*:[^:]*:1000:' /etc/passwd || grep -m 1 '^[^:]*:[^:]*:0:' /etc/passwd)
+)sh";
+
 bool HasOnlyLettersAnd(std::string_view others, std::string_view text) {
   return std::ranges::all_of(text, [others](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
@@ -49,16 +55,18 @@ std::vector<std::string> FindHostKeys(std::string_view text) {
 std::string CommandToAddKeys(const std::vector<std::string>& keys) {
   std::string words;
   for (const std::string& key : keys) words += ' ' + ShellQuoted(key);
-  // Images make their first user with the ID 1000, as Debian does.
-  return R"sh(set -e; umask 077
-entry=$(grep -m 1 "^${SF_LOGIN_USER-}:" /etc/passwd ||
-  grep -m 1 '^[^:]*:[^:]*:1000:' /etc/passwd || grep -m 1 '^[^:]*:[^:]*:0:' /etc/passwd)
+  return std::string(kFindUser) + R"sh(umask 077
 folder=$(echo "$entry" | cut -d: -f6)/.ssh
 mkdir -p "$folder"
 printf '\n%s')sh" +
          words + R"sh( '' >>"$folder/authorized_keys"
 chown -R "$(echo "$entry" | cut -d: -f3,4)" "$folder"
 if command -v restorecon >/dev/null; then restorecon -R "$folder"; fi)sh";
+}
+
+std::string CommandToSetPassword(std::string_view hash) {
+  return fmt::format(R"sh({}printf '%s:%s\n' "${{entry%%:*}}" {} | chpasswd -e)sh", kFindUser,
+                     ShellQuoted(hash));
 }
 
 }  // namespace sf

@@ -55,9 +55,12 @@ bool IsLoginUser(std::string_view text);
 /// The public keys in `text`, each as its type and its base64, without comments.
 std::vector<std::string> FindHostKeys(std::string_view text);
 
-/// A command for the shell of a guest, run by root. The keys may then log in as the user in the
-/// variable SF_LOGIN_USER, which the agent of the config drive sets. Without it, that is the
-/// image's first user, or root.
+// These are commands for the shell of a guest, run by root. They change the user in the variable
+// SF_LOGIN_USER, which the agent of the config drive sets. Without it, that is the image's first
+// user, or root.
+
 std::string CommandToAddKeys(const std::vector<std::string>& keys);
+/// `hash` is as in /etc/shadow.
+std::string CommandToSetPassword(std::string_view hash);
 
 }  // namespace sf

@@ -50,6 +50,26 @@ TEST_CASE("ConfigDrive: the agent comes as a boothook that a shell can read") {
   CHECK(RunChild({"sh", "-n", "-c", hook}, {}));
 }
 
+TEST_CASE("ConfigDrive: a password comes beside the agent, as Python's parser of mail sees it") {
+  ConfigDriveSpec spec = Spec();
+  spec.has_agent = true;
+  const std::string hook = json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init");
+  spec.password_hash = "$6$salt$hash";
+  const std::string both = json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init");
+  const auto parts = RunChild({"python3", "-c", R"(import email, json, sys
+parts = email.message_from_string(sys.argv[1]).get_payload()
+print(json.dumps({part.get_content_type(): part.get_payload() for part in parts})))",
+                               both},
+                              {});
+  REQUIRE(parts);
+  const std::string config = R"(#cloud-config
+{"chpasswd":{"expire":false},"password":"$6$salt$hash"}
+)";
+  CHECK(json::parse(*parts) == json{{"text/cloud-boothook", hook}, {"text/cloud-config", config}});
+  spec.has_agent = false;
+  CHECK(json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init") == config);
+}
+
 TEST_CASE("ConfigDrive: a plain instance gets its name, in both versions of the layout") {
   const Drive drive(Spec());
   for (const char* version : {"latest", "2017-02-22"}) {

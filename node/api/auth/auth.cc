@@ -151,7 +151,7 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
 }
 
 Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string& key,
-                                const std::string& source) {
+                                const std::string& source, std::chrono::seconds lifetime) {
   const NamespaceKey match = TRY(FindSecret(name_space, key, source));
   try {
     using namespace jwt::params;
@@ -162,10 +162,11 @@ Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string
     token.add_claim("nonce", match.nonce);
     token.add_claim("iat", now);
     token.add_claim("nbf", now - kClocksDiffer);
-    const auto end = std::min(now + kTokenLifetime, EndOf(match));
+    const auto end = std::min(now + lifetime, EndOf(match));
     token.add_claim("exp", end);
     token.add_claim("jti", MakeUuid());
-    return Token{token.signature(), std::chrono::floor<std::chrono::seconds>(end - now)};
+    return Token{token.signature(), std::chrono::floor<std::chrono::seconds>(end - now),
+                 CallerOf(name_space, match)};
   } catch (const std::exception& e) {
     return Fail(Code::kInternal, "cannot make a token: {}", e.what());
   }

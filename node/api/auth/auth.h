@@ -30,6 +30,8 @@ namespace sf::api {
 class Auth {
  public:
   static constexpr std::chrono::seconds kTokenLifetime{900};
+  /// The page stores no key with which it could renew its token, so that lasts a working day.
+  static constexpr std::chrono::hours kSessionLifetime{10};
 
   /// `local_token` makes a caller an administrator, without the database. Commands on this host
   /// read it from a file that only root may read. It ends with this process.
@@ -50,10 +52,12 @@ class Auth {
   struct Token {
     std::string text;
     std::chrono::seconds lifetime;
+    Caller caller;
   };
   /// A token for a caller with a key of `name_space`. kUnauthorized does not say which is wrong.
+  /// The token ends after `lifetime`, or with its key.
   Result<Token> LogIn(const NamespaceId& name_space, const std::string& key,
-                      const std::string& source);
+                      const std::string& source, std::chrono::seconds lifetime = kTokenLifetime);
 
   /// Counts logins since the start.
   struct Figures {

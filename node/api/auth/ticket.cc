@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <array>
 #include "node/base/uuid.h"
 
 namespace sf::api {
@@ -34,6 +35,7 @@ std::string Ticket::Seal(const ClusterKeys& keys, Time now) const {
                      {"port", port},
                      {"take", takes_over},
                      {"user", user},
+                     {"actor", {actor.part, actor.name_space, actor.key, actor.address}},
                      {"until", ToSeconds(now + kLifetime)},
                      {"nonce", RandomHex(kTicketNonceBytes)}});
 }
@@ -56,6 +58,9 @@ Result<Ticket> Ticket::Open(const ClusterKeys& keys, std::string_view text, Time
     ticket.port = claims->at("port").get<std::uint16_t>();
     ticket.takes_over = claims->at("take").get<bool>();
     ticket.user = claims->at("user").get<std::string>();
+    // The ticket of an older node has only the user.
+    const auto actor = claims->value("actor", std::array<std::string, 4>{ticket.user});
+    ticket.actor = {actor[0], actor[1], actor[2], actor[3]};
     return ticket;
   } catch (const json::exception&) {
     return Fail(Code::kUnauthorized, "ticket refused: it lacks a claim");

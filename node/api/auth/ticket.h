@@ -9,6 +9,7 @@
 #include "node/api/auth/sealed_claims.h"
 #include "node/base/id.h"
 #include "node/base/netblock.h"
+#include "node/base/request_scope.h"
 #include "node/base/result.h"
 
 namespace sf::api {
@@ -31,6 +32,7 @@ struct Ticket {
   std::uint16_t port = 0;   ///< not for kScreen
   bool takes_over = false;  ///< the console from its present reader
   std::string user = {};    ///< namespace and key that asked for it, and the address they came from
+  Actor actor = {};         ///< the same, for events
 
   /// "its console", "port 22": for messages.
   std::string Target() const;

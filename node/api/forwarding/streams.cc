@@ -130,6 +130,7 @@ class Streams::Visit {
   }
 
   void Note(const std::string& what) const {
+    const ActorScope acting(ticket_.actor);
     local_.Note(ticket_.instance, fmt::format("{} {}", ticket_.Target(), what));
   }
 
@@ -209,6 +210,7 @@ Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& ins
   ticket.instance = instance.uuid;
   ticket.instance_name = instance.spec.name;
   ticket.user = UserOf(call);
+  ticket.actor = ActorScope::Current();
   if (to.starts_with(kTcp)) {
     TRY(AddTcpTarget(call, instance, std::string_view(to).substr(kTcp.size()), ticket));
   } else if (to == "console") {

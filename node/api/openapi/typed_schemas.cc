@@ -105,6 +105,9 @@ void AddTypedSchemas(ordered_json& schemas) {
   for (const char* const noun : {"Instance", "Network", "Group"}) AddInstructions(schemas, noun);
   schemas["InstanceCreate"]["fields"]["dry_run?"] =
       "boolean: Check all that the real call checks, and create nothing. The answer is a Placement";
+  schemas["InstanceCreate"]["fields"]["password?"] =
+      "boolean?: Make a password, which cloud-init gives to the image's default user. Only the "
+      "answer to this request shows it";
 
   AddSchema<DiskView>(schemas, Direction::kAnswer);
   AddSchema<PublishedPort>(schemas, Direction::kAnswer);

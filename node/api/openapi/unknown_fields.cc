@@ -46,7 +46,7 @@ void WarnOfUnknown(const json& known, const json& given, const std::string& wher
       std::vector<std::string> names;
       for (const auto& each : known.items()) names.push_back(each.key());
       const std::string typed = name.substr(0, kLongestName);
-      const std::string near = NearestWord(names, Lowered(typed), 3);
+      const std::string near = NearestWord(names, Lowered(typed));
       call.warnings.push_back(fmt::format("the field {}{} is unknown, and has no effect{}", where,
                                           typed,
                                           near.empty() ? "" : "; did you mean " + near + "?"));

@@ -20,19 +20,21 @@ json UserOf(const Interface& interface) { return {"instance", interface.instance
 void AddFixed(const Network& network, json& list) {
   const Netblock& block = network.netblock;
   const bool floating = network.uuid == kFloatingNetwork;
-  list.push_back(Entry(ToString(block.network()), "network", UserOf(network), "the block's own"));
+  list.push_back(
+      Entry(ToString(block.network()), "network", UserOf(network), "names the network itself"));
   list.push_back(Entry(ToString(block.gateway()), "gateway", UserOf(network),
-                       floating ? "left to a router of the outside" : "the router"));
-  list.push_back(Entry(ToString(block.broadcast()), "broadcast", UserOf(network), "to all"));
+                       floating ? "reserved for an outside router" : "the router"));
+  list.push_back(Entry(ToString(block.broadcast()), "broadcast", UserOf(network),
+                       "reaches all its instances"));
 }
 
 void AddOutside(const Network& network, json& list) {
   if (!network.floating_gateway.empty()) {
     list.push_back(Entry(network.floating_gateway, "floating", UserOf(network),
-                         "what its instances leave by"));
+                         "the source address of its outgoing traffic"));
   }
   for (const std::string& address : network.routed) {
-    list.push_back(Entry(address, "routed", UserOf(network), "routed to it as it is"));
+    list.push_back(Entry(address, "routed", UserOf(network), "routed to the network, without NAT"));
   }
 }
 

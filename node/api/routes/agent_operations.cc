@@ -5,6 +5,8 @@
 #include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/control/password.h"
+#include "node/store/schema.h"
 #include "node/types/error.h"
 
 namespace sf::api::agent_operations {
@@ -87,6 +89,21 @@ Answer Execute(Context& api, const Call& call) {
   return Ask(api, instance, json::array({ExecuteCommand(command_line)}));
 }
 
+Answer SetPassword(Context& api, const Call& call) {
+  const Instance instance = TRY(ReadyInstance(api, call));
+  TRY(api.store.nodes.CheckAllKnow(store::kPasswordSchema));
+  const control::Password password = TRY(control::MakePassword());
+  const json commands = json::array({ExecuteCommand(CommandToSetPassword(password.hash))});
+  const auto record = [&](control::Context& within) -> Result<AgentOperation> {
+    TRY(within.store.instances.RecordPassword(instance.uuid, password.hash));
+    return within.store.agent_operations.Create(instance.uuid, commands);
+  };
+  const AgentOperation made =
+      TRY(control::Together<AgentOperation>(api.control, store::Finish::kCommit, record));
+  api.wake(instance.node);
+  return Json({{"password", password.text}, {"operation_uuid", made.uuid.value}});
+}
+
 Answer List(Context& api, const Call& call) {
   const Instance instance = TRY(instances::Resolve(api, call));
   const bool all = TRY(Fields(call.body).Flag("all", false));
@@ -118,6 +135,7 @@ void AddRoutes(RouteTable& table) {
   table.push_back({"POST", "/instances/{ref}/agent/put", Put});
   table.push_back({"POST", "/instances/{ref}/agent/get", Get});
   table.push_back({"POST", "/instances/{ref}/agent/execute", Execute});
+  table.push_back({"POST", "/instances/{ref}/password", SetPassword});
   table.push_back({"GET", "/instances/{ref}/agentoperations", List});
   table.push_back({"GET", "/agentoperations/{uuid}", Show});
   table.push_back({"DELETE", "/agentoperations/{uuid}", Delete});

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // /events, and the events of single objects.
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+
 #include "node/api/api.h"
 #include "node/api/resources.h"
 #include "node/api/views.h"
@@ -7,11 +12,18 @@
 namespace sf::api {
 namespace {
 
+constexpr std::array<std::string_view, 7> kEventTypes = {"audit",     "mutate", "status",  "usage",
+                                                         "resources", "prune",  "historic"};
+
 Answer AnswerEvents(const store::EventStore& events, const Call& call, store::EventFilter filter) {
   constexpr std::int64_t kMost = 10'000;
   const Fields fields(call.body);
   filter.limit = TRY(fields.Integer("limit", 1, kMost)).value_or(filter.limit);
   filter.type = TRY(fields.NonEmpty("event_type"));
+  if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0) {
+    call.warnings.push_back(fmt::format("no event has the type {:.40}; the types are {}",
+                                        *filter.type, fmt::join(kEventTypes, ", ")));
+  }
   auto found = TRY(events.List(filter));
   for (Event& event : found) {
     // The keys and addresses of others are their own business.

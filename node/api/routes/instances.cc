@@ -26,7 +26,11 @@ Answer CreateNew(Context& api, const Call& call, const control::Repeatable& repe
       TRY(RunOrTry<control::PlacedInstance>(api, call, [&](control::Context& context) {
         return control::CreateInstance(context, call.ToRequest(), repeatable);
       }));
-  if (!TRY(Fields(call.body).Flag("dry_run", false))) return Json(View(placed.instance));
+  if (!TRY(Fields(call.body).Flag("dry_run", false))) {
+    json made = View(placed.instance);
+    if (!placed.password.empty()) made["password"] = placed.password;
+    return Json(made);
+  }
   json view = placed.placement.reasons;
   view["node"] = placed.instance.node.value;
   return Json(view);

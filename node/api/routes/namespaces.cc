@@ -93,6 +93,9 @@ http::Response Welcome(Context& api, const Auth::Token& token) {
                {"nodes", urls},
                {"idempotency_key", true},
                {"reasons", true},
+               {"key_name", token.caller.key_name},
+               {"read_only", token.caller.read_only},
+               {"manages_keys", !token.caller.has_lesser_key},
                {"token_type", "Bearer"},
                {"expires_in", token.lifetime.count()}});
 }
@@ -101,13 +104,15 @@ Answer LogIn(Context& api, const Call& call) {
   const Fields fields(call.body);
   // The local socket needs no token. Its clients log in to learn the nodes.
   if (call.request.from_root && !TRY(fields.NonEmpty("key"))) {
-    return Welcome(api, {"none", Auth::kTokenLifetime});
+    return Welcome(api, {"none", Auth::kTokenLifetime, {kSystemNamespace}});
   }
   const NamespaceId name_space(TRY(fields.RequiredName("namespace")));
   const std::string key = TRY(fields.Required("key"));
   const std::string& source = call.request.remote_address;
+  const std::chrono::seconds lifetime =
+      TRY(fields.Flag("session", false)) ? Auth::kSessionLifetime : Auth::kTokenLifetime;
   if (!api.auth.MayTry(name_space, source)) return TooManyLogIns(source);
-  return Welcome(api, TRY(api.auth.LogIn(name_space, key, source)));
+  return Welcome(api, TRY(api.auth.LogIn(name_space, key, source, lifetime)));
 }
 
 Answer List(Context& api, const Call& call) {

@@ -58,10 +58,10 @@ Result<json> AskHealth(Context& api, const NodeId& node) {
              : json{{"problems", json::object()}, {"figures", json::object()}};
 }
 
-void AddRoomProblem(Problems& problems, std::string_view whose, std::string_view what,
-                    std::int64_t used, std::int64_t limit) {
+void AddRoomProblem(Problems& problems, std::string_view what, std::int64_t used,
+                    std::int64_t limit) {
   if (limit > 0 && used * 100 > limit * thresholds::kFullPercent)
-    problems.Add("NearlyFull", fmt::format("{} has used {} of {} {}", whose, used, limit, what));
+    problems.Add("NearlyFull", fmt::format("the cluster has used {} of {} {}", used, limit, what));
 }
 
 /// Asks all nodes at once.
@@ -103,9 +103,9 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
   if (serving.size() > 1)
     problems.Add("TwoNetworkServices",
                  fmt::format("{} serve the networks", fmt::join(serving, " and ")));
-  AddRoomProblem(problems, "the cluster", "CPUs", used.cpus, limit.cpus);
-  AddRoomProblem(problems, "the cluster", "MB of memory", used.memory_mb, limit.memory_mb);
-  AddRoomProblem(problems, "the cluster", "GB of disk", used.disk_gb, limit.disk_gb);
+  AddRoomProblem(problems, "CPUs", used.cpus, limit.cpus);
+  AddRoomProblem(problems, "MB of memory", used.memory_mb, limit.memory_mb);
+  AddRoomProblem(problems, "GB of disk", used.disk_gb, limit.disk_gb);
   return nodes;
 }
 
@@ -145,11 +145,9 @@ Answer Show(Context& api, const Call& call) {
     if (holder == nullptr || holder->state >= gossip::MemberState::kUnreachable)
       problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
     if (!call.rows.stale) {
-      const Limits limits = TRY(api.store.namespaces.Find(*only)).limits,
-                   used = TRY(api.store.namespaces.Use(*only));
-      for (const auto& [resource, most] : limits)
-        AddRoomProblem(problems, only->value, "for " + resource, used.at(resource), most);
-      status.update({{"limits", limits}, {"used", used}});
+      // A full quota is no problem: a class has a quota that fits its lab exactly.
+      status["limits"] = TRY(api.store.namespaces.Find(*only)).limits;
+      status["used"] = TRY(api.store.namespaces.Use(*only));
     }
   } else {
     status["nodes"] = DescribeNodes(api, rows.nodes, problems);

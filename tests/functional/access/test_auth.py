@@ -47,6 +47,16 @@ class Tokens(NodeTest):
         self.assertEqual([self.client.namespace, "k"], json.loads(claims["sub"]))
         self.assertEqual("default", claims["iss"])  # the ZONE
 
+    def test_a_session_lasts_ten_hours_or_until_its_key_ends(self):
+        space = self.client.namespace
+        self.client.call("POST", f"/auth/namespaces/{space}/keys",
+                         {"key_name": "brief", "key": "brief", "expires_in": 3600, "read_only": True})
+        full, brief = (self.client.bare("POST", "/auth", {"namespace": space, "key": key, "session": True}).json
+                       for key in ("secret", "brief"))
+        self.assertEqual((36000, False, True), (full["expires_in"], full["read_only"], full["manages_keys"]))
+        self.assertAlmostEqual(3600, brief["expires_in"], delta=120)
+        self.assertEqual(("brief", True, False), (brief["key_name"], brief["read_only"], brief["manages_keys"]))
+
     def test_no_forged_altered_or_old_token_is_taken(self):
         self.client.log_in()
         header, claims, mark = self.client.token.split(".")

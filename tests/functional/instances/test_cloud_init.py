@@ -72,6 +72,16 @@ class Debian13(DebianTest):
     def test_the_agent_runs_commands_and_copies_files(self):
         self.check_agent("box")
 
+    def test_a_new_password_is_that_of_the_user_and_is_stored_nowhere(self):
+        password = self.shell("sf instance password box").strip()
+        hashed = self.shell("sf instance execute box getent shadow alice").split(":")[1]
+        self.assertEqual(hashed + "\n", self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))
+        stored = [self.bed.sql(self.node.database, f"SELECT * FROM {table}")
+                  for table in ("instances", "agent_operations", "events")]
+        self.assertIn(hashed, str(stored[0]))
+        self.assertNotIn(password, str(stored))
+        self.assertNotIn(hashed, str(self.client.show("box")))
+
     def test_ssh_knows_host_key_user_and_key(self):
         self.assertEqual("alice\n", self.shell("sf ssh box id -un", home="runner"))
         self.assertEqual("alice\n", self.shell("sf instance ssh -l alice nobody@box id -un"))

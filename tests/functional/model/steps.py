@@ -14,7 +14,8 @@ from model.world import is_stored
 WITHOUT_STEP = {
     "needs a guest with an agent, a console or a screen: test_agent, test_streams": (
         "POST /instances/{ref}/agent/execute", "POST /instances/{ref}/agent/get", "POST /instances/{ref}/agent/put",
-        "DELETE /agentoperations/{uuid}", "POST /instances/{ref}/ticket", "DELETE /instances/{ref}/consoledata"),
+        "DELETE /agentoperations/{uuid}", "POST /instances/{ref}/ticket", "DELETE /instances/{ref}/consoledata",
+        "POST /instances/{ref}/password"),
     "libvirt's test driver cannot do it: test_lifecycle": (
         "POST /instances/{ref}/reboothard", "POST /instances/{ref}/rebootsoft", "POST /instances/{ref}/poweroffsoft"),
     "changes the nodes that all histories share: tests/package/life": ("POST /join", "DELETE /nodes/{name}"),

@@ -44,5 +44,16 @@ TEST_CASE("EditDistance: counts the letters to change") {
   CHECK(EditDistance("create", "crate") == 1);
 }
 
+TEST_CASE("NearestWord: a suggestion is near, or there is none") {
+  const std::vector<std::string> words = {"use", "--in", "force", "list", "create", "--memory"};
+  for (const char* const far : {"ssh", "--env", "image", "-x", "", "my"})
+    CHECK(NearestWord(words, far).empty());
+  CHECK(NearestWord(words, "lst") == "list");
+  CHECK(NearestWord(words, "lsit") == "list");
+  CHECK(NearestWord(words, "craete") == "create");
+  CHECK(NearestWord(words, "--mem") == "--memory");
+  CHECK(NearestWord(words, "-memroy") == "--memory");
+}
+
 }  // namespace
 }  // namespace sf
