@@ -37,7 +37,10 @@ sf_library(sf_cli
   label.cc
   leased_machine.cc
   local.cc
+  invitation.cc
   login.cc
+  login_file.cc
+  moment.cc
   namespace.cc
   network.cc
   node.cc
@@ -58,6 +61,7 @@ sf_library(sf_cli
   streams.cc
   take_member.cc
   terminal.cc
+  terminal_views.cc
   transfer.cc
   typed_words.cc
   unpack.cc

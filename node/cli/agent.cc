@@ -94,6 +94,28 @@ json ModeOf(const Arguments& given) {
   return std::from_chars(text.data(), end, mode, 8).ptr == end ? json(mode) : json(text);
 }
 
+/// Prints the password only when the guest has taken it.
+Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style style) {
+  const json made = TRY(client.AskNewerNode(
+      "POST", PathOf({"POST", "/instances/{instance}/password"}, given), json::object()));
+  const json operation =
+      TRY(client.Ask("GET", "/agentoperations/" + TextAt(made, "operation_uuid")));
+  const json result = FirstResult(TRY(Await(client, operation)));
+  if (result.value("return-code", json(0)) != 0)
+    return Fail(Code::kConflict, "the guest has not taken the password: {}",
+                TextAt(result, "stderr"));
+  return Outcome{
+      Render(Lines(), style, ToText(style == Style::kJson ? made : made.at("password")))};
+}
+
+Verb PasswordVerb() {
+  Verb verb = MakeVerb("password", "POST", "/instances/{instance}/password",
+                       "Give the login user a new password for the console, and print it once.",
+                       "password web1", Lines(), {{"instance", "its name or UUID"}});
+  verb.run = &SetPassword;
+  return verb;
+}
+
 /// Copies both streams, and returns the exit status of the command.
 Result<Outcome> Execute(ApiClient& client, const Arguments& given, Style style) {
   const json done = TRY(Do(client, given, "execute", {{"command_line", Text(given, "command")}}));
@@ -192,7 +214,7 @@ std::vector<Verb> AgentVerbs() {
                             {"source", "path in the instance"},
                             {"destination", "local file or folder; - for standard output"}});
   download.run = &Download;
-  return {execute, upload, download,
+  return {PasswordVerb(), execute, upload, download,
           MakeVerb("operations", "GET", "/instances/{instance}/agentoperations",
                    "List the operations of the agent.", "operations web1 --all",
                    Table({{"UUID", "/uuid"},

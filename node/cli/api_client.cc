@@ -278,7 +278,11 @@ Result<std::string> ApiClient::CallHere(std::string_view method, std::string_vie
   if (!response) return tl::unexpected(response.error());
   if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
-  if (method == "POST" || method == "PUT") PrintWarnings(response->head.Header("warning"));
+  // Of these, only a list of events has a warning of its own. It is read again and again.
+  const bool is_first_of_events =
+      path.ends_with("/events") && !std::exchange(has_read_events_, true);
+  if (method == "POST" || method == "PUT" || is_first_of_events)
+    PrintWarnings(response->head.Header("warning"));
   return std::move(response->body);
 }
 

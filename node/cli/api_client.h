@@ -89,6 +89,7 @@ class ApiClient {
   Settings settings_;  ///< its `url` is that of the present node
   std::string acting_;
   HttpClient http_;
+  bool has_read_events_ = false;
   std::string token_;
   std::vector<std::string> nodes_;
   bool older_ = false;  ///< the present node has release 0.2.0 or before

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/download.h"
+#include "node/cli/terminal_views.h"
 #include "node/cli/upload.h"
 #include "node/cli/verb.h"
 
@@ -9,18 +10,18 @@ namespace {
 const Parameter kArtifact = {"artifact", "its UUID, its source URL, or the name of an upload"};
 
 View ArtifactRecord() {
-  return Record({{"UUID", "/uuid"},
-                 {"Type", "/artifact_type"},
-                 {"Source", "/source_url"},
-                 {"Namespace", "/namespace"},
-                 {"State", "/state"},
-                 {"Error", "/error_message"},
-                 {"Shared", "/shared"},
-                 {"Version", "/index"},
-                 {"Blob", "/blob_uuid"},
-                 {"Fetched bytes", "/progress/bytes"},
-                 {"Of bytes", "/progress/total_bytes"},
-                 {"Metadata", "/metadata"}});
+  return OnTerminal(ArtifactOnTerminal(), Record({{"UUID", "/uuid"},
+                                                  {"Type", "/artifact_type"},
+                                                  {"Source", "/source_url"},
+                                                  {"Namespace", "/namespace"},
+                                                  {"State", "/state"},
+                                                  {"Error", "/error_message"},
+                                                  {"Shared", "/shared"},
+                                                  {"Version", "/index"},
+                                                  {"Blob", "/blob_uuid"},
+                                                  {"Fetched bytes", "/progress/bytes"},
+                                                  {"Of bytes", "/progress/total_bytes"},
+                                                  {"Metadata", "/metadata"}}));
 }
 
 Verb UploadVerb();

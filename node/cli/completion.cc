@@ -101,7 +101,7 @@ std::vector<std::string> Candidates(const Given& given, std::string_view last,
   if (given.noun == nullptr && given.verb == nullptr) {
     for (const Verb& command : Commands()) words.emplace_back(command.name);
     for (const Noun& noun : Nouns()) words.emplace_back(noun.name);
-    words.insert(words.end(), {"login", "use", "version", "completion"});
+    words.insert(words.end(), {"login", "logout", "use", "version", "completion"});
   } else if (given.verb == nullptr) {
     for (const Verb& verb : given.noun->verbs) words.emplace_back(verb.name);
   } else {

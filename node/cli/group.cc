@@ -12,6 +12,7 @@
 #include "node/cli/ports.h"
 #include "node/cli/progress.h"
 #include "node/cli/stored_images.h"
+#include "node/cli/terminal_views.h"
 #include "node/cli/verb.h"
 
 namespace sf::cli {
@@ -22,31 +23,33 @@ using nlohmann::json;
 const Parameter kGroup = {"group", "its name or UUID"};
 
 View GroupRecord() {
-  return Record({{"UUID", "/uuid"},
-                 {"Name", "/name"},
-                 {"Namespace", "/namespace"},
-                 {"Keep", "/keep"},
-                 {"Ready", "/members_ready"},
-                 {"Serving", "/members_serving"},
-                 {"Complete", "/complete"},
-                 {"Problem", "/problem"},
-                 {"Counts when", "/ready"},
-                 {"Surge", "/surge"},
-                 {"Published ports", "/published"},
-                 {"CPUs", "/instance/cpus"},
-                 {"Memory (MB)", "/instance/memory"},
-                 {"Metadata", "/metadata"}},
-                {PublicAddressesPart(),
-                 {"Members",
-                  "/members",
-                  {{"UUID", "/uuid"},
-                   {"NAME", "/name"},
-                   {"NODE", "/node"},
-                   {"STATE", "/state"},
-                   {"REASON", "/reason"}}},
-                 {"Disks",
-                  "/instance/disk",
-                  {{"SIZE", "/size"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"BASE", "/base"}}}});
+  return OnTerminal(
+      GroupOnTerminal(),
+      Record({{"UUID", "/uuid"},
+              {"Name", "/name"},
+              {"Namespace", "/namespace"},
+              {"Keep", "/keep"},
+              {"Ready", "/members_ready"},
+              {"Serving", "/members_serving"},
+              {"Complete", "/complete"},
+              {"Problem", "/problem"},
+              {"Counts when", "/ready"},
+              {"Surge", "/surge"},
+              {"Published ports", "/published"},
+              {"CPUs", "/instance/cpus"},
+              {"Memory (MB)", "/instance/memory"},
+              {"Metadata", "/metadata"}},
+             {PublicAddressesPart(),
+              {"Members",
+               "/members",
+               {{"UUID", "/uuid"},
+                {"NAME", "/name"},
+                {"NODE", "/node"},
+                {"STATE", "/state"},
+                {"REASON", "/reason"}}},
+              {"Disks",
+               "/instance/disk",
+               {{"SIZE", "/size"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"BASE", "/base"}}}}));
 }
 
 std::vector<Parameter> KeepParameters() {

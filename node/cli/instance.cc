@@ -13,6 +13,7 @@
 #include "node/cli/stored_images.h"
 #include "node/cli/streams.h"
 #include "node/cli/terminal.h"
+#include "node/cli/terminal_views.h"
 #include "node/cli/verb.h"
 #include "node/types/error.h"
 
@@ -24,15 +25,16 @@ using nlohmann::json;
 const Parameter kInstance = {"instance", "its name or UUID"};
 
 View InstanceTable() {
-  return Table({{"UUID", "/uuid"},
-                {"NAME", "/name"},
-                {"NAMESPACE", "/namespace"},
-                {"CPUS", "/cpus"},
-                {"MEMORY", "/memory"},
-                {"NODE", "/node"},
-                {"POWER", "/power_state"},
-                {"STATE", "/state"},
-                {"ADDRESSES", "/interfaces", Format::kAddresses}});
+  return OnTerminal(InstancesOnTerminal(),
+                    Table({{"UUID", "/uuid"},
+                           {"NAME", "/name"},
+                           {"NAMESPACE", "/namespace"},
+                           {"CPUS", "/cpus"},
+                           {"MEMORY", "/memory"},
+                           {"NODE", "/node"},
+                           {"POWER", "/power_state"},
+                           {"STATE", "/state"},
+                           {"ADDRESSES", "/interfaces", Format::kAddresses}}));
 }
 
 std::vector<Column> InterfaceColumns() {
@@ -42,32 +44,34 @@ std::vector<Column> InterfaceColumns() {
 }
 
 View InstanceRecord() {
-  return Record({{"UUID", "/uuid"},
-                 {"Name", "/name"},
-                 {"Namespace", "/namespace"},
-                 {"CPUs", "/cpus"},
-                 {"Memory (MB)", "/memory"},
-                 {"Node", "/node"},
-                 {"State", "/state"},
-                 {"Power", "/power_state"},
-                 {"Error", "/error_message"},
-                 {"Deleted at", "/delete_at", Format::kTime, "Will be deleted"},
-                 {"Agent", "/agent_state"},
-                 {"Boot", "/login/boot"},
-                 {"Login user", "/login/user"},
-                 {"Console port", "/console_port"},
-                 {"VDI port", "/vdi_port"},
-                 {"UEFI", "/uefi"},
-                 {"Secure boot", "/secure_boot"},
-                 {"Video", "/video/model"},
-                 {"Side channels", "/side_channels"},
-                 {"SSH key", "/ssh_key"},
-                 {"User data", "/user_data"},
-                 {"Metadata", "/metadata"}},
-                {{"Disks",
-                  "/disk_spec",
-                  {{"SIZE", "/size"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"BASE", "/base"}}},
-                 {"Interfaces", "/interfaces", InterfaceColumns()}});
+  return OnTerminal(
+      InstanceOnTerminal(),
+      Record({{"UUID", "/uuid"},
+              {"Name", "/name"},
+              {"Namespace", "/namespace"},
+              {"CPUs", "/cpus"},
+              {"Memory (MB)", "/memory"},
+              {"Node", "/node"},
+              {"State", "/state"},
+              {"Power", "/power_state"},
+              {"Error", "/error_message"},
+              {"Deleted at", "/delete_at", Format::kTime, "Will be deleted"},
+              {"Agent", "/agent_state"},
+              {"Boot", "/login/boot"},
+              {"Login user", "/login/user"},
+              {"Console port", "/console_port"},
+              {"VDI port", "/vdi_port"},
+              {"UEFI", "/uefi"},
+              {"Secure boot", "/secure_boot"},
+              {"Video", "/video/model"},
+              {"Side channels", "/side_channels"},
+              {"SSH key", "/ssh_key"},
+              {"User data", "/user_data"},
+              {"Metadata", "/metadata"}},
+             {{"Disks",
+               "/disk_spec",
+               {{"SIZE", "/size"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"BASE", "/base"}}},
+              {"Interfaces", "/interfaces", InterfaceColumns()}}));
 }
 
 Verb Power(std::string_view name, std::string_view path, std::string_view help,
@@ -208,8 +212,11 @@ Result<json> DeleteAfterRequest(const Arguments& given) {
 Verb CreateVerb() {
   Verb verb =
       MakeVerb("create", "POST", "/instances", "Create an instance, and wait until it runs.",
-               "create web1 debian:13 --memory 2G -n front@10.0.0.20", InstanceRecord(),
-               InstanceParameters(), &InstanceRequest);
+               "create web1 debian:13 --memory 2G -n front@10.0.0.20",
+               OnTerminal(NewInstanceOnTerminal(), InstanceRecord()), InstanceParameters(),
+               &InstanceRequest);
+  verb.parameters.push_back({"--password", "make a password for the console, and print it once",
+                             "password", Type::kSwitch});
   verb.prepare = &PrepareCreate;
   return Waiting(Until::kCreated, std::move(verb));
 }
@@ -217,7 +224,8 @@ Verb CreateVerb() {
 Verb RebuildVerb() {
   Verb verb = MakeVerb("rebuild", "POST", "/instances/{instance}/rebuild",
                        "Give an instance fresh disks. It keeps its name, addresses and ports.",
-                       "rebuild web1 debian:13 --memory 2G", InstanceRecord(),
+                       "rebuild web1 debian:13 --memory 2G",
+                       OnTerminal(NewInstanceOnTerminal(), InstanceRecord()),
                        {kInstance,
                         {"[image]", "for the first disk (default: the same again)", "image"},
                         {"--cpus", "how many", "cpus", Type::kNumber},

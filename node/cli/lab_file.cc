@@ -32,7 +32,7 @@ json LabSchema(const json& api) {
   const json& schemas = api.at("components").at("schemas");
   const auto list = [&](std::string_view name) {
     json schema = schemas.at(std::string(name));
-    for (const char* const other : {"namespace", "dry_run", "lease"})
+    for (const char* const other : {"namespace", "dry_run", "lease", "password"})
       schema["properties"].erase(other);
     return ListOf(schema);
   };
@@ -148,10 +148,9 @@ struct ShortForms {
 };
 
 std::string UnknownField(const std::string& field, const json& known) {
-  const std::size_t far_off = field.size() < 4 ? 2 : 3;
   std::vector<std::string> names;
   for (const auto& each : known.items()) names.push_back(each.key());
-  const std::string near = NearestWord(names, Lowered(field), far_off);
+  const std::string near = NearestWord(names, Lowered(field));
   if (!near.empty()) return fmt::format("the field {} is unknown; did you mean {}?", field, near);
   return fmt::format("the field {} is unknown; here you can have {}", field,
                      fmt::join(names, ", "));

@@ -44,10 +44,14 @@ Example:
 /// others.
 constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
     {"Daily",
-     " list show add create ssh console rebuild set take invite limit drain undrain delete "},
+     " list show add create ssh console password rebuild set take invite limit drain undrain "
+     "delete "},
     {"Power", " poweron stop poweroff reboot pause unpause "},
     {"Network", " publish unpublish ports float defloat forward interfaces add-interface "},
     {"More", ""}};
+
+constexpr std::string_view kCommonFlags =
+    " cpus memory disk network sshkey userdata password delete-after in out env from keep ready ";
 
 constexpr auto kCompletionTimeout = std::chrono::seconds(2);
 
@@ -115,6 +119,13 @@ CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
   return option;
 }
 
+/// Whether the help lists it after the common flags. A verb with few flags has only one list.
+bool IsRare(const Verb& verb, const Parameter& parameter) {
+  constexpr std::size_t kFew = 10;
+  return verb.parameters.size() > kFew && parameter.IsFlag() &&
+         kCommonFlags.find(fmt::format(" {} ", parameter.Key())) == std::string_view::npos;
+}
+
 CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& verb,
                   CommandLine& line) {
   CLI::App* const app = noun_app.add_subcommand(std::string(verb.name), std::string(verb.help));
@@ -128,7 +139,9 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
   CommandLine::Typed typed{&verb, app, {}};
   for (const Parameter& parameter : verb.parameters) {
     if (parameter.type == Type::kCommand) continue;
-    typed.options.emplace_back(&parameter, AddParameter(*app, parameter));
+    CLI::Option* const option = AddParameter(*app, parameter);
+    if (IsRare(verb, parameter)) option->group("More options");
+    typed.options.emplace_back(&parameter, option);
   }
   if (verb.TakesSeveral()) {
     typed.options.front().second->expected(1, -1)->allow_extra_args();
@@ -188,6 +201,8 @@ void AddAll(CLI::App& app, CommandLine& line) {
                     "of the authority, as sf namespace invite prints it");
   app.add_subcommand("use", "Switch to another login, or list the logins")
       ->add_option("login", line.login_name, "its namespace or host");
+  app.add_subcommand("logout", "Forget a login and its key")
+      ->add_option("login", line.login_name, "its namespace or host (default: the present one)");
   app.add_subcommand("version", "Print the version of this program");
   app.add_subcommand("completion", "Print a script that completes words for a shell")
       ->add_option("shell", line.shell, "bash or zsh")
@@ -318,10 +333,12 @@ int Dispatch(const CLI::App& app, const CommandLine& line) {
     fmt::print("{}", *script);
     return 0;
   }
-  if (noun == "login" || noun == "use") {
-    const auto done = noun == "use"
-                          ? UseLogin(line.login_name, ReadEnvironment())
-                          : LogIn(line.login_url, line.fingerprint, line.flags, ReadEnvironment());
+  if (noun == "login" || noun == "logout" || noun == "use") {
+    const Environment environment = ReadEnvironment();
+    const auto done = noun == "use" ? UseLogin(line.login_name, environment)
+                      : noun == "logout"
+                          ? LogOut(line.login_name, environment)
+                          : LogIn(line.login_url, line.fingerprint, line.flags, environment);
     if (!done) return Report(done.error());
     Print(*done);
     return 0;

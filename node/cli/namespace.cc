@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <unistd.h>
+
 #include "node/base/number.h"
-#include "node/cli/login.h"
+#include "node/cli/api_client.h"
+#include "node/cli/invitation.h"
+#include "node/cli/terminal.h"
+#include "node/cli/terminal_views.h"
 #include "node/cli/verb.h"
 
 namespace sf::cli {
@@ -11,16 +16,16 @@ using nlohmann::json;
 const Parameter kNamespace = {"namespace", "its name"};
 
 View NamespaceRecord() {
-  return Record({{"Name", "/name"},
-                 {"State", "/state"},
-                 {"Keys", "/keys"},
-                 {"Lesser keys", "/lesser_keys"},
-                 {"Trusts", "/trust/full"},
-                 {"Limits", "/limits"},
-                 {"May reach", "/reach"},
-                 {"Public ports", "/public_ports"},
-                 {"Used", "/used"},
-                 {"Metadata", "/metadata"}});
+  return OnTerminal(NamespaceOnTerminal(), Record({{"Name", "/name"},
+                                                   {"State", "/state"},
+                                                   {"Keys", "/keys"},
+                                                   {"Lesser keys", "/lesser_keys"},
+                                                   {"Trusts", "/trust/full"},
+                                                   {"Limits", "/limits"},
+                                                   {"May reach", "/reach"},
+                                                   {"Public ports", "/public_ports"},
+                                                   {"Used", "/used"},
+                                                   {"Metadata", "/metadata"}}));
 }
 
 /// `name_field`: empty if the path has the name.
@@ -85,6 +90,25 @@ Verb PublicPortsVerb() {
                   {kNamespace, {"ports", "ports and ranges, with commas, or none", "ports"}});
 }
 
+/// On a terminal, asks before the last key is deleted.
+Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*body*/) {
+  if (::isatty(STDIN_FILENO) != 1) return {};
+  const json keys =
+      TRY(client.Ask("GET", PathOf({"GET", "/auth/namespaces/{namespace}/keys"}, given)));
+  if (keys != json::array({Text(given, "keyname")})) return {};
+  return Confirm(fmt::format(
+      "This is the last key of {}. Nobody can log in there until an administrator makes a new one.",
+      Text(given, "namespace")));
+}
+
+Verb DeleteKeyVerb() {
+  Verb verb = MakeVerb("delete-key", "DELETE", "/auth/namespaces/{namespace}/keys/{keyname}",
+                       "Delete a key.", "delete-key team1 deploy", Nothing(),
+                       {kNamespace, {"keyname", "of the key"}});
+  verb.prepare = &ConfirmLastKey;
+  return verb;
+}
+
 /// Networks wait for instances that are still being deleted.
 Result<json> WaitForInstances(const Arguments&) { return json{{"clean_wait", true}}; }
 
@@ -124,9 +148,7 @@ Noun NamespaceNoun() {
        MakeVerb("update-key", "PUT", "/auth/namespaces/{namespace}/keys/{keyname}",
                 "Replace a key. Clients that logged in with the old one have to log in again.",
                 "update-key team1 deploy -", Nothing(), KeyParameters("")),
-       MakeVerb("delete-key", "DELETE", "/auth/namespaces/{namespace}/keys/{keyname}",
-                "Delete a key.", "delete-key team1 deploy", Nothing(),
-                {kNamespace, {"keyname", "of the key"}}),
+       DeleteKeyVerb(),
        LimitVerb(),
        NamespaceReachVerb(),
        PublicPortsVerb(),

@@ -6,6 +6,7 @@
 
 #include "node/base/host_name.h"
 #include "node/cli/api_client.h"
+#include "node/cli/terminal_views.h"
 #include "node/cli/verb.h"
 #include "node/types/network.h"
 
@@ -17,19 +18,19 @@ using nlohmann::json;
 const Parameter kNetwork = {"network", "its name or UUID"};
 
 View NetworkRecord() {
-  return Record({{"UUID", "/uuid"},
-                 {"Name", "/name"},
-                 {"Namespace", "/namespace"},
-                 {"Netblock", "/netblock"},
-                 {"DHCP", "/provide_dhcp"},
-                 {"NAT", "/provide_nat"},
-                 {"DNS", "/provide_dns"},
-                 {"May reach", "/reachable"},
-                 {"Any address", "/any_address"},
-                 {"Floating gateway", "/floating_gateway"},
-                 {"VXLAN id", "/vxid"},
-                 {"State", "/state"},
-                 {"Metadata", "/metadata"}});
+  return OnTerminal(NetworkOnTerminal(), Record({{"UUID", "/uuid"},
+                                                 {"Name", "/name"},
+                                                 {"Namespace", "/namespace"},
+                                                 {"Netblock", "/netblock"},
+                                                 {"DHCP", "/provide_dhcp"},
+                                                 {"NAT", "/provide_nat"},
+                                                 {"DNS", "/provide_dns"},
+                                                 {"May reach", "/reachable"},
+                                                 {"Any address", "/any_address"},
+                                                 {"Floating gateway", "/floating_gateway"},
+                                                 {"VXLAN id", "/vxid"},
+                                                 {"State", "/state"},
+                                                 {"Metadata", "/metadata"}}));
 }
 
 Result<json> NetworkRequest(const Arguments& given) {
@@ -134,11 +135,11 @@ Noun NetworkNoun() {
       "Virtual networks",
       "/networks",
       {MakeVerb("list", "GET", "/networks", "List networks.", "list",
-                Table({{"UUID", "/uuid"},
-                       {"NAME", "/name"},
-                       {"NAMESPACE", "/namespace"},
-                       {"NETBLOCK", "/netblock"},
-                       {"STATE", "/state"}}),
+                OnTerminal(NetworksOnTerminal(), Table({{"UUID", "/uuid"},
+                                                        {"NAME", "/name"},
+                                                        {"NAMESPACE", "/namespace"},
+                                                        {"NETBLOCK", "/netblock"},
+                                                        {"STATE", "/state"}})),
                 {{"-a,--all", "with deleted ones", "all", Type::kSwitch}}),
        MakeVerb("show", "GET", "/networks/{network}", "Show a network.", "show front",
                 NetworkRecord(), {kNetwork}),

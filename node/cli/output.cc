@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <ctime>
+#include <utility>
 
 #include "node/base/json_text.h"
 #include "node/base/terminal_text.h"
@@ -196,14 +197,19 @@ std::vector<Column> ColumnsFor(std::vector<Column> columns, Style style) {
   return columns;
 }
 
-std::string RenderTable(const std::vector<Column>& all, const json& objects, Style style) {
-  const std::vector<Column> columns = ColumnsFor(all, style);
+/// The first row has the titles.
+std::vector<Row> RowsOf(const std::vector<Column>& columns, const json& objects, Style style) {
   std::vector<Row> rows(1);
   for (const Column& column : columns) rows.front().push_back(TitleOf(column, style));
   for (const json& object : objects) {
     Row& row = rows.emplace_back();
     for (const Column& column : columns) row.push_back(Cell(object, column, style));
   }
+  return rows;
+}
+
+std::string RenderTable(const std::vector<Column>& all, const json& objects, Style style) {
+  const std::vector<Row> rows = RowsOf(ColumnsFor(all, style), objects, style);
   return style == Style::kSimple ? Separated(rows) : Aligned(rows, style.columns);
 }
 
@@ -233,7 +239,49 @@ std::string RenderLines(const json& answer) {
   return text;
 }
 
+/// The same JSON, with escapes for the characters that a terminal would obey.
+std::string WithControlsEscaped(std::string text) {
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const std::size_t length = UnicodeControlLength(std::string_view(text).substr(at));
+    if (length == 0) continue;
+    const std::string quoted = json(text.substr(at, length)).dump(-1, ' ', /*ensure_ascii=*/true);
+    text.replace(at, length, quoted.substr(1, quoted.size() - 2));
+  }
+  return text;
+}
+
+/// Renders a table or a record in its form for a terminal.
+std::string RenderForPeople(const TerminalView& view, json answer, Style style) {
+  if (answer.is_array()) {
+    for (json& object : answer) {
+      if (object.is_object()) view.describe(object);
+    }
+    return RenderTable(view.columns, answer, style);
+  }
+  if (!answer.is_object()) return "";
+  view.describe(answer);
+  View record = Record(view.columns, view.parts);
+  std::erase_if(record.columns,
+                [&](const Column& column) { return Cell(answer, column, style) == "-"; });
+  if (record.columns.empty()) return "";
+  std::string text = RenderRecord(record, answer, style);
+  if (answer.contains(kFooterLines)) text += "\n" + RenderLines(answer[kFooterLines]);
+  return text;
+}
+
 }  // namespace
+
+std::string GrowingTable::Render(Style style, const json& objects) {
+  std::vector<Row> rows = RowsOf(columns_, objects, style);
+  const bool has_titles = std::exchange(is_first_, false);
+  for (std::size_t i = 0; i < widths_.size() && style != Style::kSimple; ++i) {
+    for (const Row& row : rows) widths_[i] = std::max(widths_[i], Width(row[i]));
+    for (Row& row : rows) row[i] = Padded(row[i], widths_[i]);
+  }
+  if (!has_titles) rows.erase(rows.begin());
+  if (rows.empty()) return "";
+  return style == Style::kSimple ? Separated(rows) : Aligned(rows, style.columns);
+}
 
 std::string BytesInWords(double bytes) {
   constexpr double kStep = 1024;
@@ -257,6 +305,10 @@ std::string AgeInWords(double moment) {
 std::string Printable(std::string text) {
   std::replace_if(
       text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const std::size_t length = UnicodeControlLength(std::string_view(text).substr(at));
+    if (length > 0) text.replace(at, length, " ");
+  }
   return text;
 }
 
@@ -264,10 +316,12 @@ std::string Render(const View& view, Style style, const std::string& answer) {
   const json parsed = json::parse(answer, nullptr, false);
   if (style == Style::kJson || view.kind == View::Kind::kJson) {
     if (style.columns > 0 && !parsed.is_discarded()) {
-      return parsed.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+      return WithControlsEscaped(parsed.dump(2, ' ', false, json::error_handler_t::replace)) + "\n";
     }
     return answer.ends_with('\n') ? answer : answer + "\n";
   }
+  if (view.on_terminal && style.columns > 0 && style == Style::kPretty)
+    return RenderForPeople(*view.on_terminal, parsed, style);
   switch (view.kind) {
     case View::Kind::kNothing:
     case View::Kind::kJson: return "";

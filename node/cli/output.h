@@ -3,8 +3,10 @@
 
 #include <cstddef>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace sf::cli {
@@ -34,13 +36,31 @@ struct Part {
   std::vector<Column> columns;
 };
 
+/// The form of a table or a record on a terminal. Unlike that for a pipe, it may change between
+/// releases. A record leaves out its empty fields.
+struct TerminalView {
+  /// Adds fields with words for people to an object of the answer, before it is shown.
+  void (*describe)(nlohmann::json& object);
+  std::vector<Column> columns;
+  std::vector<Part> parts = {};
+};
+
+/// TerminalView::describe() may add this field to a record: a list of lines to print below it.
+inline constexpr const char* kFooterLines = "footer_lines";
+
 /// How an answer is shown to people.
 struct View {
   enum class Kind { kNothing, kText, kJson, kLines, kTable, kRecord };
   Kind kind = Kind::kNothing;
   std::vector<Column> columns = {};
   std::vector<Part> parts = {};
+  std::optional<TerminalView> on_terminal = {};
 };
+
+inline View OnTerminal(TerminalView for_people, View otherwise) {
+  otherwise.on_terminal = std::move(for_people);
+  return otherwise;
+}
 
 inline View Nothing() { return {}; }
 /// The unchanged text: the console of a guest is not JSON, even if it looks like it.
@@ -70,6 +90,23 @@ struct Style {
 /// The output for `answer`. With kJson, it is exactly the server's text; on a terminal, indented.
 /// Control characters are replaced, except in raw text.
 std::string Render(const View& view, Style style, const std::string& answer);
+
+/// A table whose rows come in several parts. Its columns keep their places, unless a cell is wider
+/// than all before it.
+class GrowingTable {
+ public:
+  /// `widths` are those that the first columns have at least. The last column has none.
+  GrowingTable(std::vector<Column> columns, std::vector<std::size_t> widths)
+      : columns_(std::move(columns)), widths_(std::move(widths)) {}
+
+  /// The first call also returns the titles.
+  std::string Render(Style style, const nlohmann::json& objects);
+
+ private:
+  std::vector<Column> columns_;
+  std::vector<std::size_t> widths_;
+  bool is_first_ = true;
+};
 
 /// "1.1 GiB"
 std::string BytesInWords(double bytes);

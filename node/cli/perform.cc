@@ -4,7 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include "node/base/json_text.h"
 #include "node/cli/progress.h"
+#include "node/cli/terminal.h"
 
 namespace sf::cli {
 namespace {
@@ -127,6 +129,25 @@ std::string WithNames(ApiClient& client, const View& view, std::string answer) {
   return answer;
 }
 
+/// The password that `request` has asked for. Only the first answer has it.
+std::string PasswordIn(const std::string& answer, const json& request) {
+  const json instance = json::parse(answer, nullptr, false);
+  std::string password = TextAt(instance, "password");
+  if (password.empty() && request["password"] == true) {
+    Warn(fmt::format("the node has shown no password; to get one: sf instance password {}",
+                     TextAt(instance, "name")));
+  }
+  return password;
+}
+
+void AddPassword(const std::string& password, View& view, std::string& answer) {
+  json instance = json::parse(answer, nullptr, false);
+  if (!instance.is_object()) return;
+  instance["password"] = password;
+  answer = ToText(instance);
+  view.columns.push_back({"Password", "/password"});
+}
+
 }  // namespace
 
 int ExitCodeOf(Code code) {
@@ -153,10 +174,12 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
   json sent = body;
   if (verb.prepare != nullptr) TRY(verb.prepare(client, arguments, sent));
   Arguments known = arguments;
+  std::string password;
   bool first = true;
   for (const Call& call : verb.calls) {
     const std::string path = PathOf(call, known);
     answer = TRY(client.Call(call.method, path, sent));
+    if (sent.contains("password")) password = PasswordIn(answer, sent);
     waited = WaitForAll(client, call, path, answer);
     if (!waited) break;
     if (std::exchange(first, false) && verb.follow != nullptr) {
@@ -168,7 +191,9 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
   }
   if (style.columns > 0 && style == Style::kPretty && !style.uuids)
     answer = WithNames(client, verb.view, answer);
-  print(Render(verb.view, style, answer));
+  View view = verb.view;
+  if (!password.empty()) AddPassword(password, view, answer);
+  print(Render(view, style, answer));
   if (!waited) return tl::unexpected(std::move(waited).error());
   return 0;
 }

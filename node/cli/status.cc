@@ -9,7 +9,9 @@
 
 #include "node/base/json_text.h"
 #include "node/cli/api_client.h"
+#include "node/cli/moment.h"
 #include "node/cli/perform.h"
+#include "node/cli/terminal.h"
 #include "node/cli/verb.h"
 
 namespace sf::cli {
@@ -84,20 +86,20 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
   return outcome;
 }
 
-/// "2h" is so long ago. A date, with or without a time, is local.
-Result<std::int64_t> ReadMoment(const std::string& text) {
-  for (const char* const format :
-       {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
-    std::tm parts = {};
-    parts.tm_isdst = -1;
-    if (const char* const end = ::strptime(text.c_str(), format, &parts);
-        end != nullptr && *end == 0)
-      return std::mktime(&parts);
+/// "2h" is so long ago.
+Result<std::int64_t> ReadSince(const std::string& text) {
+  if (const auto moment = ReadMoment(text, std::time(nullptr))) {
+    if (moment->may_be_utc)
+      Warn(fmt::format("{0} is read as local time; if it is from a pipe of sf, write \"{0} UTC\"",
+                       text));
+    return moment->seconds;
   }
   const auto seconds = Seconds("--since", text);
   if (seconds) return std::max<std::int64_t>(std::time(nullptr) - *seconds, 0);
   return Fail(Code::kInvalid,
-              "--since is a time like 2h or 7d, or a date like 2026-03-01 14:00, and not {}", text);
+              "--since is a time like 2h or 7d, or a date like 2026-03-01 14:00 or "
+              "2026-03-01T13:00Z, and not {}",
+              text);
 }
 
 /// Up to `most` events, the oldest first.
@@ -128,7 +130,9 @@ Result<Outcome> Follow(ApiClient& client, json request, json events, std::int64_
   constexpr std::int64_t kOverlap = 30, kMost = 100'000;
   const std::int64_t first = events.empty() ? 0 : events[0].value("id", std::int64_t{0});
   std::set<json> shown;
-  for (bool titles = true;; titles = false) {
+  const std::size_t time_width = style.columns > 0 ? 24 : 19;
+  GrowingTable table(kEvents.columns, {time_width, 12, 9, 16, 32});
+  for (;;) {
     std::set<json> ids;
     json fresh = json::array();
     for (const json& event : events) {
@@ -137,9 +141,7 @@ Result<Outcome> Follow(ApiClient& client, json request, json events, std::int64_
       if (event["id"] >= first && !shown.contains(event["id"])) fresh.push_back(event);
     }
     shown = std::move(ids);
-    std::string text = Render(kEvents, style, ToText(fresh));
-    if (style == Style::kJson) text.clear();
-    if (!titles) text.erase(0, text.find('\n') + 1);
+    std::string text = style == Style::kJson ? "" : table.Render(style, fresh);
     for (const json& event : style == Style::kJson ? fresh : json()) text += ToText(event) + "\n";
     if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0) return Outcome{};
     std::this_thread::sleep_for(1s);
@@ -154,7 +156,7 @@ Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style styl
   json request = json::object();
   if (Has(given, "name")) request["name"] = Text(given, "name");
   if (Has(given, "type")) request["event_type"] = Text(given, "type");
-  const std::int64_t since = Has(given, "since") ? TRY(ReadMoment(Text(given, "since"))) : 0;
+  const std::int64_t since = Has(given, "since") ? TRY(ReadSince(Text(given, "since"))) : 0;
   if (since > 0) request["since"] = since;
   const std::int64_t most = Has(given, "limit") ? TRY(WholeNumber("--limit", Text(given, "limit")))
                             : since > 0         ? 100'000
@@ -180,7 +182,7 @@ Verb EventsCommand() {
       "events", "GET", "/events", "List what has happened and who did it, the newest last.",
       "events web1 --since 2h", Nothing(),
       {{"[name]", "only objects with this name or UUID, also deleted ones"},
-       {"--since", "a time like 2h, or a date like 2026-03-01"},
+       {"--since", "2h, yesterday, 14:00, 2026-03-01 14:00, or with a zone: 2026-03-01T13:00Z"},
        {"-f,--follow", "go on with new events; with --json, one a line", {}, Type::kSwitch},
        {"-t,--type", "only this type: audit, mutate, status, ..."},
        {"-l,--limit", "maximum number (default: 50, or all with --since)"}});

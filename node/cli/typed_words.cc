@@ -63,18 +63,19 @@ Words WithOneCommand(const Words& words, std::size_t begin) {
 /// The candidate that differs from `word` only by typing errors, or that other tools call
 /// `word`; empty if there is none.
 std::string NearestOf(const Words& candidates, std::string_view word) {
-  constexpr std::size_t kMostMistakes = 2;
   constexpr std::pair<std::string_view, const char*> kElsewhere[] = {
-      {"exec", "execute"},    {"pull", "add"},      {"shell", "ssh"},         {"vm", "instance"},
-      {"server", "instance"}, {"net", "network"},   {"project", "namespace"}, {"destroy", "delete"},
-      {"remove", "delete"},   {"del", "delete"},    {"add", "create"},        {"new", "create"},
-      {"launch", "create"},   {"get", "show"},      {"info", "show"},         {"inspect", "show"},
-      {"restart", "reboot"},  {"shutdown", "stop"}, {"logs", "consoledata"},  {"cp", "upload"},
-      {"scale", "set"},       {"update", "set"}};
+      {"exec", "execute"},      {"pull", "add"},        {"shell", "ssh"},
+      {"vm", "instance"},       {"server", "instance"}, {"net", "network"},
+      {"project", "namespace"}, {"destroy", "delete"},  {"remove", "delete"},
+      {"del", "delete"},        {"add", "create"},      {"new", "create"},
+      {"launch", "create"},     {"get", "show"},        {"info", "show"},
+      {"inspect", "show"},      {"restart", "reboot"},  {"shutdown", "stop"},
+      {"logs", "consoledata"},  {"cp", "upload"},       {"scale", "set"},
+      {"update", "set"},        {"--ram", "--memory"},  {"passwd", "password"}};
   for (const auto& [other, ours] : kElsewhere) {
     if (word == other && IsOneOf(candidates, ours)) return ours;
   }
-  return NearestWord(candidates, word, std::min(kMostMistakes + 1, word.size()));
+  return NearestWord(candidates, word);
 }
 
 Words VerbsOf(const Noun& noun) {
@@ -186,7 +187,7 @@ std::string DidYouMean(const Words& words, const std::string& unknown) {
     meant = NearestOf(FlagsOf(VerbIn(words)), unknown);
   } else if (noun == nullptr && FindCommand(first) == nullptr) {
     meant = InOtherOrder(first, second);
-    Words nouns = {"login", "use", "help", "version", "completion"};
+    Words nouns = {"login", "logout", "use", "help", "version", "completion"};
     for (const Noun& each : Nouns()) nouns.emplace_back(each.name);
     for (const Verb& each : Commands()) nouns.emplace_back(each.name);
     if (meant.empty()) meant = NearestOf(nouns, first);

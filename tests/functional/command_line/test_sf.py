@@ -158,13 +158,37 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.assertEqual(2048, self.client.show(uuid)["memory"])
         status, table = self.typed("instance", "ls")
         self.assertEqual(0, status)
-        self.assertRegex(table, r"\ANAME +NAMESPACE .*\r\nseen ")
+        self.assertRegex(table, r"\ANAME +STATE .*\r\nseen ")
         self.assertNotIn(uuid, table)
         self.assertIn(uuid, self.typed("instance", "ls", "--uuid")[1])
         self.assertRegex(self.typed("instance", "events", "seen", "-l", "1", TZ="CET-1")[1], r":\d\d CET ")
         self.assertTrue(self.typed("--json", "instance", "show", "seen")[1].startswith('{\r\n  "'))
         self.client.wait(uuid, "created")
         self.sf("instance", "rm", "seen")
+
+    def test_a_terminal_has_the_words_of_the_page_and_create_ends_with_the_login(self):
+        client = self.new_namespace()
+        self.sf("namespace", "limit", client.namespace, "--memory", "2G", client=self.admin)
+
+        def shown(*words):
+            status, text = self.typed(*words, client=client)
+            self.assertEqual(0, status, text)
+            return text.replace("\r", "")
+
+        made = shown("instance", "create", "box", self.empty, "--memory", "128", "--password", "-I", SSH_KEY)
+        self.assertRegex(made, r"State: +Running\n(.*\n)+Disk: +\d+ GB\n(.*\n)+.*only now: \S{19}\nTo log in: sf ssh box\n\Z")
+        self.assertRegex(shown("instance", "show", "box"), r"its image \+ 8 GB")
+        self.assertNotIn("password", client.show("box"))
+        self.sf("instance", "poweroff", "box", client=client)
+        self.assertRegex(shown("instance", "list"), r"box +Off .* 128 MiB")
+        self.assertRegex(shown("network", "show", "default"), r"May reach outside: +everything")
+        self.assertRegex(shown("network", "reach", "default", "none"), r"May reach outside: +nothing")
+        self.assertRegex(shown("namespace", "show", client.namespace), r"Memory +128 MiB +2 GiB")
+        self.sf("group", "create", "herd", self.empty, "--keep", "0", "-I", SSH_KEY, client=client)
+        self.sf("group", "publish", "herd", "80", client=client)
+        self.assertRegex(shown("group", "show", "herd"), r"Published ports: +\S+.80 to 80\n")
+        status, asked = self.typed("namespace", "delete-key", client.namespace, "k", keys="n\n", client=client)
+        self.assertEqual((REFUSED, True), (status, "last key" in asked))
 
     def test_a_login_asks_for_the_key_and_keeps_it(self):
         nothing = {"SHAKENFIST_API_URL": "", "SHAKENFIST_NAMESPACE": "", "SHAKENFIST_KEY": ""}
@@ -203,6 +227,8 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                              (("instance", "create"), "usage: sf instance create name [image | cpus memory]")):
             self.assertIn(meant, self.fails(USAGE, *words))
         self.assertIn("Example:", self.sf("help", "instance", "create"))
+        self.assertNotIn("did you mean", self.fails(USAGE, "instance", "list", "--env"))
+        self.assertRegex(self.sf("help", "run"), r"(?s)--in .*--memory .*More options:.*--boot-timeout .*--videospec ")
 
     def test_a_guest_is_asked_to_shut_down_or_is_switched_off(self):
         uuid = self.client.create("deaf", self.empty)["uuid"]

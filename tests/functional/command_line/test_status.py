@@ -23,6 +23,10 @@ class Status(SfTest):
         self.as_admin("namespace", "limit", ann.namespace, "--cpus", "16")
         wait_for(lambda: self.run_sf("status", client=ann).returncode == 0, 30, "the node serves the networks")
         self.assertRegex(self.sf("status", client=ann), r"Quota: +cpus 0 of 16\n\nAll is well")
+        self.as_admin("namespace", "limit", ann.namespace, "--instances", "1")
+        ann.wait(ann.create("only")["uuid"], "created")
+        self.assertRegex(self.sf("status", client=ann), r"Quota: +instances 1 of 1\n\nAll is well")
+        self.as_admin("namespace", "limit", ann.namespace, "--instances", "none")
         ann.wait(ann.create("broken", self.empty + "-missing")["uuid"], "error")
         done = self.run_sf("status", client=ann)
         self.assertEqual(REFUSED, done.returncode)
@@ -48,6 +52,9 @@ class Status(SfTest):
                          (by["instance deleted"], by["limits set"], by["key second set"]["key"]))
         self.assertEqual({uuid}, {event["object"] for event in self.events("box", "--since", "1h", client=ann)})
         self.assertEqual([], self.events("--since", "2999-01-01", client=ann) + self.events(uuid) + self.events("box"))
+
+        self.assertEqual(self.events(client=ann), self.events("--since", "2020-01-01T06:47:00Z", client=ann))
+        self.assertIn("the types are audit, mutate", self.run_sf("events", "-t", "nosuch", client=ann).stderr)
 
         self.as_admin("namespace", "delete", ann.namespace)
         self.assertIn(f"{ann.namespace}/second from {address}", self.as_admin("--namespace", ann.namespace, "events"))
@@ -105,6 +112,28 @@ class Status(SfTest):
         at_home("use", "system")
         settings = json.loads(pathlib.Path(home, ".shakenfist").read_text())
         self.assertEqual((self.node.url, "system"), (settings["apiurl"], settings["namespace"]))
+        at_home("logout")
+        self.assertEqual(f"  invited@{self.node.address}\n", at_home("use"))
+        self.assertNotIn(SYSTEM_KEY, pathlib.Path(home, ".shakenfist").read_text())
+        self.assertRegex(self.typed("namespace", "invite", "invited", client=self.admin)[1],
+                         rf"(?s){self.node.url}/ui#/login/invited/(\w+).*sf login .* --key \1")
+
+    def test_logins_at_once_all_stay_in_a_linked_file(self):
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (home / "dotfiles").mkdir()
+        (home / ".shakenfist").symlink_to("dotfiles/sf.json")
+        names = sorted(self.new_namespace().namespace for _ in range(5))
+
+        def log_in(url, name):
+            return subprocess.Popen([SF, "login", url, "--namespace", name, "--key", "secret"], env={"HOME": home},
+                                    stdout=subprocess.DEVNULL)
+
+        # The first login has another name for the same node.
+        self.assertEqual(0, log_in(f"{self.node.url.replace(':13000', ':013000')},{self.node.url}", names[0]).wait())
+        self.assertEqual([0] * 5, [login.wait() for login in [log_in(self.node.url, name) for name in names]])
+        self.assertTrue((home / ".shakenfist").is_symlink())
+        self.assertEqual([f"{name}@{self.node.address}" for name in names],
+                         sorted(json.loads((home / "dotfiles/sf.json").read_text())["logins"]))
 
 
 @slow

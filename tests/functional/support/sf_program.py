@@ -39,18 +39,18 @@ class SfTest(NodeTest):
         self.assertRegex(done.stderr, r"\Asf: .*\n\Z")
         return done.stderr
 
-    def typed(self, *words, keys="", **environment):
+    def typed(self, *words, keys="", client=None, **environment):
         """Runs sf on a terminal, and types `keys` at its prompt. Returns the exit status and
         the text on the terminal."""
         leader, follower = pty.openpty()
-        with subprocess.Popen([str(SF), *words], env=self.environment(**environment), stdin=follower,
+        with subprocess.Popen([str(SF), *words], env=self.environment(client, **environment), stdin=follower,
                               stdout=follower, stderr=follower, start_new_session=True) as process:
             os.close(follower)
             shown = b""
             try:
                 while piece := os.read(leader, 4096):
                     shown += piece
-                    if keys and shown.endswith(b": "):
+                    if keys and shown.endswith((b": ", b"] ")):
                         os.write(leader, keys.encode())
                         keys = ""
             except OSError:

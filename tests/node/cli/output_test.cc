@@ -120,5 +120,25 @@ TEST_CASE("Progress: shows the bytes of the images for which an instance waits")
   CHECK(DescribeImages(instance, json::array({artifact("http://h/a", "created", 30, 30)})).empty());
 }
 
+TEST_CASE("Output: no character of a user's text steers the terminal") {
+  const json object = json::parse(R"({"name": "a\u009b2J\u202eb\u2066é"})");
+  Style terminal = Style::kPretty;
+  terminal.columns = 80;
+  CHECK(Render(Record({{"Name", "/name"}}), terminal, object.dump()) == "Name:  a 2J b é\n");
+  terminal.kind = Style::kJson;
+  const std::string shown = Render(Json(), terminal, object.dump());
+  CHECK(shown.find(R"(a\u009b2J\u202eb\u2066é)") != std::string::npos);
+  CHECK(json::parse(shown) == object);
+}
+
+TEST_CASE("Output: the columns of a growing table keep their places") {
+  GrowingTable table({{"NAME", "/name"}, {"CPUS", "/cpus"}}, {6});
+  CHECK(table.Render(Style::kPretty, json::array()) == "NAME    CPUS\n");
+  CHECK(table.Render(Style::kPretty, {{{"name", "a"}, {"cpus", 1}}}) == "a       1\n");
+  CHECK(table.Render(Style::kPretty, {{{"name", "longer-one"}, {"cpus", 2}}}) == "longer-one  2\n");
+  CHECK(table.Render(Style::kPretty, {{{"name", "b"}, {"cpus", 3}}}) == "b           3\n");
+  CHECK(table.Render(Style::kPretty, json::array()).empty());
+}
+
 }  // namespace
 }  // namespace sf::cli

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/login_file.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <system_error>
+#include <vector>
+
+#include "node/base/file.h"
+#include "node/base/json_text.h"
+#include "node/base/text_encoding.h"
+
+namespace sf::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+constexpr const char* kLoginFields[] = {"apiurl", "namespace", "key", "cacert", "nodes"};
+
+/// People link the file to a folder with their other settings. Its target need not exist yet.
+fs::path FollowLinks(fs::path path) {
+  constexpr int kMostLinks = 40;
+  std::error_code error;
+  for (int links = 0; links < kMostLinks && fs::is_symlink(path, error); ++links)
+    path = path.parent_path() / fs::read_symlink(path, error);
+  return path;
+}
+
+/// The object in the file; an empty one if there is no file.
+Result<json> ReadObject(const fs::path& path) {
+  auto text = ReadWhole(path);
+  if (!text && text.error().code == Code::kNotFound) return json::object();
+  if (!text) return tl::unexpected(text.error());
+  json object = json::parse(ToUtf8(*std::move(text)), nullptr, false);
+  if (object.is_object()) return object;
+  return Fail(Code::kInvalid, "{} is not a JSON object: move it away, and log in again",
+              path.string());
+}
+
+/// Private addresses repeat between sites, so only the same key proves that it is one cluster.
+bool IsSameLogin(const json& one, const json& other) {
+  const auto urls_of = [](const json& login) {
+    return SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+  };
+  const std::vector<std::string> urls = urls_of(one);
+  return TextAt(one, "namespace") == TextAt(other, "namespace") &&
+         TextAt(one, "key") == TextAt(other, "key") &&
+         std::ranges::find_first_of(urls, urls_of(other)) != urls.end();
+}
+
+}  // namespace
+
+Result<LoginFile> LoginFile::Open(const Environment& environment) {
+  const auto home = environment.find("HOME");
+  if (home == environment.end() || home->second.empty())
+    return Fail(Code::kInvalid, "HOME is not set: sf does not know where ~/.shakenfist is");
+  LoginFile file;
+  file.path_ = fs::path(home->second) / ".shakenfist";
+  file.target_ = FollowLinks(file.path_);
+  // The folder is locked, because each change replaces the file. Some network file systems cannot
+  // lock, and a login must work there, too.
+  file.lock_ = FileDescriptor(::open(file.target_.parent_path().c_str(), O_RDONLY | O_CLOEXEC));
+  ::flock(file.lock_.get(), LOCK_EX);
+
+  file.others_ = TRY(ReadObject(file.path_));
+  if (file.others_["logins"].is_object()) file.logins_ = file.others_["logins"];
+  file.others_.erase("logins");
+  for (const char* const field : kLoginFields) {
+    if (file.others_.contains(field)) file.present_[field] = file.others_[field];
+    file.others_.erase(field);
+  }
+  if (file.present_.contains("apiurl") && file.present_.contains("key"))
+    file.logins_[NameOf(file.present_)] = file.present_;
+  return file;
+}
+
+std::string LoginFile::NameOf(const json& login) {
+  const std::string url = TextAt(login, "apiurl");
+  return TextAt(login, "namespace") + "@" + url.substr(url.rfind('/') + 1);
+}
+
+std::string LoginFile::List() const {
+  std::string list;
+  for (const auto& login : logins_.items())
+    list += fmt::format("{} {}\n", login.key() == NameOf(present_) ? '*' : ' ', login.key());
+  return list;
+}
+
+Result<json> LoginFile::Find(const std::string& name) const {
+  if (name.empty() && present_.contains("key")) return present_;
+  if (name.empty()) return Fail(Code::kInvalid, "{} has no present login", path_.string());
+  std::vector<json> found;
+  for (const auto& [each, login] : logins_.items()) {
+    if (each == name || each.starts_with(name + "@") || each.find("@" + name) != std::string::npos)
+      found.push_back(login);
+  }
+  if (found.size() == 1 && found[0].is_object()) return found[0];
+  return Fail(Code::kInvalid, "{} logins fit {}; sf use lists them", found.size(), name);
+}
+
+Result<void> LoginFile::Use(const json& login) {
+  for (auto other = logins_.begin(); other != logins_.end();)
+    other = IsSameLogin(login, *other) ? logins_.erase(other) : std::next(other);
+  logins_[NameOf(login)] = login;
+  present_ = login;
+  return Save();
+}
+
+Result<void> LoginFile::Forget(const json& login) {
+  logins_.erase(NameOf(login));
+  if (NameOf(login) == NameOf(present_)) present_ = json::object();
+  return Save();
+}
+
+Result<void> LoginFile::Save() const {
+  json file = others_;
+  file.update(present_);
+  if (logins_.size() > logins_.count(NameOf(present_))) file["logins"] = logins_;
+  return WriteWhole(target_, file.dump(2) + "\n", Readable::kByOwner, Durability::kOrdinary);
+}
+
+}  // namespace sf::cli

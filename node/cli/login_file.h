@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+
+#include "node/base/file_descriptor.h"
+#include "node/base/result.h"
+#include "node/cli/settings.h"
+
+namespace sf::cli {
+
+/// ~/.shakenfist. The present login has its fields at the top, where other clients read them. If
+/// there are others, all are in the field `logins`, by name.
+///
+/// While this object exists, no other sf changes the file.
+class LoginFile {
+ public:
+  /// A missing file has no logins.
+  static Result<LoginFile> Open(const Environment& environment);
+
+  /// "ann@192.0.2.11:13000"
+  static std::string NameOf(const nlohmann::json& login);
+
+  const std::filesystem::path& path() const { return path_; }
+  /// Returns a line for each login. The present one has a star.
+  std::string List() const;
+  /// The only login with this name, namespace or host. Without a name, it is the present one.
+  Result<nlohmann::json> Find(const std::string& name) const;
+
+  /// Makes `login` the present one. It replaces one with the same key for the same cluster.
+  Result<void> Use(const nlohmann::json& login);
+  Result<void> Forget(const nlohmann::json& login);
+
+ private:
+  LoginFile() = default;
+  Result<void> Save() const;
+
+  std::filesystem::path path_;
+  std::filesystem::path target_;  ///< If `path_` is a link, this is the file that it leads to.
+  FileDescriptor lock_;
+  nlohmann::json others_ = nlohmann::json::object();  ///< The fields that are no login's stay.
+  nlohmann::json present_ = nlohmann::json::object();
+  nlohmann::json logins_ = nlohmann::json::object();
+};
+
+}  // namespace sf::cli
