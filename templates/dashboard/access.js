@@ -1,21 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-// How to log in to an instance.
+// How far the boot of an instance is, and how to log in to it.
 
-import { copyable, h } from "./dom.js";
+import { progressOf } from "./artifacts.js";
+import { action } from "./controls.js";
+import { copyable, facts, h } from "./dom.js";
+import { askNewPassword, takesPassword } from "./password.js";
+import { session } from "./session.js";
 
-export function accessTo(instance) {
-  const floating = instance.interfaces.find((nic) => nic.floating);
-  const address = floating?.floating ?? instance.interfaces.find((nic) => nic.ipv4)?.ipv4;
-  return h("section", null, h("h2", null, "Log in"), words());
+const STEPS = ["Getting the image", "Starting the machine", "Booting", "Ready"];
 
-  function words() {
-    if (!address) return h("p", null, "It has no address. Only its console reaches it.");
-    const account = instance.login?.user ?? "USER";
-    return [
-      instance.login?.boot === "configuring" && h("p", { class: "none" }, "It is still booting."),
-      h("p", null, copyable(`sf ssh ${instance.name}`)),
-      h("p", null, copyable(`ssh ${account}@${address}`), !floating && h("span", { class: "none" }, " within its network")),
-      !instance.ssh_key && h("p", { class: "none" }, "It has no SSH key, so a password of its image is needed."),
-    ];
-  }
+/** `fetched` are the artifacts that the instance waits for. Nothing is shown once the boot is complete. */
+export function bootOf(instance, fetched) {
+  const boot = instance.login?.boot ?? "unknown";
+  const isStarting = instance.status === "starting";
+  if (instance.status === "running" && boot === "stopping") return h("p", { class: "card", key: "stop" }, "The guest is shutting down.");
+  if (!isStarting && (instance.status !== "running" || boot === "complete" || !instance.has_agent)) return null;
+  const present = isStarting ? Number(fetched.length === 0) : 2;
+  return h("section", { class: "card", key: "boot", "aria-label": "Progress of the boot" },
+    h("ol", { class: "steps" }, STEPS.map((step, index) =>
+      h("li", { class: index < present && "done", "aria-current": index === present && "step" }, step))),
+    fetched.map(progressOf),
+    !isStarting && h("p", { class: "none" }, boot === "configuring" ? "cloud-init is setting up the user and the network."
+      : "The guest has not reported yet. An image without cloud-init never does, but its console shows what happens."));
+}
+
+/** Only cloud-init takes the password, and it would have started the agent. */
+const hasIgnoredPassword = ({ has_agent: hasAgent, login, agent_state: agent }) =>
+  hasAgent && login?.boot === "complete" && !login.from_agent && !agent.startsWith("ready");
+
+export function accessTo(instance, tools) {
+  if (!["starting", "running", "paused", "off"].includes(instance.status)) return null;
+  const floating = instance.interfaces.find((nic) => nic.floating)?.floating;
+  const hasSsh = instance.ssh_key && instance.interfaces.some((nic) => nic.ipv4);
+  const user = instance.login?.user;
+  const password = !hasIgnoredPassword(instance) && session.passwords.get(instance.uuid);
+  return h("section", { class: "card", key: "access" }, h("h2", null, "Log in"),
+    takesPassword(instance) && action("New password", () => askNewPassword(instance, tools), { class: "quiet" }),
+    facts([
+      ["User", user ? copyable(user, "the user") : h("span", { class: "none" }, "not reported yet")],
+      ["Password", password ? copyable(password, "the password") : null],
+      ["With sf", hasSsh ? copyable(`sf ssh ${instance.name}`) : null],
+      ["With ssh", hasSsh && floating && user ? copyable(`ssh ${user}@${floating}`) : null],
+    ]),
+    h("p", { class: "none" }, adviceFor(instance, password)));
+}
+
+function adviceFor(instance, password) {
+  if (password) return "Note the password now. It is for the console, and this page forgets it at a reload.";
+  if (instance.has_password && hasIgnoredPassword(instance)) return "Its image has no cloud-init, so only the image's own password works.";
+  if (instance.has_password) return "Its password was shown once. If it is lost, set a new one while the instance runs.";
+  return "The cluster has made no password for its console.";
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The one way to the API: calls with the token, and what is on screen asked for again and again.
 
+import { session } from "./session.js";
+
 // The API is where this file's folder lies, whatever a proxy has put before both.
 const BASE = new URL("..", import.meta.url).href.replace(/\/$/, "");
 const PERIOD = 1500; // milliseconds between an answer and the next question
@@ -18,35 +20,21 @@ export class ApiError extends Error {
   }
 }
 
-// The token is kept for this tab, so that a reload stays logged in; it ends within a quarter of an
-// hour, and with the tab. The key itself is never stored: this page knows it as long as it is open,
-// to have a new token when the old one ends, and asks for it again after a reload.
-const TOKEN = "shakenfist.token";
-const NAMESPACE = "shakenfist.namespace";
-let key = null;
 let lostSession = () => {};
 let noted = () => {};
 
-export const session = {
-  get namespace() { return sessionStorage.getItem(NAMESPACE) ?? ""; },
-  get open() { return sessionStorage.getItem(TOKEN) !== null; },
-  get isAdmin() { return this.namespace === "system"; },
-  close() {
-    key = null;
-    sessionStorage.removeItem(TOKEN);
-  },
-  /** Called when a log-in is needed. */
+/** What the page tells its frame. */
+export const reports = {
+  /** Called when a login is needed. */
   set onLost(handler) { lostSession = handler; },
   /** Called with who notes something and what, how things stand; "" when all is well. */
   set onNote(handler) { noted = handler; },
 };
 
-export async function logIn(namespace, secret) {
-  const answer = await send("POST", "/auth", { namespace, key: secret }, null);
-  const { access_token: token } = await answer.json();
-  key = secret;
-  sessionStorage.setItem(TOKEN, token);
-  sessionStorage.setItem(NAMESPACE, namespace);
+export async function logIn(namespace, key) {
+  const answer = await send("POST", "/auth", { namespace, key, session: true }, null);
+  session.begin(namespace, await answer.json());
+  lists.clear();
 }
 
 /** The answer to a call: JSON, or as `as` says "text" or "blob". `body`: what becomes JSON, or a Blob. */
@@ -68,6 +56,9 @@ export async function call(method, path, body, as = "json") {
   }
 }
 
+/** The address of this page at `node`, or else here. */
+export const pageUrl = (node) => `${node ?? BASE}/ui`;
+
 export const get = (path, as) => call("GET", path, undefined, as);
 
 /** A connection to an instance. `at` is the path in its ticket. */
@@ -86,32 +77,17 @@ function asOf(warning) {
 }
 
 async function authorized(method, path, body) {
-  const token = sessionStorage.getItem(TOKEN);
+  const { token } = session;
   try {
     return await send(method, path, body, token);
   } catch (error) {
-    if (error.status !== 401) throw error;
-  }
-  if (sessionStorage.getItem(TOKEN) === token && !(await renewed())) {
-    session.close();
-    lostSession();
-    throw new ApiError(401, "Log in again");
-  }
-  return send(method, path, body, sessionStorage.getItem(TOKEN));
-}
-
-let renewal = null;
-
-/** Whether there is a new token; asked for once, however many calls find that the old one has ended. */
-function renewed() {
-  if (key === null) return false;
-  renewal ??= logIn(session.namespace, key).then(() => true, (error) => {
-    if (error.status === 401) return false;
+    // The answer to a call of an earlier login does not end the present one.
+    if (error.status === 401 && session.token === token) {
+      session.close();
+      lostSession();
+    }
     throw error;
-  }).finally(() => {
-    renewal = null;
-  });
-  return renewal;
+  }
 }
 
 async function send(method, path, body, token) {

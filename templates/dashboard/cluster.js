@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first view: problems and the latest events. For administrators also the nodes.
+// The status: problems and the latest events. For administrators also the nodes.
 
-import { call, get, path, session } from "./api.js";
+import { call, get, path } from "./api.js";
+import { action } from "./controls.js";
 import { confirm } from "./dialog.js";
-import { badge, button, facts, h, link, morph, plural, share } from "./dom.js";
+import { badge, facts, h, link, morph, plural, share } from "./dom.js";
 import { eventList } from "./events.js";
+import { limitsOf } from "./limits.js";
+import { session } from "./session.js";
 import { lines, watchUsage } from "./usage.js";
 
 const STATUS_PERIOD = 5000; // Each call asks all nodes.
@@ -12,7 +15,7 @@ const STATUS_PERIOD = 5000; // Each call asks all nodes.
 export function showCluster(place, tools) {
   const { live } = tools;
   const [problems, nodes, events] = [h("section", { class: "status", "aria-label": "Status" }), h("div"), h("div")];
-  morph(place, problems, nodes, h("section", null, h("h2", null, "Latest events"), events));
+  morph(place, problems, nodes, h("section", { class: "card" }, h("h2", null, "Latest events"), events));
   const showFigures = session.isAdmin && showNodes(nodes, tools);
   live.watch(() => get("/status"), (status) => {
     morph(problems, verdict(status));
@@ -24,13 +27,12 @@ export function showCluster(place, tools) {
 /** Shows text in backquotes as code. */
 const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? h("code", null, part) : part));
 
-function verdict({ problems, instances, limits = {}, used }) {
+function verdict({ problems, instances, limits, used }) {
   return [
     problems.length === 0 && h("p", { class: "well" }, `All is well. ${plural(instances, "instance")}.`),
     problems.map(({ name, causes, remedy }) => h("div", { key: name, class: "problem" },
       causes.map((cause) => h("strong", { class: "line" }, cause)), withCode(remedy))),
-    Object.keys(limits).length > 0 && h("div", { class: "summary" }, h("div", { class: "shares" }, Object.entries(limits).map(
-      ([what, most]) => share(`Quota of ${what}`, used[what], most, { memory: " MB", disk: " GB" }[what])))),
+    limitsOf({ limits, used }) && h("section", { class: "card", key: "quota" }, h("h2", null, "Quota"), limitsOf({ limits, used })),
   ];
 }
 
@@ -65,31 +67,32 @@ function summary(nodes) {
   const counts = new Map();
   for (const node of nodes) counts.set(stateOf(node), (counts.get(stateOf(node)) ?? 0) + 1);
   const witness = nodes.find((node) => node.gossip?.self)?.name;
-  return h("section", { class: "summary", "aria-label": "Summary" },
+  return h("section", { class: "card summary", "aria-label": "Summary" },
     facts([
-      ["Nodes", [...counts].map(([state, count]) => `${count} ${state}`).join(", ")],
-      ["Seen by", witness],
+      ["Nodes", [...counts].map(([state, count]) => `${count} ${state === "alive" ? "up" : state}`).join(", ")],
+      ["This page comes from", witness],
       ["Networks served by", nodes.find((node) => node.is_network_node)?.name ?? "none"],
     ]),
     h("div", { class: "shares" },
-      share("Virtual CPUs given out", sum("used", "cpus"), sum("limit", "cpus")),
-      share("Memory given out", gib(sum("used", "memory_mb")), gib(sum("limit", "memory_mb")), " GiB"),
-      share("Disk given out", sum("used", "disk_gb"), sum("limit", "disk_gb"), " GB")));
+      share("CPUs reserved", sum("used", "cpus"), sum("limit", "cpus")),
+      share("Memory reserved", sum("used", "memory_mb"), sum("limit", "memory_mb"), gib),
+      share("Disk reserved", sum("used", "disk_gb"), sum("limit", "disk_gb"), gb)));
 }
 
-const gib = (mib) => Math.round(mib / 102.4) / 10;
+const gib = (mib) => `${Math.round(mib / 102.4) / 10} GiB`;
+const gb = (count) => `${count} GB`;
 
 function card(node, usage, { live, say, act }) {
   const { gossip, used, limit, figures } = node;
   return h("article", { key: node.name, class: "card" },
     h("h2", null, node.name, " ", badge(stateOf(node)),
-      node.is_network_node && h("span", { class: "badge role" }, "network services"),
+      node.is_network_node && h("span", { class: "badge role" }, "Serves the networks"),
       node.virt_type === "qemu" && [" ", badge("emulated")],
       node.drained && [" ", badge("drained")]),
     h("div", { class: "shares" },
-      figures?.host_cpus && share("Load", Math.round(figures.host_load * 10) / 10, figures.host_cpus, " cores"),
-      share("Memory given out", gib(used.memory_mb), gib(limit.memory_mb), " GiB"),
-      share("Disk given out", used.disk_gb, limit.disk_gb, " GB")),
+      figures?.host_cpus && share("Load of its cores", Math.round(figures.host_load * 10) / 10, figures.host_cpus),
+      share("Memory reserved", used.memory_mb, limit.memory_mb, gib),
+      share("Disk reserved", used.disk_gb, limit.disk_gb, gb)),
     usage?.at.length > 0 && lines(usage),
     facts([
       ["Address", node.ip],
@@ -100,8 +103,8 @@ function card(node, usage, { live, say, act }) {
     gossip?.evidence.length > 0 && h("ul", { class: "evidence" }, gossip.evidence.map((seen) =>
       h("li", null, `${seen.witness} found it ${seen.found}: ${seen.paths}`))),
     h("p", { class: "actions" }, link("Events", "events", "nodes", node.name),
-      button(node.drained ? "Undrain" : "Drain", drain, { key: "drain", class: "quiet" }),
-      ["missing", "stopped"].includes(node.state) && button("Delete", () => remove(node.name), { class: "danger" })));
+      action(node.drained ? "Undrain" : "Drain", drain, { key: "drain", class: "quiet" }),
+      ["missing", "stopped"].includes(node.state) && action("Delete", () => remove(node.name), { class: "quiet danger" })));
 
   function drain() {
     return act(() => call("POST", path("nodes", node.name, node.drained ? "undrain" : "drain")),

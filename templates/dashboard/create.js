@@ -1,110 +1,141 @@
 // SPDX-License-Identifier: Apache-2.0
-// The form that makes an instance. It offers what is there: images, networks, and the SSH keys of other instances.
+// The form that makes an instance or a group. It needs only a name, and offers the images and networks that are there.
 
-import { call, get, path, session } from "./api.js";
+import { call, get, path } from "./api.js";
 import { ask } from "./dialog.js";
-import { button, field, h, tick } from "./dom.js";
+import { button, field, h, morph, tick } from "./dom.js";
+import { leftOf, leftInWords } from "./limits.js";
 import { FLOATING } from "./networks.js";
+import { session } from "./session.js";
 
-/** Asks for an instance and goes to its view. */
-export function createInstance(say) {
-  return create(say, "Create an instance", [], "instances", (form) => call("POST", "/instances", bodyOf(form)));
+const USUAL_IMAGE = "debian:13";
+const USUAL_MEMORY = 1024;
+const LEAST_MEMORY = 128;
+const OTHER_IMAGE = "?"; // It is no name of an image.
+
+/** Asks for an instance and goes to its view. `image` is chosen at first. */
+export function createInstance(tools, image) {
+  const keyHint = "Without a key, you get a password for the console";
+  return create(tools, { title: "Create an instance", kind: "instances", image, keyHint }, async (body) => {
+    const made = await call("POST", "/instances", { ...body, password: !body.ssh_key });
+    if (made.password) session.passwords.set(made.uuid, made.password);
+    return made;
+  });
 }
 
 /** The same for a group. */
-export function createGroup(say) {
-  const keep = field("Instances", "keep", { type: "number", required: true, min: 0, max: 500, value: 3 },
-    "So many are kept. They are spread over the nodes, and called after the group: web-1, web-2, …");
-  return create(say, "Create a group", [keep], "groups", (form) => {
-    const { name, namespace, ...instance } = bodyOf(form);
-    return call("POST", "/groups", { name, namespace, keep: Number(form.elements.keep.value), instance });
-  });
+export function createGroup(tools) {
+  const more = field("Instances", "keep", { type: "number", required: true, min: 0, max: 500, value: 3 },
+    "They are spread over the nodes, and named after the group: web-1, web-2, …");
+  return create(tools, { title: "Create a group", kind: "groups", more, keyHint: "Its private key logs in to all members" },
+    ({ name, namespace, ...instance }, { keep }) => call("POST", "/groups", { name, namespace, keep: Number(keep.value), instance }));
 }
 
-async function create(say, title, more, kind, send) {
-  const [networks, instances, known] = await Promise.all(["/networks", "/instances", "/images?all=true"].map(
-    (list) => get(list).catch((error) => {
-      say(error.message);
-      return [];
-    })));
-  const usable = networks.filter((one) => one.state === "created" && one.uuid !== FLOATING);
-  const spaces = session.isAdmin ? await get("/auth/namespaces").catch(() => []) : [];
-  const keys = [...new Set(instances.filter((one) => one.namespace === session.namespace)
-    .map((one) => one.ssh_key?.trim()).filter(Boolean))];
-  // The first one is the default, so stored images come before short names.
-  const isShort = (image) => Number(image.kind === "short_name");
-  const images = known.sort((one, other) => isShort(one) - isShort(other)).map(({ name, origin }) => [name, origin]);
+async function create({ say }, form, send) {
+  const lists = ["/networks", "/instances", "/images?all=true", "/auth/namespaces"];
+  const [networks, instances, images, spaces] = await Promise.all(lists.map((list) => get(list).catch((error) => {
+    say(error.message, true);
+    return [];
+  })));
+  const found = { networks, instances, images, spaces: session.isAdmin ? spaces : [], space: await spaceOf(session.namespace) };
   let made = null;
-  const done = await ask(title, [...more, ...fieldsFor(usable, images, keys, spaces)], "Create", async (form) => {
-    made = await send(form);
+  const done = await ask(form.title, fieldsFor(form, found), "Create", async ({ elements }) => {
+    const body = bodyOf(elements);
+    const isTwin = (one) => one.name === body.name && one.namespace === (body.namespace ?? session.namespace);
+    if (form.kind === "instances" && instances.some(isTwin)) throw new Error(`There is an instance called ${body.name} already.`);
+    made = await send(body, elements);
   });
-  if (!done) return;
-  say(`${made.name} is being created`);
-  location.hash = `#${path(kind, made.uuid)}`;
+  if (done) location.hash = `#${path(form.kind, made.uuid)}`;
 }
+
+const spaceOf = (name) => get(path("auth", "namespaces", name)).catch(() => ({ limits: {} }));
 
 /** The networks of a namespace. The first one is chosen. If there is none, the node makes the network "default". */
 function networkOptions(networks, namespace) {
-  const own = networks.filter((one) => one.namespace === namespace);
+  const own = networks.filter((one) => one.namespace === namespace && one.state === "created" && one.uuid !== FLOATING)
+    .sort((one, other) => (other.name === "default") - (one.name === "default"));
   return [...own.map((one) => h("option", { value: one.uuid }, `${one.name} (${one.netblock})`)),
-    ...own.length ? [] : [h("option", { value: "default" }, "default (will be made)")],
-    h("option", { value: "" }, "none: only its console reaches it")];
+    ...own.length ? [] : [h("option", { value: "default" }, "default (a new one)")],
+    h("option", { value: "" }, "none")];
 }
 
-function fieldsFor(networks, images, keys, spaces) {
-  const disks = h("div", null, diskFields(0, "", images[0]?.[0]));
-  const onchange = ({ target }) => target.form.elements.network.replaceChildren(...networkOptions(networks, target.value));
-  let count = 1;
+/** An image that the teacher has shared by name is the likeliest, and then the usual one. */
+function imageField(images, wanted) {
+  const isNamed = (one) => ["label", "upload"].includes(one.kind);
+  const chosen = wanted ?? (images.find((one) => one.shared && isNamed(one)) ?? images.find((one) => one.name === USUAL_IMAGE) ?? images[0])?.name;
+  const kindOf = (one) => (one.kind === "short_name" ? "From their vendors" : one.namespace === session.namespace ? "Yours" : "Shared with you");
+  const groups = ["Shared with you", "Yours", "From their vendors"].map((label) => [label, images.filter((one) => kindOf(one) === label)]);
+  const options = groups.filter(([, members]) => members.length > 0).map(([label, members]) =>
+    h("optgroup", { label }, members.map(({ name }) => h("option", { value: name, selected: name === chosen }, name))));
+  const url = field("URL of the image", "url", { autocomplete: "off", placeholder: "https://…" }, "Without a URL, the disk is blank, and needs a size");
+  url.hidden = images.length > 0;
+  const onchange = ({ target }) => { url.hidden = target.value !== OTHER_IMAGE; };
+  return [field("Image", "image", { tag: "select", onchange, options: [options, h("option", { value: OTHER_IMAGE }, "Another one …")] }), url];
+}
+
+function fieldsFor({ more, image, keyHint }, { networks, instances, images, spaces, space }) {
+  const quota = h("p", { class: "hint quota" }, leftInWords(space));
+  const onchange = async ({ target }) => {
+    target.form.elements.network.replaceChildren(...networkOptions(networks, target.value));
+    morph(quota, leftInWords(await spaceOf(target.value)));
+  };
+  const left = leftOf(space).memory ?? Infinity;
+  const keys = new Set(instances.filter((one) => one.namespace === session.namespace).map((one) => one.ssh_key?.trim()).filter(Boolean));
   return [
-    field("Name", "name", { required: true, maxlength: 63, pattern: "[A-Za-z0-9\\-]+", autocomplete: "off", autofocus: true },
-      "Letters, digits and hyphens; the guest's host name, too"),
+    field("Name", "name", { required: true, maxlength: 63, pattern: "[A-Za-z0-9\\-]+", title: "Letters, digits and hyphens",
+      autocomplete: "off", autocapitalize: "none", autofocus: true }, "Letters, digits and hyphens. It is the host name, too"),
     spaces.length > 1 && field("Namespace", "namespace", { tag: "select", onchange,
       options: spaces.map(({ name }) => h("option", { selected: name === session.namespace }, name)) }),
+    more,
+    imageField(images, image),
     h("div", { class: "row" },
       field("CPUs", "cpus", { type: "number", required: true, min: 1, max: 1024, value: 1 }),
-      field("Memory, MiB", "memory", { type: "number", required: true, min: 1, value: 1024 })),
-    h("fieldset", null, h("legend", null, "Disks"), disks,
-      h("datalist", { id: "images" }, images.map(([value, what]) => h("option", { value }, what))),
-      button("Add a disk", () => disks.append(diskFields(count++, "1")), { class: "quiet" })),
-    h("fieldset", null, h("legend", null, "Network"),
-      h("div", { class: "row" },
-        field("Network", "network", { tag: "select", options: networkOptions(networks, session.namespace) }),
-        field("Address", "address", { autocomplete: "off", placeholder: "any" })),
-      tick("With a floating address, reached from outside", "float", false)),
-    field("SSH public key", "ssh_key",
-      { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys", value: keys.length === 1 && keys[0] },
-      "Whoever has its private key may log in"),
-    h("datalist", { id: "keys" }, keys.map((key) => h("option", { value: key }, key.split(/\s+/).slice(2).join(" ")))),
-    field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" },
-      "A script or a cloud-config, as it is"),
-    tick("Without the agent that runs commands in the guest", "no_agent", false),
+      field("Memory in MiB", "memory", { type: "number", required: true, min: 1, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
+    quota,
+    field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys" }, keyHint),
+    h("datalist", { id: "keys" }, [...keys].map((key) => h("option", { value: key }, key.split(/\s+/).slice(2).join(" ")))),
+    rareFields(networks),
   ];
 }
 
-function diskFields(index, size, image) {
+function rareFields(networks) {
+  const disks = h("div");
+  let count = 0;
+  return h("details", { class: "rare" }, h("summary", null, "Disks, network and user data"),
+    field("Disk size in GB", "size", { type: "number", min: 1 }, "If it is empty, the disk is 8 GB larger than its image"),
+    disks, h("p", null, button("Add a disk", () => disks.append(diskFields(++count)), { class: "quiet" })),
+    h("div", { class: "row" },
+      field("Network", "network", { tag: "select", options: networkOptions(networks, session.namespace) }),
+      field("Address", "address", { autocomplete: "off", placeholder: "any" })),
+    tick("Add a floating address, which is reached from outside", "float", false),
+    field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" }, "A script or a cloud-config"),
+    tick("Leave out the agent, which runs commands and sets new passwords", "no_agent", false));
+}
+
+function diskFields(number) {
   const fields = h("div", { class: "row disk" },
-    field("Image", `base-${index}`, { autocomplete: "off", list: "images", value: image, placeholder: "a name, a URL, or none" }),
-    field("Size, GB", `size-${index}`, { type: "number", min: 1, value: size, placeholder: "the image and 8 more" }),
-    index > 0 && button("Remove", () => fields.remove(), { class: "quiet", "aria-label": `Remove disk ${index + 1}` }));
+    field(`Image of disk ${number + 1}`, `base-${number}`, { autocomplete: "off", placeholder: "blank" }),
+    field("Size in GB", `size-${number}`, { type: "number", min: 1, value: 1 }),
+    button("Remove", () => fields.remove(), { class: "quiet", "aria-label": `Remove disk ${number + 1}` }));
   return fields;
 }
 
-function bodyOf(form) {
-  const value = (name) => form.elements[name].value.trim();
-  const disk = [...form.querySelectorAll(".disk")].map((row) => {
-    const [base, size] = row.querySelectorAll("input");
-    return { base: base.value.trim() || null, size: size.value ? Number(size.value) : null, type: "disk", bus: null };
-  });
-  const nic = { network_uuid: value("network"), float: form.elements.float.checked };
-  if (value("address")) nic.address = value("address");
+function bodyOf(elements) {
+  const value = (name) => elements[name].value.trim();
+  const diskOf = (base, size) => ({ base: base || null, size: size ? Number(size) : null, type: "disk", bus: null });
+  const disk = [...elements.name.form.querySelectorAll(".disk")].map((row) => diskOf(...[...row.querySelectorAll("input")].map((one) => one.value.trim())));
+  const base = value("image") === OTHER_IMAGE ? value("url") : value("image");
+  if (!base && !value("size")) throw new Error("Enter the URL of an image, or the size of a blank disk.");
   // The node sizes a first disk that is only an image.
-  const image = disk[0].base && !disk[0].size ? disk.shift().base : null;
+  if (value("size")) disk.unshift(diskOf(base, value("size")));
+  const nic = { network_uuid: value("network"), float: elements.float.checked, address: value("address") || undefined };
+  if (!nic.network_uuid && (nic.float || nic.address)) throw new Error("An address needs a network. Choose one.");
   return {
-    name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), image, disk,
-    namespace: form.elements.namespace?.value,
+    name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), image: value("size") ? null : base, disk,
+    namespace: elements.namespace?.value,
     network: nic.network_uuid ? [nic] : [], ssh_key: value("ssh_key") || null,
-    agent: form.elements.no_agent.checked ? false : null,
-    user_data: value("user_data") ? base64(form.elements.user_data.value) : null,
+    agent: elements.no_agent.checked ? false : null,
+    user_data: value("user_data") ? base64(elements.user_data.value) : null,
   };
 }
 

@@ -16,6 +16,8 @@ export function ask(title, fields, verb, submit, danger = false) {
       h("footer", null, error, h("p", { class: "actions" }, button("Cancel", () => dialog.close()), doIt)));
     const dialog = h("dialog", { "aria-labelledby": "dialog-title" }, form);
     let done = false;
+    // A browser cannot point to a wrong field that is folded away.
+    form.addEventListener("invalid", ({ target }) => target.closest("details")?.setAttribute("open", ""), true);
     dialog.onclose = () => {
       dialog.remove();
       resolve(done);
@@ -37,6 +39,15 @@ export function ask(title, fields, verb, submit, danger = false) {
       }
     }
   });
+}
+
+/** Shows `content` until the reader closes it. `more` are further buttons. */
+export function inform(title, content, more) {
+  const dialog = h("dialog", { "aria-labelledby": "dialog-title", onclose: () => dialog.remove() },
+    h("h2", { id: "dialog-title" }, title), content,
+    h("footer", null, h("p", { class: "actions" }, more, button("Close", () => dialog.close(), { class: "main" }))));
+  document.body.append(dialog);
+  dialog.showModal();
 }
 
 /** Asks before something is destroyed; `object` is named in the question. */

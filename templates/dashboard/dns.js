@@ -2,20 +2,21 @@
 // The DNS records of a network: names besides those of its instances.
 
 import { call, get, path } from "./api.js";
+import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
-import { button, field, h, morph, table } from "./dom.js";
+import { field, h, morph, table } from "./dom.js";
 
 /** A section that keeps up with the records of network `ref`. */
 export function dnsRecordsOf({ live, say }, ref) {
-  const section = h("section");
+  const section = h("section", { class: "card" });
   const records = path("networks", ref, "dns");
   live.watch(() => get(records), (list) => morph(section,
     h("h2", null, "DNS records"),
-    h("p", { class: "actions" }, button("Add DNS record", add)),
+    action("Add DNS record", add, { class: "quiet" }),
     table("DNS records", [
       ["Name", (one) => one.name],
       ["Address", (one) => one.value],
-      ["", (one) => button("Delete", () => remove(one), { class: "quiet danger", "aria-label": `Delete the DNS record ${one.name}` })],
+      ["", (one) => action("Delete", () => remove(one), { class: "quiet danger", "aria-label": `Delete the DNS record ${one.name}` })],
     ], list, (one) => one.name, "Its DNS knows the names of its instances.")));
   return section;
 

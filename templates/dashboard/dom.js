@@ -85,6 +85,8 @@ function become(old, wanted) {
   }
   // The handlers of the new one know the object as it is now.
   for (const name of HANDLERS) old[name] = wanted[name];
+  // The attribute stops to count once somebody has clicked the box.
+  if (old.type === "checkbox") old.checked = wanted.checked;
   morph(old, ...wanted.childNodes);
 }
 
@@ -97,9 +99,12 @@ export function table(caption, columns, items, key, none) {
     h(index === 0 ? "th" : "td", { "data-title": title, scope: index === 0 && "row" }, cell(item)));
   return h("table", null,
     h("caption", null, caption),
-    h("thead", null, h("tr", null, columns.map(([title]) => h("th", { scope: "col" }, title)))),
+    h("thead", null, h("tr", null, columns.map(([title]) => h("th", { scope: "col" }, title || unseen("Actions"))))),
     h("tbody", null, items.map((item) => h("tr", { key: key(item) }, cells(item)))));
 }
+
+/** Text for screen readers only. */
+export const unseen = (text) => h("span", { class: "unseen" }, text);
 
 /** A list of facts, [name, value]; those without a value are left out. */
 export function facts(rows) {
@@ -107,13 +112,28 @@ export function facts(rows) {
     ([name, value]) => h("div", null, h("dt", null, name), h("dd", null, value))));
 }
 
-const GOOD = new Set(["created", "alive", "on", "complete", "connected", "ready"]);
-const BAD = new Set(["error", "dead", "unreachable", "missing", "crashed", "disconnected", "lost"]);
+// The states of the API whose word for people is another one.
+const WORDS = { created: "ready", initial: "preparing", "delete-wait": "deleting", error: "failed", alive: "up" };
+const COLOURS = {
+  good: ["running", "ready", "up", "complete", "connected"],
+  bad: ["failed", "dead", "unreachable", "missing", "disconnected", "lost"],
+  still: ["off", "deleted", "stopped"],
+};
 
-/** A state, in words; its colour only repeats them. */
+/** A state, in one word; its colour only repeats that. */
 export function badge(state) {
-  const kind = GOOD.has(state) ? "good" : BAD.has(state) ? "bad" : "between";
-  return h("span", { class: `badge ${kind}` }, state);
+  const word = WORDS[state] ?? state;
+  const colour = Object.keys(COLOURS).find((name) => COLOURS[name].includes(word)) ?? "between";
+  return h("span", { class: `badge ${colour}` }, word[0].toUpperCase() + word.slice(1));
+}
+
+/** A part of an address; one that somebody has broken stands for itself. */
+export function decoded(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
 }
 
 export function link(text, ...path) {
@@ -125,12 +145,17 @@ export function button(text, onclick, props) {
 }
 
 /** `text` to read, and to take elsewhere. */
-export function copyable(text) {
-  return h("span", { class: "copyable" }, h("code", null, text), " ", button("Copy", async ({ target }) => {
+export function copyable(text, called = text) {
+  return h("span", { class: "copyable" }, h("code", null, text), " ",
+    copyButton("Copy", text, { class: "quiet", "aria-label": `Copy ${called}` }));
+}
+
+export function copyButton(label, text, props) {
+  return button(label, async ({ target }) => {
     await copy(text);
     target.textContent = "Copied";
-    setTimeout(() => { target.textContent = "Copy"; }, 1500);
-  }, { class: "quiet", "aria-label": `Copy ${text}` }));
+    setTimeout(() => { target.textContent = label; }, 1500);
+  }, props);
 }
 
 /** Puts `text` into the clipboard. */
@@ -140,7 +165,7 @@ export async function copy(text) {
   const focused = document.activeElement;
   const field = h("textarea", { class: "unseen" });
   field.value = text;
-  document.body.append(field);
+  (document.querySelector("dialog") ?? document.body).append(field);
   field.select();
   document.execCommand("copy");
   field.remove();
@@ -174,6 +199,9 @@ export function bytes(count) {
   return `${value >= 100 || power === 0 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 }
 
+/** Whole and half GiB are written as such. */
+export const memory = (mib) => (mib >= 1024 && mib % 512 === 0 ? `${mib / 1024} GiB` : `${mib} MiB`);
+
 // Swedes write dates as ISO 8601 has them.
 const CLOCK = new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "medium" });
 
@@ -184,10 +212,12 @@ export function time(seconds) {
   return h("time", { datetime: date.toISOString() }, CLOCK.format(date));
 }
 
-/** How much of `total` is `used`, as a bar beside the figures. */
-export function share(label, used, total, unit = "") {
-  const said = `${label}: ${used} of ${total}${unit}`;
-  return h("div", { class: "share" },
-    h("span", null, label), h("span", { class: "figure" }, `${used} / ${total}${unit}`),
-    h("meter", { min: 0, max: Math.max(total, 1), value: used, "aria-label": said }));
+const FULL = 0.9;
+
+/** How much of `total` is `used`, as a bar beside the figures. `write` gives an amount its unit. */
+export function share(label, used, total, write = String) {
+  const figures = `${write(used)} of ${write(total)}`;
+  return h("div", { class: used >= FULL * total ? "share full" : "share" },
+    h("span", null, label), h("span", { class: "figure" }, figures),
+    h("meter", { min: 0, max: Math.max(total, 1), value: used, "aria-label": `${label}: ${figures}` }));
 }

@@ -2,7 +2,7 @@
 // What happened to an object, by kind and number; the part of other views that tells of theirs, too.
 
 import { get, path } from "./api.js";
-import { field, h, morph, table, time } from "./dom.js";
+import { field, h, link, morph, table, time } from "./dom.js";
 
 const TYPES = ["audit", "mutate", "status", "usage", "resources", "prune"];
 const LIMITS = [20, 100, 1000];
@@ -11,7 +11,7 @@ const LIMITS = [20, 100, 1000];
 export function eventsOf(live, kind, ref) {
   const place = h("div", null, h("p", { class: "none" }, "Asking …"));
   const choose = h("form", { class: "filters", onchange: () => live.refresh(), onsubmit: (event) => event.preventDefault() },
-    !ref && field("Name", "name", { type: "search", placeholder: "also of a deleted object" }),
+    !ref && field("Name", "name", { type: "search" }),
     field("Kind", "type", { tag: "select", options: [h("option", { value: "" }, "all"), ...TYPES.map(option)] }),
     field("At most", "limit", { tag: "select", options: LIMITS.map(option) }));
   const ask = () => {
@@ -21,7 +21,7 @@ export function eventsOf(live, kind, ref) {
     return get(`${ref ? path(kind, ref, "events") : "/events"}?${query}`);
   };
   live.watch(ask, (events) => morph(place, eventList(events, !ref)), () => morph(place, "There are none any more."));
-  return h("section", { class: "events" }, ref && h("h2", null, "Events"), choose, place);
+  return h("section", { class: "card events" }, ref && h("h2", null, "Events"), choose, place);
 }
 
 function option(value) {
@@ -30,13 +30,23 @@ function option(value) {
 
 const actorOf = ({ by = {} }) => (by.key ? `${by.namespace}/${by.key} from ${by.address}` : by.part ?? by.namespace);
 
+// The kind of an event's object -> the view that shows it.
+const VIEWS = { instance: "instances", group: "groups", network: "networks", artifact: "images", namespace: "namespaces" };
+
+function objectOf({ object_type: kind, object, name }) {
+  const text = name || object;
+  // The event of an interface has the name of its instance.
+  const at = kind === "node" ? ["cluster"] : kind === "interface" ? ["instances", text] : [VIEWS[kind], object];
+  return [h("span", { class: "none" }, kind === "artifact" ? "image" : kind), " ", link(text, ...at)];
+}
+
 export function eventList(events, withObjects) {
   return table("Events, the newest first", [
     ["When", (event) => time(event.timestamp)],
-    withObjects && ["Object", (event) => `${event.object_type} ${event.name || event.object}`],
+    withObjects && ["Object", objectOf],
     ["What", (event) => h("details", null, h("summary", null, sentence(event)), details(event))],
     withObjects && ["By", actorOf],
-  ].filter(Boolean), events, (event) => `${event.timestamp} ${event.message}`, "Nothing has happened of this kind.");
+  ].filter(Boolean), events, (event) => event.id ?? `${event.timestamp} ${event.message}`, "Nothing has happened of this kind.");
 }
 
 function sentence({ message, duration }) {

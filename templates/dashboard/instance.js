@@ -1,177 +1,92 @@
 // SPDX-License-Identifier: Apache-2.0
-// One instance: what it is, its power, its console and its screen.
+// One instance: its state and its actions, and a tab for each of its parts.
 
-import { accessTo } from "./access.js";
-import { ApiError, call, get, path } from "./api.js";
-import { progressOf } from "./artifacts.js";
-import { ask, confirm } from "./dialog.js";
-import { badge, button, copyable, facts, field, h, link, morph, table, time } from "./dom.js";
+import { accessTo, bootOf } from "./access.js";
+import { get, path } from "./api.js";
+import { menu } from "./controls.js";
+import { badge, copyable, facts, h, link, memory, morph, table, time } from "./dom.js";
 import { eventsOf } from "./events.js";
+import { addressesOf, imageOf } from "./instances.js";
+import { interfacesOf } from "./interfaces.js";
 import { metadataOf } from "./metadata.js";
-import { openPorts, publishedPortsOf } from "./ports.js";
+import { consoleOf, screenOf } from "./output.js";
+import { publishedPortsOf } from "./ports.js";
+import { menuItems, powerButton, streamLink } from "./power.js";
+import { session } from "./session.js";
 import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
 import { usageOf } from "./usage.js";
 
-// What may be asked of an instance by its power state, and whether that can cost it something.
-const POWER = {
-  on: [["Shut down", "poweroffsoft"], ["Power off", "poweroff", true], ["Pause", "pause"],
-    ["Reboot", "rebootsoft"], ["Reset", "reboothard", true]],
-  paused: [["Resume", "unpause"], ["Power off", "poweroff", true]],
-  off: [["Power on", "poweron"]],
-};
-const LOSSES = {
-  poweroff: "As if its plug were pulled: what the guest has not written yet is lost.",
-  reboothard: "As if its reset button were pressed: what the guest has not written yet is lost.",
+// `now` is drawn at each change of the instance. `once` is added when it is built, and keeps itself up to date.
+const TABS = {
+  overview: { title: "Overview",
+    now: ({ instance, fetched }, tools) => [bootOf(instance, fetched), accessTo(instance, tools), details(instance)],
+    once: ({ live }, { uuid, name }) => [consoleOf(live, uuid), usageOf(live, uuid), session.mayChange && screenOf(uuid, name)] },
+  network: { title: "Network",
+    now: ({ instance, networks }, tools) => interfacesOf(instance, networks, tools),
+    once: (tools, { uuid }) => [publishedPortsOf(tools, uuid)] },
+  disks: { title: "Disks", now: ({ instance }) => disks(instance), once: (tools, { uuid }) => [snapshotsOf(tools, uuid)] },
+  metadata: { title: "Metadata", now: ({ instance }, tools) => metadataOf(tools, ["instances", instance.uuid], instance) },
+  events: { title: "Events" },
 };
 
-/** The view of an instance, or of its `part` "console" or "screen". */
+/** The view of an instance. Its `part` is a tab, "console" or "screen". */
 export function showInstance(place, tools, ref, part) {
   if (part === "console" || part === "screen") return showStream(place, tools, ref, part);
-  const { live, rename, act } = tools;
-  const [top, images, guest, parts, more] = [h("div"), h("div"), h("div"), h("div"), h("div")];
-  let networks = null;
-  morph(place, top, images, h("div", { class: "columns" }, h("div", null, parts, more),
-    h("div", null, guest, eventsOf(live, "instances", ref))));
-  live.watch(look, show, (error) => morph(top, h("p", { class: "error" }, error.message)));
+  const { live, rename, offer } = tools;
+  const tab = Object.hasOwn(TABS, part) ? TABS[part] : TABS.overview;
+  const [problem, now, once] = [h("div"), h("div"), h("div")];
+  morph(place, problem, h("nav", { class: "tabs", "aria-label": "Parts of the instance" }, Object.entries(TABS).map(([name, one]) =>
+    h("a", { href: `#${path("instances", ref, name)}`, "aria-current": one === tab && "page" }, one.title))),
+  h("div", { class: tab === TABS.overview && "columns" }, now, once), tab === TABS.events && eventsOf(live, "instances", ref));
+  return live.watch(look, show, (error) => morph(place, h("p", { class: "problem" }, error.message)));
 
   async function look() {
     const instance = await get(path("instances", ref));
-    const isMaking = ["initial", "creating"].includes(instance.state);
-    const artifacts = isMaking ? await get("/artifacts") : [];
-    if (!networks || instance.interfaces.some((nic) => !networks.has(nic.network_uuid))) {
-      networks = new Map((await get("/networks")).map((one) => [one.uuid, one.name]));
-    }
-    return { instance, artifacts };
-  }
-
-  function show({ instance, artifacts }) {
-    rename(instance.name);
-    morph(top, summary(instance, act));
     const bases = instance.disk_spec.map((disk) => disk.base?.split("#")[0]);
-    const fetched = artifacts.filter((one) => one.state === "initial" && bases.includes(one.source_url));
-    morph(images, fetched.map((one) => h("section", { key: one.uuid },
-      h("h2", null, "Fetching its image"), progressOf(one))));
-    morph(parts, instance.state === "created" && accessTo(instance), interfaces(instance, networks, act), disks(instance),
-      metadataOf(tools, ["instances", instance.uuid], instance));
-    if (instance.state !== "created") {
-      guest.replaceChildren();
-      more.replaceChildren();
-    } else if (!guest.firstChild) {
-      guest.append(usageOf(live, ref), consoleOf(live, ref));
-      more.append(publishedPortsOf(tools, ref), snapshotsOf(tools, ref), screenOf(ref, instance.name));
-    }
+    const artifacts = instance.status === "starting" ? await get("/artifacts") : [];
+    // The artifact of a short name has its URL, which the list of images knows.
+    const images = artifacts.some((one) => one.state === "initial") ? await get("/images") : [];
+    const urls = [...bases, ...images.filter((one) => bases.includes(one.name)).map((one) => one.url.split("#")[0])];
+    const fetched = artifacts.filter((one) => one.state === "initial" && urls.includes(one.source_url.split("#")[0]));
+    return { instance, fetched, networks: tab === TABS.network ? await get("/networks") : [], password: session.passwords.get(instance.uuid) };
+  }
+
+  function show(found) {
+    const { instance } = found;
+    rename(instance.name, badge(instance.status));
+    offer(streamLink("Console", "console", instance, { class: instance.status === "running" ? "button main" : "button" }),
+      powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
+    morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message));
+    morph(now, tab.now?.(found, tools));
+    if (instance.state !== "created") once.replaceChildren();
+    else if (!once.firstChild) morph(once, tab.once?.(tools, instance));
   }
 }
 
-function summary(instance, act) {
-  const { name } = instance;
-  const at = (...rest) => path("instances", instance.uuid, ...rest);
-  const power = instance.state === "created" ? POWER[instance.power_state] ?? [] : [];
-  const press = ([text, verb]) => {
-    const send = () => call("POST", at(verb));
-    if (!LOSSES[verb]) return act(send, `${text}: done for ${name}`);
-    return confirm(text, name, LOSSES[verb], send).then((done) => done && act(async () => {}, `${text}: done for ${name}`));
-  };
-  const remove = () => confirm("Delete", name, "Its disks go with it, and nothing brings them back.",
-    () => call("DELETE", at())).then((done) => done && act(async () => {}, `${name} is being deleted`));
-  const rebuild = () => confirm("Rebuild", name, "It gets fresh disks, and keeps its addresses. Nothing brings the old disks back.",
-    async () => { location.hash = `#${path("instances", (await call("POST", at("rebuild"))).uuid)}`; });
-  const removeLater = async () => {
-    const hours = field("Hours from now", "hours", { type: "number", min: 0, step: "any", autofocus: true, placeholder: "never" });
-    const done = await ask(`Delete ${name} later`, hours, "Save", ({ elements }) =>
-      call("POST", at("deleteafter"), { delete_after: Math.round(elements.hours.value * 3600) || null }));
-    if (done) act(async () => {}, `The end of ${name} is saved`);
-  };
-  const gone = ["deleted", "delete-wait"].includes(instance.state);
-  return [
-    h("p", { class: "states", "aria-live": "polite" }, badge(instance.state),
-      instance.state === "created" && [" ", badge(instance.power_state)], " ", copyable(instance.uuid),
-      instance.error_message && h("span", { class: "why" }, instance.error_message)),
-    h("p", { class: "actions", role: "group", "aria-label": "Actions" },
-      power.length > 0 && instance.power_state !== "off" && [["Console", "console"], ["Screen", "screen"]].map(
-        ([text, part]) => h("a", { key: part, class: "button", href: `#${at(part)}` }, text)),
-      power.map((one) => button(one[0], () => press(one), { key: one[1], class: one[2] && "danger" })),
-      !gone && !instance.group_uuid && button("Rebuild", rebuild, { key: "rebuild", class: "danger" }),
-      !gone && [button("Delete later", removeLater, { key: "later" }),
-        button("Delete", remove, { key: "delete", class: "danger" })]),
-    facts([
-      ["Namespace", instance.namespace], ["Node", instance.node],
-      ["CPUs", instance.cpus], ["Memory", `${instance.memory} MiB`],
-      ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],
-      ["Firmware", instance.uefi ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
-      ["Will be deleted", time(instance.delete_at)],
-      ["Agent", instance.agent_state === "not ready (no contact)" ? null : instance.agent_state],
-    ]),
-  ];
-}
-
-function interfaces(instance, networks, act) {
-  const float = (nic) => {
-    const verb = nic.floating ? "defloat" : "float";
-    act(() => call("POST", path("interfaces", nic.uuid, verb)),
-      nic.floating ? `${nic.floating} is given back` : "It gets a floating address");
-  };
-  const add = async () => {
-    const options = [...networks].map(([uuid, name]) => h("option", { value: uuid }, name));
-    const done = await ask("Add an interface", field("Network", "network", { tag: "select", required: true, options }), "Add",
-      (form) => call("POST", path("instances", instance.uuid, "interfaces"), { network: { network_uuid: form.elements.network.value } }));
-    if (done) act(async () => {}, "The interface is being plugged in");
-  };
-  return h("section", null, h("h2", null, "Interfaces"), table("Interfaces", [
-    ["Network", (nic) => link(networks.get(nic.network_uuid) ?? nic.network_uuid, "networks", nic.network_uuid)],
-    ["Address", (nic) => [nic.ipv4 ?? "none", h("code", { class: "line none" }, nic.macaddr)]],
-    ["Floating", (nic) => [nic.floating, nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`)]],
-    ["", (nic) => nic.ipv4 && h("span", { class: "actions" },
-      button(nic.floating ? "Take floating address" : "Give floating address", () => float(nic), { class: "quiet" }),
-      nic.floating && button("Open ports", () => openPorts(nic, act), { class: "quiet" }))],
-  ], instance.interfaces, (nic) => nic.uuid, "It has none."),
-  instance.state === "created" && button("Add an interface", add, { class: "quiet" }));
+function details(instance) {
+  return h("section", { class: "card", key: "details" }, h("h2", null, "Details"), facts([
+    ["Image", imageOf(instance.disk_spec)],
+    ["Addresses", addressesOf(instance).join(", ") || "none"],
+    ["CPUs", instance.cpus], ["Memory", memory(instance.memory)], ["Disk", instance.disk_total ? `${instance.disk_total} GB` : null],
+    ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],
+    ["Firmware", instance.uefi ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
+    ["Will be deleted", time(instance.delete_at)],
+    ["Namespace", session.isAdmin ? link(instance.namespace, "namespaces", instance.namespace) : null],
+    ["Node", instance.node],
+    ["Agent", instance.agent_state === "not ready (no contact)" ? null : instance.agent_state],
+  ]), h("p", { class: "none" }, copyable(instance.uuid, "the UUID")));
 }
 
 function disks(instance) {
-  return h("section", null, h("h2", null, "Disks"), table("Disks", [
+  const sizeOf = (disk) => {
+    if (disk.size) return `${disk.size} GB`;
+    const spare = disk === instance.disks[0] && disk.type === "disk" && instance.spare_disk;
+    return spare ? `its image + ${spare} GB` : "that of its image";
+  };
+  return h("section", { class: "card" }, h("h2", null, "Disks"), table("Disks", [
     ["Device", (disk) => `${disk.device} (${disk.type === "cdrom" ? "CD" : disk.bus})`],
-    ["Size", (disk) => (disk.size ? `${disk.size} GB` : "as its image")],
+    ["Size", (disk) => (instance.disks.length === 1 && instance.disk_total ? `${instance.disk_total} GB` : sizeOf(disk))],
     ["Image", (disk) => instance.disk_spec[instance.disks.indexOf(disk)]?.base ?? "blank"],
   ], instance.disks, (disk) => disk.device, "It has none."));
-}
-
-// ---- console and screen -------------------------------------------------------------------------
-
-const TAIL = 65536; // bytes of the console that are shown
-// What moves a terminal's cursor or colours its text: of no use on a page.
-const TERMINAL = /\u001b(\[[0-9;?]*[ -/]*[@-~]|[()][A-Z0-9]|[=>78])/g;
-
-function consoleOf(live, ref) {
-  const text = h("pre", { class: "console", tabindex: 0, role: "log", "aria-live": "off", "aria-label": "Console output" });
-  const follow = h("input", { type: "checkbox", checked: true });
-  const read = () => {
-    if (!text.isConnected) throw new ApiError(404, "The instance is gone");
-    return get(`${path("instances", ref, "consoledata")}?length=${TAIL}`, "text");
-  };
-  queueMicrotask(() => live.watch(read, (output) => {
-    morph(text, output.replace(TERMINAL, "").replace(/\r+\n/g, "\n").replace(/\r/g, "\n"));
-    if (follow.checked) text.scrollTop = text.scrollHeight;
-  }, () => {}));
-  return h("section", { class: "brief" }, h("h2", null, "Console"),
-    h("p", { class: "tools" }, h("label", null, follow, " Keep the end in view")), text);
-}
-
-function screenOf(ref, name) {
-  const place = h("div", { class: "screen" });
-  let last = null;
-  const take = async () => {
-    morph(place, h("p", { role: "status" }, "Taking it …"));
-    try {
-      const blob = await get(path("instances", ref, "screenshot"));
-      const picture = await get(path("blobs", blob, "data"), "blob");
-      if (last) URL.revokeObjectURL(last);
-      last = URL.createObjectURL(new Blob([picture], { type: "image/png" }));
-      place.replaceChildren(h("img", { src: last, alt: `The screen of ${name}, ${new Date().toLocaleTimeString("sv-SE")}` }));
-    } catch (error) {
-      morph(place, h("p", { class: "error", role: "alert" }, error.message));
-    }
-  };
-  return h("section", { class: "brief" }, h("h2", null, "Screen"), button("Take a screenshot", take, { class: "quiet" }), place);
 }

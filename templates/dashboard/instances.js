@@ -1,45 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 // All instances.
 
-import { get, session } from "./api.js";
+import { get } from "./api.js";
+import { action } from "./controls.js";
 import { createInstance } from "./create.js";
-import { badge, button, field, h, link, morph, plural, table } from "./dom.js";
+import { badge, h, link, memory, plural } from "./dom.js";
+import { firstStep, makeList, namespaceColumn } from "./list.js";
+import { actionsForSeveral, menuItems, streamLink } from "./power.js";
+import { session } from "./session.js";
 
-const MOST_ROWS = 100;
-
-export function showInstances(place, { live, say }) {
-  const list = h("div");
-  let all = [];
-  const filter = field("Filter", "filter", { type: "search", oninput: () => morph(list, rows(matching())) });
-  morph(place, h("div", { class: "tools" }, filter,
-    button("Create instance", () => createInstance(say), { class: "main" })), list);
-  live.watch(() => get("/instances"), (instances) => {
-    all = instances.sort((a, b) => a.name.localeCompare(b.name));
-    morph(list, rows(matching()));
+export function showInstances(place, tools) {
+  const create = () => action("Create instance", () => createInstance(tools), { class: "main" });
+  const show = listInstances(place, tools, namespaceColumn(), firstStep("No instances yet",
+    "An instance is a virtual machine. It needs only a name, and you can use it in this browser.", create()));
+  tools.live.watch(() => get("/instances"), (instances) => {
+    tools.offer(instances.length > 0 && create());
+    show(instances);
   });
-
-  function matching() {
-    const words = filter.querySelector("input").value.toLowerCase().split(/\s+/);
-    const text = (one) => [one.name, one.uuid, one.state, one.power_state, one.node, one.namespace,
-      ...one.interfaces.flatMap((nic) => [nic.ipv4, nic.floating])].join(" ").toLowerCase();
-    return all.filter((one) => words.every((word) => text(one).includes(word)));
-  }
 }
 
-function rows(instances) {
+/** The name of the first disk's image, without the folders of a URL. */
+export const imageOf = (disks) => disks[0]?.base?.split(/[?#]/)[0].replace(/^label:|.*\//, "") || "blank disk";
+
+export const sizeOf = ({ cpus, memory: mib }) => h("span", { class: "figure" }, `${plural(cpus, "CPU")}, ${memory(mib)}`);
+
+export const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4]).filter(Boolean);
+
+/** Returns the function that gives the list its instances. `more` are further columns. */
+export function listInstances(place, tools, more, empty) {
   const columns = [
-    ["Name", (one) => link(one.name, "instances", one.uuid)],
-    ["State", (one) => [badge(one.state), one.error_message && h("span", { class: "why" }, one.error_message)]],
-    ["Power", (one) => (one.state === "created" ? badge(one.power_state) : "")],
-    ["CPUs", (one) => one.cpus],
-    ["Memory", (one) => h("span", { class: "figure" }, `${one.memory} MiB`)],
-    ["Addresses", (one) => one.interfaces.map((nic) => h("span", { class: "line" },
-      [nic.ipv4, nic.floating].filter(Boolean).join(", ")))],
-    ["Node", (one) => one.node],
+    ["Name", (one) => link(one.name, "instances", one.uuid), (one) => one.name],
+    ["State", (one) => [badge(one.status), one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message)],
+      (one) => one.status],
+    ...more,
+    ["Addresses", (one) => addressesOf(one).map((address) => h("span", { class: "line figure" }, address)), (one) => addressesOf(one).join(" ")],
+    ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec)],
+    ["Size", sizeOf, (one) => `${one.memory} ${one.cpus}`],
+    ...session.isAdmin ? [["Node", (one) => one.node, (one) => one.node]] : [],
   ];
-  if (session.isAdmin) columns.splice(1, 0, ["Namespace", (one) => one.namespace]);
-  return [
-    table(plural(instances.length, "instance"), columns, instances.slice(0, MOST_ROWS), (one) => one.uuid, "There are none here."),
-    instances.length > MOST_ROWS && h("p", {}, `These are the first ${MOST_ROWS}. The filter finds the others.`),
-  ];
+  return makeList(place, {
+    noun: "instance", columns, empty, key: (one) => one.uuid, name: (one) => one.name,
+    actions: (one) => [streamLink("Console", "console", one), menuItems(one, tools, true)], several: actionsForSeveral(tools),
+  });
 }

@@ -1,25 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a namespace may take in all, and what it takes.
+// The quota of a namespace: what it may take in all, and what it takes.
 
 import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
-import { field, h, share } from "./dom.js";
+import { field, h, memory, plural, share } from "./dom.js";
+import { forEach, named } from "./list.js";
 
-const LIMITED = [["cpus", "CPUs"], ["memory", "Memory, MiB"], ["disk", "Disk, GB"], ["instances", "Instances"],
-  ["addresses", "Floating addresses"], ["networks", "Networks"]];
+// `write` gives an amount its unit, and `say` makes it a part of a sentence.
+const LIMITED = {
+  cpus: { label: "CPUs", say: (count) => plural(count, "CPU") },
+  memory: { label: "Memory", unit: "MiB", write: memory, say: (mib) => `${memory(mib)} of memory` },
+  disk: { label: "Disk", unit: "GB", write: (gb) => `${gb} GB`, say: (gb) => `${gb} GB of disk` },
+  instances: { label: "Instances", say: (count) => plural(count, "instance") },
+  addresses: { label: "Floating addresses", say: (count) => `${count} floating ${count === 1 ? "address" : "addresses"}` },
+  networks: { label: "Networks", say: (count) => plural(count, "network") },
+};
 
-/** How much of each limit is used. */
-export function limitsOf({ limits, used }) {
-  const limited = LIMITED.filter(([name]) => used && name in limits);
-  return h("div", { class: "shares" }, limited.map(([name, label]) => share(label, used[name], limits[name])));
+const limitedIn = ({ limits = {}, used }) => Object.keys(LIMITED).filter((name) => used && name in limits);
+
+/** A meter for each limit, or nothing if there is none. */
+export function limitsOf(space) {
+  const meters = limitedIn(space).map((name) => share(LIMITED[name].label, space.used[name], space.limits[name], LIMITED[name].write));
+  return meters.length > 0 && h("div", { class: "shares" }, meters);
 }
 
-/** Asks for the limits of a namespace. True if they were saved. */
-export function askLimits({ name: space, limits }) {
-  const fields = LIMITED.map(([name, label]) =>
-    field(label, name, { type: "number", min: 0, value: limits[name], placeholder: "no limit" }));
-  return ask(`Limits of ${space}`, [h("p", null, "What exists stays, even if it is more."), fields], "Save", ({ elements }) => {
-    const wanted = LIMITED.map(([name]) => [name, elements[name].value === "" ? null : Number(elements[name].value)]);
-    return call("PUT", path("auth", "namespaces", space, "limits"), Object.fromEntries(wanted));
-  });
+/** What is left of each limit. */
+export const leftOf = (space) => Object.fromEntries(limitedIn(space).map((name) => [name, Math.max(space.limits[name] - space.used[name], 0)]));
+
+export function leftInWords(space) {
+  const amounts = Object.entries(leftOf(space)).map(([name, amount]) => LIMITED[name].say(amount));
+  return amounts.length > 0 && `Left of the quota: ${amounts.join(", ")}`;
+}
+
+/** The fields of a quota, with these `limits`. */
+export function limitFields(limits) {
+  return h("div", { class: "row thirds" }, Object.entries(LIMITED).map(([name, { label, unit }]) =>
+    field(unit ? `${label} in ${unit}` : label, name, { type: "number", min: 0, value: limits[name], placeholder: "no limit" })));
+}
+
+/** Gives the namespace `name` the quota in the `elements` of a form. */
+export function setLimits(name, elements) {
+  const wanted = Object.keys(LIMITED).map((what) => [what, elements[what].value === "" ? null : Number(elements[what].value)]);
+  return call("PUT", path("auth", "namespaces", name, "limits"), Object.fromEntries(wanted));
+}
+
+/** Asks for one quota for each of the `spaces`. */
+export async function askLimits(spaces, { changed }) {
+  const done = await ask(`Quota of ${named(spaces, "namespace")}`,
+    [h("p", null, "A smaller quota deletes nothing."), limitFields(spaces[0].limits)], "Save",
+    ({ elements }) => forEach(spaces, ({ name }) => setLimits(name, elements))());
+  if (done) changed("The quota is saved");
 }

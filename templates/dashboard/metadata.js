@@ -2,8 +2,9 @@
 // The metadata of any object: names and values of one's own.
 
 import { call, path } from "./api.js";
+import { action } from "./controls.js";
 import { ask } from "./dialog.js";
-import { button, field, h, table } from "./dom.js";
+import { field, h, table } from "./dom.js";
 
 // Their values are JSON, and influence the placement of instances.
 const STRUCTURED = { tags: '["web"]', affinity: '{"web": -10}' };
@@ -19,15 +20,14 @@ const written = (value) => (typeof value === "string" ? value : JSON.stringify(v
 
 /** A section with what `object` has; `at` is its address, a list of words. */
 export function metadataOf({ live, say, act }, at, { metadata }) {
-  return h("section", null, h("h2", null, "Metadata"), table("Metadata", [
+  return h("section", { class: "card" }, h("h2", null, "Metadata"), action("Add metadata", () => set("", ""), { class: "quiet" }), table("Metadata", [
     ["Name", ([key]) => key],
     ["Value", ([, value]) => written(value)],
     ["", ([key, value]) => h("span", { class: "actions" },
-      button("Change", () => set(key, value), { class: "quiet", "aria-label": `Change the metadata ${key}` }),
-      button("Delete", () => act(() => call("DELETE", path(...at, "metadata", key)), `The metadata ${key} is deleted`),
+      action("Change", () => set(key, value), { class: "quiet", "aria-label": `Change the metadata ${key}` }),
+      action("Delete", () => act(() => call("DELETE", path(...at, "metadata", key)), `The metadata ${key} is deleted`),
         { class: "quiet danger", "aria-label": `Delete the metadata ${key}` }))],
-  ], Object.entries(metadata), ([key]) => key, "Notes for people and programs, such as an owner."),
-  button("Add metadata", () => set("", ""), { class: "quiet" }));
+  ], Object.entries(metadata), ([key]) => key, "Notes for people and programs, such as an owner."));
 
   async function set(key, value) {
     // Several lines stay several lines.

@@ -1,90 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
-// The namespaces that the caller manages, with the names of their keys and their limits.
+// The namespaces that the caller manages, with their quotas.
 
-import { call, get, path, session } from "./api.js";
+import { call, get, path } from "./api.js";
+import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
-import { badge, button, field, h, morph, plural, table, tick, time } from "./dom.js";
+import { field, h, link, plural } from "./dom.js";
+import { askNewLink, invitePeople } from "./invite.js";
 import { askLimits, limitsOf } from "./limits.js";
+import { makeList } from "./list.js";
+import { session } from "./session.js";
 
-const DAY = 86400; // seconds
+const PERIOD = 5000; // Each namespace with a quota takes a call.
 
-export function showNamespaces(place, { live, say }) {
-  const list = h("div");
-  morph(place, session.isAdmin && h("div", { class: "tools" },
-    button("Create namespace", create, { class: "main" })), list);
-  live.watch(look, (spaces) => morph(list, rows(spaces)));
+export function showNamespaces(place, tools) {
+  const { live, offer } = tools;
+  offer(session.isAdmin && [action("Create namespace", () => create(tools)),
+    session.managesKeys && action("Invite people", () => invitePeople(tools), { class: "main" })]);
+  const show = makeList(place, {
+    noun: "namespace", key: (one) => one.name, name: (one) => one.name, actions: (one) => namespaceActions(one, tools),
+    columns: [
+      ["Name", (one) => link(one.name, "namespaces", one.name), (one) => one.name],
+      ["Instances", (one) => h("span", { class: "figure" }, plural(one.instances, "instance")), (one) => one.instances],
+      ["Keys", (one) => h("span", { class: "figure" }, plural(one.keys.length, "key")), (one) => one.keys.length],
+      ["Quota", (one) => limitsOf(one) || h("span", { class: "none" }, "no quota")],
+    ],
+    several: session.isAdmin ? [["Set quota", (spaces) => askLimits(spaces, tools)]] : [],
+  });
+  live.watch(look, show, undefined, PERIOD);
 
   // Only the answer about a single namespace says what is used.
   async function look() {
-    const spaces = await get("/auth/namespaces");
-    return Promise.all(spaces.map((space) =>
-      (Object.keys(space.limits).length > 0 ? get(path("auth", "namespaces", space.name)) : space)));
-  }
-
-  function rows(spaces) {
-    return table(plural(spaces.length, "namespace"), [
-      ["Name", (space) => space.name],
-      ["State", (space) => badge(space.state)],
-      ["Keys", (space) => h("ul", { class: "plain" }, space.keys.map((key) => h("li", { key }, key, " ", rights(space.lesser_keys[key]),
-        button("Delete", () => removeKey(space, key),
-          { class: "quiet", "aria-label": `Delete the key ${key} of ${space.name}` }))))],
-      ["Trusts", (space) => space.trust.full.join(", ")],
-      ["Limits", limitsOf],
-      ["", (space) => h("span", { class: "actions" },
-        button("Add key", () => addKey(space), { class: "quiet", "aria-label": `Add a key to ${space.name}` }),
-        session.isAdmin && button("Limits", async () => tell(await askLimits(space), "The limits are saved"),
-          { class: "quiet", "aria-label": `Limits of ${space.name}` }),
-        session.isAdmin && space.name !== "system" && button("Delete", () => remove(space),
-          { class: "quiet danger", "aria-label": `Delete the namespace ${space.name}` }))],
-    ], spaces, (space) => space.name, "There are none.");
-  }
-
-  function tell(done, text) {
-    if (!done) return;
-    say(text);
-    live.refresh();
-  }
-
-  async function create() {
-    let made = "";
-    tell(await ask("Create a namespace", [
-      field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true }), keyFields(),
-    ], "Create", ({ elements }) => {
-      made = elements.namespace.value.trim();
-      return call("POST", "/auth/namespaces",
-        { namespace: made, key_name: elements.key_name.value.trim(), key: elements.key.value });
-    }), `Namespace ${made} is there`);
-  }
-
-  async function addKey(space) {
-    const rightFields = [tick("It can only read", "read_only", false),
-      field("Days until it ends", "days", { type: "number", min: 1, placeholder: "never" })];
-    tell(await ask(`Add a key to ${space.name}`, [keyFields(), rightFields], "Add", ({ elements }) =>
-      call("POST", path("auth", "namespaces", space.name, "keys"), {
-        key_name: elements.key_name.value.trim(), key: elements.key.value, read_only: elements.read_only.checked,
-        expires_in: Number(elements.days.value) * DAY || null,
-      })), "The key is there");
-  }
-
-  async function removeKey(space, key) {
-    tell(await confirm("Delete", `the key ${key} of ${space.name}`, "Who logs in by it is out at once.",
-      () => call("DELETE", path("auth", "namespaces", space.name, "keys", key))), `Key ${key} is deleted`);
-  }
-
-  async function remove(space) {
-    tell(await confirm("Delete", `namespace ${space.name}`, "Its instances and networks have to be gone before; its artifacts go with it.",
-      () => call("DELETE", path("auth", "namespaces", space.name))), `Namespace ${space.name} is deleted`);
+    const [spaces, instances] = await Promise.all([get("/auth/namespaces"), get("/instances")]);
+    return Promise.all(spaces.map(async (space) => ({
+      ...Object.keys(space.limits).length > 0 ? await get(path("auth", "namespaces", space.name)) : space,
+      instances: instances.filter((one) => one.namespace === space.name).length,
+    })));
   }
 }
 
-/** What a lesser key lacks. */
-function rights(key) {
-  if (!key) return null;
-  const { read_only: readOnly, expires_at: end } = key;
-  return ["(", readOnly && "can only read", readOnly && end && ", ", end && ["until ", time(end)], ") "];
+/** The items of the menu of a namespace. */
+export function namespaceActions(space, tools) {
+  return [
+    session.managesKeys && action("New link", () => askNewLink(space, tools)),
+    session.isAdmin && action("Set quota", () => askLimits([space], tools)),
+    session.isAdmin && session.managesKeys && space.name !== "system" && action("Delete", () => remove(space, tools), { class: "danger" }),
+  ];
 }
 
-function keyFields() {
-  return [field("Name of the key", "key_name", { required: true, autocomplete: "off" }),
-    field("Key", "key", { type: "password", required: true, autocomplete: "new-password" })];
+async function create({ changed }) {
+  const done = await ask("Create a namespace", field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true },
+    "It has no key until you add one"), "Create", ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
+  if (done) changed("The namespace is there");
+}
+
+async function remove({ name }, { changed }) {
+  const done = await confirm("Delete", `namespace ${name}`, "Delete its instances and networks first. Its images and keys are deleted with it.",
+    () => call("DELETE", path("auth", "namespaces", name)));
+  if (!done) return;
+  changed(`Namespace ${name} is deleted`);
+  location.hash = "#/namespaces";
 }

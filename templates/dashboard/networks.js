@@ -1,126 +1,126 @@
 // SPDX-License-Identifier: Apache-2.0
 // Virtual networks, and who has which address in them.
 
-import { call, get, path, session } from "./api.js";
+import { call, get, path } from "./api.js";
+import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { dnsRecordsOf } from "./dns.js";
-import { badge, button, copyable, facts, field, h, link, morph, plural, table, tick } from "./dom.js";
+import { badge, copyable, facts, field, h, link, morph, table, tick } from "./dom.js";
 import { eventsOf } from "./events.js";
+import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
 
 /** The network of floating addresses: it stays, and no instance is in it. */
 export const FLOATING = "f10a7176-0000-4000-8000-000000000000";
 
-export function showNetworks(place, { live, say }) {
-  const list = h("div");
-  morph(place, h("div", { class: "tools" }, button("Create network", create, { class: "main" })), list);
-  live.watch(() => get("/networks"), (networks) => morph(list, rows(networks)));
+const services = (one) =>
+  ["dhcp", "nat", "dns"].filter((kind) => one[`provide_${kind}`]).map((kind) => kind.toUpperCase()).join(", ");
+const mayDelete = (network) => network.state === "created" && network.uuid !== FLOATING;
 
-  async function create() {
-    const done = await ask("Create a network", [
-      field("Name", "name", { required: true, autocomplete: "off", autofocus: true, maxlength: 255 }),
-      field("Netblock", "netblock", { required: true, autocomplete: "off", placeholder: "10.0.0.0/24" },
-        "Any block from /8 to /29; networks do not see each other"),
-      tick("DHCP gives guests their addresses", "provide_dhcp", true),
-      tick("NAT lets guests out", "provide_nat", true),
-      tick("DNS names guests to each other", "provide_dns", false),
-      tick("Guests may use any address among themselves", "any_address", false),
-      reachField(null),
-    ], "Create", ({ elements }) => call("POST", "/networks", {
-      name: elements.name.value, netblock: elements.netblock.value.trim(),
-      provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked,
-      provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
-    }));
-    if (!done) return;
-    say("The network is being created");
-    live.refresh();
-  }
+/** The instances that the deletion of a network waits for. */
+const users = (network) =>
+  (network.state === "delete-wait" ? network.waits_for?.join(", ") || "the last of its instances" : null);
+
+export function showNetworks(place, tools) {
+  const create = () => action("Create network", () => createNetwork(tools), { class: "main" });
+  const show = makeList(place, {
+    noun: "network", key: (one) => one.uuid, name: (one) => one.name,
+    empty: firstStep("No networks yet", "Your first instance gets a network by itself. Create others to keep instances apart.", create()),
+    columns: [
+      ["Name", (one) => link(one.name, "networks", one.uuid), (one) => one.name],
+      ["State", (one) => badge(one.state), (one) => one.state],
+      ...namespaceColumn(),
+      ["Netblock", (one) => one.netblock, (one) => one.netblock],
+      ["Services", services, services],
+    ],
+    actions: (one) => menuItems(one, tools),
+    several: [["Delete", (networks) => remove(networks.filter(mayDelete), tools)]],
+  });
+  tools.live.watch(() => get("/networks"), (networks) => {
+    tools.offer(networks.length > 0 && create());
+    show(networks);
+  });
 }
 
-const reachText = (list) => list && (list.join(", ") || "none");
-const reachField = (list) => field("May reach", "reach", { autocomplete: "off", value: reachText(list) ?? "" },
-  "Names and netblocks outside, with commas; or none. Empty: everything");
+async function createNetwork({ changed }) {
+  const done = await ask("Create a network", [
+    field("Name", "name", { required: true, autocomplete: "off", autofocus: true, maxlength: 255 }),
+    field("Netblock", "netblock", { autocomplete: "off", placeholder: "a free one" }, "Such as 10.0.0.0/24. Networks do not see each other"),
+    tick("DHCP gives guests their addresses", "provide_dhcp", true),
+    tick("NAT lets guests reach the outside", "provide_nat", true),
+    tick("DNS knows the names of the guests", "provide_dns", false),
+    tick("Guests may use any address among themselves", "any_address", false),
+    reachField(null),
+  ], "Create", ({ elements }) => call("POST", "/networks", {
+    name: elements.name.value, netblock: elements.netblock.value.trim() || "auto",
+    provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked,
+    provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
+  }));
+  if (done) changed("The network is being created");
+}
+
+const reachField = (list) => field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
+  "Names and netblocks with commas, or the word none");
+
 function reachOf({ reach }) {
   const words = reach.value.split(/[\s,]+/).filter(Boolean);
   return words.length ? words.filter((word) => word !== "none") : null;
 }
 
-const services = (one) =>
-  ["dhcp", "nat", "dns"].filter((kind) => one[`provide_${kind}`]).map((kind) => kind.toUpperCase()).join(", ");
-
-/** The instances that the deletion of a network waits for. */
-const users = (network) =>
-  network.state === "delete-wait" && (network.waits_for?.join(", ") || "the last of its instances");
-
-function rows(networks) {
-  const columns = [
-    ["Name", (one) => link(one.name, "networks", one.uuid)],
-    ["State", (one) => badge(one.state)],
-    ["Netblock", (one) => one.netblock],
-    ["Services", services],
-    ["VXLAN", (one) => one.vxid],
-  ];
-  if (session.isAdmin) columns.splice(1, 0, ["Namespace", (one) => one.namespace]);
-  return table(plural(networks.length, "network"), columns, networks, (one) => one.uuid, "There are none here.");
+function menuItems(network, tools) {
+  const changeReach = async () => await ask(`What ${network.name} may reach`, reachField(network.reach), "Change",
+    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) && tools.changed("The reach is saved");
+  return [network.provide_nat && action("Change reach", changeReach),
+    mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];
 }
 
 export function showNetwork(place, tools, ref) {
-  const { live, say, rename, act } = tools;
-  const top = h("div");
-  const who = h("div");
-  const names = h("div");
-  const notes = h("div");
-  morph(place, top, who, names, notes);
-  const gone = (error) => morph(top, h("p", { class: "error" }, error.message));
+  const { live, rename, offer, act } = tools;
+  const [top, who, names, notes] = [h("div"), h("div"), h("div"), h("div")];
+  morph(place, top, who, names, notes, eventsOf(live, "networks", ref));
   live.watch(() => get(path("networks", ref)), (network) => {
-    rename(network.name);
+    rename(network.name, badge(network.state));
+    offer(network.state === "delete-wait" && action("Keep this network", () => act(
+      () => call("POST", path("networks", network.uuid, "undelete")), `Network ${network.name} is kept`), { class: "main" }),
+    menu(menuItems(network, tools)));
     if (network.provide_dns && !names.hasChildNodes()) names.append(dnsRecordsOf(tools, ref));
-    morph(top, h("p", { class: "states" }, badge(network.state), " ", copyable(network.uuid)),
-      h("p", { class: "actions" },
-        network.state === "delete-wait" && button("Keep this network", () => act(
-          () => call("POST", path("networks", network.uuid, "undelete")), `Network ${network.name} is kept`), { class: "main" }),
-        network.provide_nat && button("Change reach", async () => await ask(`What ${network.name} may reach`, [reachField(network.reach)],
-          "Change", ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) }))
-          && live.refresh()),
-        network.state === "created" && network.uuid !== FLOATING && button("Delete", () => remove(network), { class: "danger" })),
-      facts([["Waits for", users(network)], ["Namespace", network.namespace], ["Netblock", network.netblock],
-        ["Services", services(network)], ["May reach", reachText(network.reachable)], ["Any address", network.any_address && "yes"],
-        ["Gateway outside", network.floating_gateway], ["VXLAN", network.vxid]]));
+    const reach = network.provide_nat ? network.reachable : [];
+    morph(top, h("section", { class: "card" }, h("h2", null, "Details"),
+      facts([["Waits for", users(network)], ["Netblock", network.netblock], ["Services", services(network) || "none"],
+        ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Outside address", network.floating_gateway],
+        ["Addresses of guests", network.any_address ? "any" : null], ["Namespace", network.namespace], ["VXLAN", network.vxid]]),
+      h("p", { class: "none" }, copyable(network.uuid, "the UUID"))));
     morph(notes, metadataOf(tools, ["networks", network.uuid], network));
-  }, gone);
+  }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
   const asks = [path("networks", ref, "addresses"), path("networks", ref, "interfaces"), "/instances"];
-  live.watch(() => Promise.all(asks.map((one) => get(one))), ([addresses, interfaces, instances]) => {
-    const called = new Map(instances.map((one) => [one.uuid, one.name]));
-    const owner = (uuid) => link(called.get(uuid) ?? uuid, "instances", uuid);
-    morph(who, h("h2", null, "Addresses"), table("Addresses", [
-      ["Address", (one) => one.address],
-      ["Kind", (one) => one.type],
-      ["Whose", ({ user: [kind, uuid] }) => (kind === "instance" ? owner(uuid)
-        : uuid === ref ? "the network" : link(uuid, "networks", uuid))],
-      ["Remark", (one) => one.comment],
-    ], addresses, (one) => one.address, "It has none."),
-    h("h2", null, "Interfaces"), table("Interfaces", [
-      ["MAC", (nic) => h("code", null, nic.macaddr)],
-      ["Instance", (nic) => owner(nic.instance_uuid)],
-      ["Address", (nic) => nic.ipv4 ?? "none"],
-      ["Floating", (nic) => nic.floating ?? ""],
-      ["State", (nic) => badge(nic.state)],
-    ], interfaces, (nic) => nic.uuid, "Nobody is in it."));
-  }, () => morph(who));
-  place.append(eventsOf(live, "networks", ref));
+  live.watch(() => Promise.all(asks.map((one) => get(one))), (found) => morph(who, addressesOf(...found)), () => morph(who));
+}
 
-  async function remove(network) {
-    let left = null;
-    const done = await confirm("Delete", `network ${network.name}`,
-      "If instances use it, it is deleted with the last of them.",
-      async () => { left = await call("DELETE", path("networks", network.uuid)); });
-    if (!done) return;
-    if (left.state === "delete-wait") {
-      say(`Network ${network.name} waits for ${users(left)}`);
-      live.refresh();
-      return;
-    }
-    say(`Network ${network.name} is deleted`);
-    location.hash = "#/networks";
-  }
+function addressesOf(addresses, interfaces, instances) {
+  const called = new Map(instances.map((one) => [one.uuid, one.name]));
+  const others = addresses.filter(({ address }) => !interfaces.some((nic) => nic.ipv4 === address || nic.floating === address));
+  const userOf = ({ user: [kind, uuid], comment }) => (comment || link(called.get(uuid) ?? uuid, `${kind}s`, uuid));
+  return [
+    h("section", { class: "card" }, h("h2", null, "Instances"), table("Instances", [
+      ["Instance", (nic) => link(called.get(nic.instance_uuid) ?? nic.instance_uuid, "instances", nic.instance_uuid)],
+      ["Address", (nic) => nic.ipv4 ?? "none"],
+      ["Floating address", (nic) => nic.floating ?? "none"],
+      ["MAC", (nic) => h("code", null, nic.macaddr)],
+    ], interfaces, (nic) => nic.uuid, "No instance is in it.")),
+    h("section", { class: "card" }, h("h2", null, "Other addresses"), table("Other addresses", [
+      ["Address", (one) => one.address], ["Kind", (one) => one.type], ["Use", userOf],
+    ], others, (one) => one.address, "It has none.")),
+  ];
+}
+
+async function remove(networks, { changed, say }) {
+  if (networks.length === 0) return say("None of these can be deleted");
+  const names = named(networks, "network");
+  const waiting = [];
+  const done = await confirm("Delete", names, "A network in use is deleted with the last of its instances.", forEach(networks, async ({ uuid }) => {
+    const left = await call("DELETE", path("networks", uuid));
+    if (left.state === "delete-wait") waiting.push(`Network ${left.name} waits for ${users(left)}`);
+  }));
+  if (done && waiting.length === 0) location.hash = "#/networks";
+  return done && changed(waiting.slice(0, 3).join(". ") || `Deleted ${names}`);
 }

@@ -1,35 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies of an instance's disks, and names for them.
+// Copies of an instance's disks, and names that make them images.
 
 import { call, get, path } from "./api.js";
+import { action } from "./controls.js";
 import { ask } from "./dialog.js";
-import { badge, button, bytes, field, h, morph, table, time } from "./dom.js";
+import { badge, bytes, field, h, morph, table, time } from "./dom.js";
 
 /** A section that keeps up with the snapshots of one instance. */
-export function snapshotsOf({ live, say, act }, ref) {
-  const section = h("section");
+export function snapshotsOf(tools, ref) {
+  const section = h("section", { class: "card" });
   const at = path("instances", ref, "snapshot");
-  live.watch(() => get(at), (snapshots) => morph(section, h("h2", null, "Snapshots"),
+  tools.live.watch(() => get(at), (snapshots) => morph(section, h("h2", null, "Snapshots"),
+    action("Take a snapshot", () => tools.act(() => call("POST", at, { all: true }), "The snapshot is being taken"), { class: "quiet" }),
     table("Snapshots", [
       ["Taken", (one) => time(one.created)],
       ["Disk", (one) => one.device],
       ["State", (one) => [badge(one.state), one.state === "initial" && ` ${bytes(one.progress.bytes)} so far`,
         one.error_message && h("span", { class: "why" }, one.error_message)]],
-      ["", (one) => one.state === "created" && button("Label", () => labelBlob(one.blob_uuid, say), { class: "quiet" })],
-    ], snapshots, (one) => one.blob_uuid, "A snapshot is a copy of its disks, and an image for other instances."),
-    button("Take a snapshot", () => act(() => call("POST", at, { all: true }), "The snapshot is being taken"),
-      { class: "quiet" })), () => morph(section));
+      ["", (one) => one.state === "created" && action("Make an image", () => labelBlob(one.blob_uuid, tools), { class: "quiet" })],
+    ], snapshots, (one) => one.blob_uuid, "A snapshot is a copy of the disks. You can make an image of it for other instances.")),
+  () => morph(section));
   return section;
 }
 
 /** Asks for a name for a blob, by which disks can be made from it. */
-export async function labelBlob(blob, say) {
+export async function labelBlob(blob, { changed }) {
   let name = "";
-  const label = field("Label", "label", { required: true, autocomplete: "off", autofocus: true, placeholder: "golden" },
-    "New instances then have it as label:NAME");
-  const done = await ask("Label it", label, "Label", ({ elements }) => {
+  const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true }, "A name that exists gets this as its new version");
+  const done = await ask("Name the image", label, "Save", ({ elements }) => {
     name = elements.label.value.trim();
     return call("POST", path("label", name), { blob_uuid: blob });
   });
-  if (done) say(`It is label:${name}`);
+  if (done) changed(`The image ${name} is ready`);
 }

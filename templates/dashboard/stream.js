@@ -3,8 +3,9 @@
 
 import { call, get, openStream, path } from "./api.js";
 import { ask } from "./dialog.js";
-import { badge, button, field, h, morph } from "./dom.js";
+import { badge, button, copyable, field, h, morph } from "./dom.js";
 import { loadScreen } from "./screen.js";
+import { session } from "./session.js";
 import { loadTerminal } from "./terminal.js";
 
 const LOADERS = { console: loadTerminal, screen: loadScreen };
@@ -14,16 +15,25 @@ const REGULAR_END = 1000; // a code of WebSocket
 // Browsers do not show the node's reason if it refuses a WebSocket.
 const REFUSED = "The node has refused the connection";
 
+/** The login is at hand while it is typed. The prompt may have scrolled away during the boot. */
+function helpFor({ uuid, login }, kind) {
+  const password = session.passwords.get(uuid);
+  return [login?.user && h("span", null, "User ", h("code", null, login.user)),
+    password && h("span", null, "Password ", copyable(password, "the password")),
+    kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt.")];
+}
+
 /** The view of `kind`: "console" or "screen". */
 export function showStream(place, { live, rename }, ref, kind) {
   const state = h("div", { class: "connection", role: "status" });
   const surface = h("div", { class: "surface", role: "application", "aria-label": `The ${kind}. Ctrl+Alt+Home leaves it.` });
   const input = [button("Paste", paste), kind === "screen" && button("Ctrl-Alt-Del", () => use("pressCtrlAltDel"))].filter(Boolean);
   let connection = {}; // the present one: its stream, and its view, which is a terminal or a screen
+  const help = h("p", { class: "help" });
 
   morph(place, state, h("p", { class: "actions", role: "group", "aria-label": "Actions" },
     button("Reconnect", () => connect()), input, document.fullscreenEnabled && button("Full screen", toggleFullScreen),
-    button("Close", () => { location.hash = `#${path("instances", ref)}`; })), surface);
+    button("Close", () => { location.hash = `#${path("instances", ref)}`; })), help, surface);
   surface.addEventListener("keydown", leave, true);
   live.atEnd(() => {
     replace({});
@@ -38,8 +48,9 @@ export function showStream(place, { live, rename }, ref, kind) {
     const isPresent = () => connection === present;
     tell("connecting");
     try {
-      const [open, { name }] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
-      if (isPresent()) rename(`${name}: ${kind}`);
+      const [open, instance] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
+      if (isPresent()) rename(`${instance.name}: ${kind}`);
+      morph(help, helpFor(instance, kind));
       const ticket = await call("POST", path("instances", ref, "ticket"), { to: kind, take });
       if (!isPresent()) return;
       const stream = openStream(ticket.path);

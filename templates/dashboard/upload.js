@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A file from this computer becomes an artifact, in pieces, so that its progress is seen.
 
-import { call, path, session } from "./api.js";
+import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { bytes, field, h, morph } from "./dom.js";
 
@@ -10,21 +10,20 @@ const ATTEMPTS = 5;
 const PASSING = [0, 503, 504]; // a line that breaks, or a node that restarts
 
 /** Asks for a file and uploads it. Closing the dialog cancels the upload. */
-export async function uploadFile({ live, say }) {
+export async function uploadFile({ changed }) {
   const progress = h("div", { class: "progress" });
   let name = "";
   const done = await ask("Upload a file", [
     field("File", "file", { type: "file", required: true, autofocus: true, onchange: suggest },
-      "A disk image (qcow2 or raw), or any other file"),
-    field("Name", "name", { required: true, autocomplete: "off" }, `Disks then have it as sf://upload/${session.namespace}/NAME`),
+      "A disk image, an ISO, or any other file"),
+    field("Name", "name", { required: true, autocomplete: "off" }, "The list of images has it by this name"),
     progress,
   ], "Upload", async (form) => {
     name = form.elements.name.value.trim();
     await send(form.elements.file.files[0], name, form, progress);
   });
   if (!done) return;
-  say(`${name} is uploaded`);
-  live.refresh();
+  changed(`${name} is uploaded`);
 }
 
 function suggest({ target }) {

@@ -28,7 +28,7 @@ export function watchUsage(live, kind, ref, show) {
 export function usageOf(live, ref) {
   const place = h("div", null, h("p", { class: "none" }, "The first figures come within a minute."));
   watchUsage(live, "instances", ref, (usage) => usage.at.length > 0 && morph(place, lines(usage)));
-  return h("section", null, h("h2", null, "Usage"), place);
+  return h("section", { class: "card" }, h("h2", null, "Usage"), place);
 }
 
 /** A line for each figure, with the newest in words. */

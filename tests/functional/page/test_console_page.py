@@ -11,7 +11,7 @@ from support.in_browser import InBrowser
 BOOT = 90
 # A shell for the keyboard and the screen.
 USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
-CONNECTED = "document.querySelector('.connection')?.innerText === 'connected'"
+CONNECTED = "document.querySelector('.connection')?.innerText === 'Connected'"
 STATE = "(document.querySelector('.connection')?.innerText ?? '')"
 PICTURE = "document.querySelector('.surface canvas')?.toDataURL()"
 
@@ -94,7 +94,7 @@ class Consoles(InBrowser, NodeTest):
         browser.wait("document.activeElement.textContent === 'Reconnect'")
         self.assertEqual("web1: console - Shaken Fist", browser.js("document.title"))
         browser.click("Close")
-        browser.wait_text("Interfaces")
+        browser.wait_text("Console output")
 
     def test_a_console_in_use_is_taken_over_and_back(self):
         browser = self.browser
@@ -135,7 +135,7 @@ class Consoles(InBrowser, NodeTest):
     def test_the_screen_shows_keys_and_gets_pasted_text(self):
         browser = self.browser
         self.view("instances", self.guest)
-        browser.click("Screen")
+        browser.pick("Screen")
         browser.wait(CONNECTED)
         before = browser.wait(PICTURE)
         browser.press_keys("echo hello\n")
@@ -149,7 +149,7 @@ class Consoles(InBrowser, NodeTest):
     def test_the_screen_takes_ctrl_alt_del(self):
         browser = self.browser
         self.view("instances", self.guest)
-        browser.click("Screen")
+        browser.pick("Screen")
         browser.wait(CONNECTED)
         booted = len(self.client.console(self.guest))
         browser.click("Ctrl-Alt-Del")

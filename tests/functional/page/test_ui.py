@@ -42,6 +42,8 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("No such namespace, or the key is wrong")
         browser.fill("key", "secret")
         browser.click("Log in")
+        browser.wait_text("No instances yet")
+        browser.click("Status")
         browser.wait("!!document.querySelector('.view time')")  # the latest events
         browser.wait("!!document.querySelector('.well, .problem')")
         self.assertNotIn("Networks served by", browser.text())  # only administrators see it
@@ -52,21 +54,18 @@ class Dashboard(InBrowser, NodeTest):
         browser.call("Page.reload")
         browser.wait_text("Create instance")
         browser.click("Log out")
-        browser.wait_text("Namespace")
-        self.assertNotIn("token", browser.js("JSON.stringify({...sessionStorage})"))
+        browser.wait_text("Or paste your invitation")
+        self.assertNotIn("token", browser.js("JSON.stringify([{...sessionStorage}, {...localStorage}])"))
 
-    def test_a_token_that_has_ended_is_renewed_by_the_page_and_asked_for_after_a_reload(self):
-        browser = self.browser
-        self.be_user()
-        end = "sessionStorage.setItem('shakenfist.token', 'ended')"
-        browser.js(end)
-        browser.wait("sessionStorage.getItem('shakenfist.token') !== 'ended'")
+    def test_a_token_that_has_ended_leads_to_the_form_and_then_back(self):
+        browser, keys = self.browser, f"/auth/namespaces/{self.client.namespace}/keys"
+        self.admin.call("POST", keys, {"key_name": "page", "key": "first"})
+        self.log_in(self.client.namespace, "first")
         browser.click("Networks")
         browser.wait_text("Create network")
-        browser.js(end)
-        browser.call("Page.reload")
-        browser.wait_text("Your log-in has ended")
-        browser.fill("key", "secret")
+        self.admin.call("POST", keys, {"key_name": "page", "key": "second"})
+        browser.wait_text("Your login has ended")
+        browser.fill("key", "second")
         browser.press("Enter")
         browser.wait_text("Create network")  # the view that was open before
 
@@ -78,8 +77,8 @@ class Dashboard(InBrowser, NodeTest):
         self.be_user()
         browser.click("Groups")
         browser.click("Create group")
-        for name, value in (("name", "web"), ("keep", "1"), ("cpus", "1"), ("memory", "64"), ("base-0", self.empty),
-                            ("size-0", "")):
+        browser.choose("image", "Another one")
+        for name, value in (("name", "web"), ("keep", "1"), ("cpus", "1"), ("memory", "64"), ("url", self.empty)):
             browser.fill(name, value)
         browser.click("Create")
         browser.wait_text("1 of 1", BOOT)
@@ -88,17 +87,20 @@ class Dashboard(InBrowser, NodeTest):
         browser.fill("keep", "2")
         browser.click("Save")
         browser.wait_text("2 of 2", BOOT)
-        browser.click("Publish a port")
+        browser.pick("Publish a port")
         browser.fill("port", "80")
         browser.click("Publish", "dialog button")
         browser.wait_text(f"{self.client.call('GET', '/networks/herd')['floating_gateway']}:80 to 80")
-        browser.click("Change the instances")
+        browser.pick("Change the instances")
         browser.fill("memory", "96")
         browser.click("Replace", "dialog button")
         browser.wait_text("96 MiB")
-        browser.click("Delete")
+        browser.pick("Undo the last change")
+        browser.wait_text("Undo the last change of web?")
+        browser.click("Cancel")
+        browser.pick("Delete")
         browser.click("Delete", "dialog button")
-        browser.wait_text("There are none here")
+        browser.wait_text("No groups yet")
         self.assertEqual([], self.client.call("GET", "/groups"))
 
     @slow
@@ -108,33 +110,38 @@ class Dashboard(InBrowser, NodeTest):
         url = self.offer("tiny", Slow(guest("tiny"), 2))
         self.be_user()
         browser.click("Create instance")
-        for name, value in (("name", "web1"), ("cpus", "1"), ("memory", "128"), ("base-0", url),
-                            ("size-0", ""), ("user_data", "#!/bin/sh\necho hello from ä user\n")):
+        browser.choose("image", "Another one")
+        browser.click("Disks, network and user data", "summary")
+        for name, value in (("name", "web1"), ("cpus", "1"), ("memory", "128"), ("url", url),
+                            ("user_data", "#!/bin/sh\necho hello from ä user\n")):
             browser.fill(name, value)
         browser.choose("network", "front")
         browser.click("Create")
         browser.wait("!!document.querySelector('progress')")
-        browser.wait_text("Fetching its image")
+        browser.wait_texts("[aria-current=step]", ["Getting the image"])
         browser.wait_text("TINY BOOTED", BOOT)
         browser.wait_text("TINY USERDATA hello from ä user")
         instance = self.client.show("web1")
-        for text in (instance["uuid"], instance["interfaces"][0]["ipv4"], "front", "instance created"):
+        for text in (instance["uuid"], instance["interfaces"][0]["ipv4"], "Its image has no cloud-init"):
             browser.wait_text(text)
-        self.assertNotIn("Fetching its image", browser.text())
+        self.assertNotIn("Getting the image", browser.text())
+        browser.click("Events", ".tabs a")
+        browser.wait_text("instance created")
         self.assertEqual("web1", browser.js("document.querySelector('h1').textContent"))
         self.share(browser)
         self.press_all(browser)
-        browser.click("Delete")
+        browser.pick("Delete")
         browser.wait_text("Delete web1?")
         browser.click("Delete", "dialog button")
-        browser.wait("document.querySelector('.states').innerText.startsWith('delete')")
         self.client.wait(instance["uuid"], "deleted")
-        browser.wait("document.querySelector('.states').innerText.startsWith('deleted')")
-        self.assertNotIn("Power off", browser.text())
+        browser.wait_texts(".title .badge", ["Deleted"])
+        self.assertEqual([], browser.texts(".title button"))
 
     def share(self, browser):
         """Publishes a port, opens another one, and sets an end."""
         gateway = self.client.call("GET", "/networks/front")["floating_gateway"]
+        browser.click("Network")
+        browser.wait_text("front")
         browser.click("Publish a port")
         browser.fill("port", "443")
         browser.fill("to", "8443")
@@ -148,13 +155,14 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Publish")
         browser.wait_text("port 443 cannot be public")
         browser.click("Cancel")
-        browser.click("Give floating address")
+        browser.click("Add floating address")
         browser.click("Open ports")
         browser.fill("ports", "22, 443")
         browser.click("Save")
         browser.wait_text("ports 22, 443")
-        browser.click("Take floating address")
-        browser.click("Delete later")
+        browser.click("Remove floating address")
+        browser.click("Overview")
+        browser.pick("Delete later")
         browser.fill("hours", "0.5")
         browser.click("Save")
         browser.wait_text("Will be deleted")
@@ -163,19 +171,19 @@ class Dashboard(InBrowser, NodeTest):
     def press_all(self, browser):
         browser.click("Take a screenshot")
         browser.wait("document.querySelector('.screen img')?.naturalWidth > 300")
-        browser.click("Power off")
+        browser.pick("Power off")
         browser.wait_text("Power off web1?")
         browser.click("Cancel")
         self.assertEqual("on", self.client.show("web1")["power_state"])
-        browser.click("Power off")
+        browser.pick("Power off")
         browser.click("Power off", "dialog button")
-        browser.wait_text("Power on")
+        browser.wait_texts(".title .badge", ["Off"])
         self.assertEqual("off", self.client.show("web1")["power_state"])
-        browser.click("Power on")
-        browser.click("Pause")
-        browser.wait_text("Resume")
+        browser.click("Start")
+        browser.pick("Pause")
+        browser.wait_texts(".title .badge", ["Paused"])
         browser.click("Resume")
-        browser.wait_text("Reset")
+        browser.wait_texts(".title .badge", ["Running"])
 
     def test_a_file_becomes_an_instance_that_one_can_log_in_to_watch_and_copy(self):
         browser = self.browser
@@ -184,39 +192,46 @@ class Dashboard(InBrowser, NodeTest):
         before = self.client.create("before", self.empty, ssh_key=key)["uuid"]
         self.addCleanup(self.client.delete, before)
         self.be_user()
-        browser.click("Artifacts")
+        browser.click("Images")
         browser.click("Upload a file")
         browser.give("file", GUESTS / "tiny.qcow2")
         self.assertEqual("tiny", browser.js("document.querySelector('[name=name]').value"))
         browser.click("Upload")
         browser.wait_text("tiny is uploaded")
-        browser.click(f"sf://upload/{self.client.namespace}/tiny")
-        browser.click("Label version 1")
+        browser.click("tiny")
+        browser.click("Give version 1 a name")
         browser.fill("label", "debian")
-        browser.click("Label", "dialog button")
-        browser.wait_text("It is label:debian")
+        browser.click("Save")
+        browser.wait_text("The image debian is ready")
 
         browser.click("Instances")
         browser.click("Create instance")
-        browser.wait("!!document.querySelector('#images option[value=\"debian\"]')")
-        for name, value in (("name", "web1"), ("memory", "128"), ("base-0", "debian"), ("size-0", "")):
-            browser.fill(name, value)
-        # The form has selected the only network and the only key.
+        browser.choose("image", "debian")
+        # The form has selected the only network, and offers the only key.
         self.assertEqual(["front (10.0.0.0/24)", key], browser.js(
-            "[document.querySelector('[name=network]').selectedOptions[0].label, document.querySelector('[name=ssh_key]').value]"))
+            "[document.querySelector('[name=network]').selectedOptions[0].label, document.querySelector('#keys option').value]"))
+        for name, value in (("name", "web1"), ("memory", "128"), ("ssh_key", key)):
+            browser.fill(name, value)
+        browser.click("Disks, network and user data", "summary")
+        browser.click("Add a floating address, which is reached from outside", "dialog label")
+        browser.choose("network", "none")
         browser.click("Create")
-        browser.wait("document.querySelector('.states')?.innerText.startsWith('created')")
+        browser.wait_text("An address needs a network")
+        browser.choose("network", "front")
+        browser.click("Create")
+        browser.wait_texts(".title .badge", ["Running"])
         instance = self.client.show("web1")
         self.addCleanup(self.client.delete, instance["uuid"])
-        self.assertEqual(key, instance["ssh_key"])
+        self.assertEqual((key, False, "debian"), (instance["ssh_key"], instance["has_password"], instance["disk_spec"][0]["base"]))
         # The account is the one that the guest reports, whatever its image is called.
-        login = f"ssh root@{instance['interfaces'][0]['ipv4']}"
+        login = f"ssh root@{instance['interfaces'][0]['floating']}"
         browser.wait_text(login)
         browser.wait_text("sf ssh web1")
         browser.call("Browser.grantPermissions", permissions=["clipboardReadWrite"])
         browser.click(f"Copy {login}")
         browser.wait_text("Copied")
 
+        browser.click("Metadata")
         browser.click("Add metadata")
         browser.fill("key", "tags")
         browser.fill("value", "web")
@@ -226,8 +241,10 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Save")
         browser.wait_text("The metadata is saved")
         self.assertEqual({"tags": ["web"]}, self.client.show("web1")["metadata"])
+        browser.click("Disks")
         browser.click("Take a snapshot")
-        browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Label')")
+        browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Make an image')")
+        browser.click("Overview")
         browser.wait("!!document.querySelector('svg[aria-label^=\"CPUs: now\"] path')?.getAttribute('d')")
 
     def test_what_is_refused_is_said_in_the_form_which_keeps_what_was_typed(self):
@@ -244,9 +261,9 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait("!!document.querySelector('tbody th a')")
         browser.click("large")
         browser.wait_text("the router")
-        browser.click("Delete")
+        browser.pick("Delete")
         browser.click("Delete", "dialog button")
-        browser.wait_text("There are none here.")
+        browser.wait_text("No networks yet")
 
     def test_a_network_in_use_says_for_whom_its_deletion_waits_and_is_kept(self):
         browser = self.browser
@@ -257,7 +274,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Networks")
         browser.click("front")
         browser.wait_text("the router")
-        browser.click("Delete")
+        browser.pick("Delete")
         browser.click("Delete", "dialog button")
         browser.wait_text("Network front waits for web1")
         browser.click("Keep this network")
@@ -268,7 +285,7 @@ class Dashboard(InBrowser, NodeTest):
         browser = self.browser
         upload = self.client.call("POST", "/upload")["uuid"]
         self.be_user()
-        browser.click("Artifacts")
+        browser.click("Images")
         browser.wait_text(upload)
         browser.click(f"Delete upload {upload}")
         browser.click("Delete", "dialog button")
@@ -296,13 +313,12 @@ class Dashboard(InBrowser, NodeTest):
         browser = self.browser
         url = self.offer("disk", Slow(guest("tiny"), 1))
         self.be_user()
-        browser.click("Artifacts")
-        browser.click("Fetch image")
+        browser.click("Images")
+        browser.click("Fetch a URL")
         browser.fill("url", url)
         browser.click("Fetch")
         browser.wait("!!document.querySelector('progress')")
-        browser.wait("document.querySelector('tbody .badge').textContent === 'created'")
-        browser.click(url)
+        browser.click(url, ".list a")
         browser.wait_text("SHA-256")
         browser.wait("!!document.querySelector('.events tbody tr')")
         browser.choose("type", "prune")
@@ -314,25 +330,32 @@ class Dashboard(InBrowser, NodeTest):
         self.log_in("system", SYSTEM_KEY)
         browser.click("Namespaces")
         browser.click("Create namespace")
-        for field, value in (("namespace", name), ("key_name", "first"), ("key", "a long secret")):
-            browser.fill(field, value)
+        browser.fill("namespace", name)
         browser.click("Create")
-        browser.click(f"Add a key to {name}")
+        browser.click(name)
+        browser.click("Add key")
+        for field, value in (("key_name", "first"), ("key", "a long secret")):
+            browser.fill(field, value)
+        browser.click("Add")
+        browser.click("Delete the key first")
+        browser.wait_text("It is the last key")
+        browser.click("Cancel")
+        browser.click("Add key")
         browser.fill("key_name", "second")
         browser.fill("key", "another")
         browser.click("It can only read", "dialog label")
         browser.fill("days", "30")
         browser.click("Add")
-        browser.wait_text("can only read, until ")
-        browser.click(f"Limits of {name}")
+        browser.wait("document.querySelector('[data-key=second]:has(time)')?.innerText.includes('read-only')")
+        browser.click("Set quota")
         browser.fill("cpus", "16")
         browser.click("Save")
-        browser.wait_text("0 / 16")
-        browser.click(f"Delete the key first of {name}")
+        browser.wait_text("0 of 16")
+        browser.click("Delete the key first")
         browser.click("Delete", "dialog button")
         browser.wait_text("Key first is deleted")
         self.assertEqual(["second"], self.admin.call("GET", f"/auth/namespaces/{name}/keys"))
-        browser.click(f"Delete the namespace {name}")
+        browser.pick("Delete")
         browser.wait_text(f"Delete namespace {name}?")
         browser.click("Delete", "dialog button")
         browser.wait_text(f"Namespace {name} is deleted")
@@ -357,13 +380,15 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text(SEEN)
         self.view("networks", network)
         browser.wait(f"document.querySelector('h1').textContent === {json.dumps(SEEN)}")
-        self.view("instances", instance)
+        self.view("instances", instance, "metadata")
         browser.wait(f"[...document.querySelectorAll('td')].some((one) => one.textContent === {json.dumps(SEEN)})")
+        self.view("instances", instance, "events")
         browser.wait(f"document.querySelector('.events')?.innerText.includes({json.dumps(SEEN)})")
+        browser.wait("document.querySelector('.events code').textContent.includes('window.owned')")
+        self.view("instances", instance)
         browser.wait(f"document.querySelector('.console')?.innerText.includes({json.dumps(SEEN)})", BOOT)
         browser.wait("document.querySelector('.console').innerText.includes('red\\u2407')")
-        browser.wait(f"document.querySelector('.events code').textContent.includes('window.owned')")
-        for kind in ("events", "instances", "artifacts"):
+        for kind in ("events", "instances", "images"):
             self.view(kind)
             browser.wait(f"document.querySelector('h1').textContent === '{kind.title()}'"
                          " && !!document.querySelector('.view tbody tr')")
@@ -415,13 +440,15 @@ class Dashboard(InBrowser, NodeTest):
         self.assertEqual("keyed", browser.js("document.activeElement.textContent"))
         browser.press("Enter")
         browser.wait_text("the router")
-        browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Delete')")
+        browser.wait("!!document.querySelector('.title .menu')")
+        browser.tab_to("More")
+        browser.press("Enter")
         browser.tab_to("Delete")
         browser.press("Enter")
-        browser.wait_text("Delete network keyed?")
+        browser.wait_text("Delete keyed?")
         browser.tab_to("Delete")
         browser.press("Enter")
-        browser.wait_text("There are none here.")
+        browser.wait_text("No networks yet")
 
     @slow
     def test_every_view_on_any_screen_in_light_and_dark_can_be_read(self):
@@ -439,22 +466,34 @@ class Dashboard(InBrowser, NodeTest):
             browser.screen(1280, scheme=scheme)
             self.look("log-in", scheme, 1280)
         self.log_in("system", SYSTEM_KEY)
-        views = (("cluster",), ("instances",), ("instances", instance), ("networks",), ("networks", network),
-                 ("artifacts",), ("artifacts", artifact), ("namespaces",), ("events",))
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 2, "memory": 4096, "disk": 30})
+        self.addCleanup(self.admin.call, "PUT", f"/auth/namespaces/{self.client.namespace}/limits",
+                        {"cpus": None, "memory": None, "disk": None})
+        group = self.client.call("POST", "/groups", {"name": "herd", "keep": 0, "instance": {"image": self.empty, "network": []}})["uuid"]
+        self.addCleanup(self.client.call, "DELETE", f"/groups/{group}")
+        # Each view is complete when it has this element.
+        views = {"instances": ((), ".badge"), "cluster": ((), "time"), "instances-one": ((instance,), ".console"),
+                 "instances-failed": ((failed,), ".problem"), "instances-network": ((instance, "network"), "td"),
+                 "instances-disks": ((instance, "disks"), "td"), "groups": ((), "td"), "groups-one": ((group,), "dd"),
+                 "networks": ((), ".badge"), "networks-one": ((network,), "td code"), "images": ((), "td"),
+                 "images-one": ((artifact,), "dd"), "namespaces": ((), "meter"),
+                 "namespaces-one": ((self.client.namespace,), ".badge"), "events": ((), "time")}
         for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
             browser.screen(width, scheme=scheme)
-            for path in views:
-                self.view(*path)
-                browser.wait(f"!!document.querySelector('.view {'time' if path[0] == 'events' else '.badge'}')")
-                self.look("-".join((path[0], *("one" for _ in path[1:2]))), scheme, width)
+            for name, (rest, element) in views.items():
+                browser.js("document.querySelector('.view').remove()")
+                self.view(name.split("-")[0], *rest)
+                browser.wait(f"!!document.querySelector('.view {element}')")
+                self.look(name, scheme, width)
             self.view("instances", instance)
-            browser.wait("!!document.querySelector('.console') && !!document.querySelector('.events time')")
+            browser.wait("!!document.querySelector('.console')")
             self.assertTrue(width < 1000 or browser.js("document.documentElement.scrollHeight") <= 900)
-            self.view("instances")
-            browser.click("Create instance")
-            browser.wait("!!document.querySelector('dialog')")
-            self.look("create", scheme, width)
-            browser.press("Escape")
+            for view, opener in (("instances", "Create instance"), ("namespaces", "Invite people")):
+                self.view(view)
+                browser.click(opener)
+                browser.wait("!!document.querySelector('dialog')")
+                self.look(opener.split()[0].lower(), scheme, width)
+                browser.press("Escape")
 
 
 class Outages(InBrowser, ThreeNodes):
@@ -478,18 +517,18 @@ class Outages(InBrowser, ThreeNodes):
     def test_few_and_many_instances_can_be_read(self):
         self.wait_well()
         client = self.asked().client()
-        self.log_in("system", SYSTEM_KEY)
         self.addCleanup(self.delete_all)
         front = client.call("POST", "/networks", {"name": "front", "netblock": "10.0.0.0/22"})["uuid"]
-        for name in ("web1", "web2", "db"):
-            client.wait(client.create(name, memory=1024, network=[{"network_uuid": front}])["uuid"], "created")
         missing = cluster().images.offer("/ui/no-disk", b"no disk")  # so that the many need no QEMU
-        for count in (3, 500):
+        self.log_in("system", SYSTEM_KEY)
+        for count in (0, 3, 500):
+            for name in ("web1", "web2", "db") if count == 3 else ():
+                client.wait(client.create(name, memory=1024, network=[{"network_uuid": front}])["uuid"], "created")
             for number in range(3, count):
                 client.create(f"job-{number}", missing, memory=16)
             for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
                 self.browser.screen(width, scheme=scheme)
-                for view, text in (("instances", f"{count} instances"), ("cluster", "cores")):
+                for view, text in (("instances", f"{count or 'No'} instances"), ("cluster", "its cores")):
                     self.view(view)
                     self.browser.wait_text(text)
                     self.look(f"{count}-{view}", scheme, width)
@@ -497,29 +536,29 @@ class Outages(InBrowser, ThreeNodes):
     def test_the_cluster_as_gossip_sees_it(self):
         self.wait_well()
         self.log_in("system", SYSTEM_KEY)
-        self.browser.wait_text("3 alive")
+        self.browser.wait_text("3 up")
         holder = self.holder(self.nodes[0])[0]
-        self.assertIn("network services", self.card(self.node_named(holder)))
+        self.assertIn("Serves the networks", self.card(self.node_named(holder)))
         last = self.nodes[2]
         for verb in ("Drain", "Undrain"):
             self.browser.click(verb, f'[data-key="{last.name}"] button')
-            self.wait_card(last, {"Drain": "drained", "Undrain": "Drain"}[verb])
+            self.wait_card(last, {"Drain": "Drained", "Undrain": "Drain"}[verb])
         last.kill()
-        self.wait_card(last, "dead")
+        self.wait_card(last, "Dead")
         self.assertRegex(self.card(last), rf"{self.prefix}-[12] found it \w+: ")
         self.browser.picture(LOGS / "ui" / "cluster-with-a-dead-node.png")
         last.start()
-        self.wait_card(last, "alive")
+        self.wait_card(last, "Up")
 
     def test_a_banner_says_who_is_away_and_how_old_the_picture_is(self):
         browser = self.browser
         self.log_in("system", SYSTEM_KEY)
         browser.wait_text("Networks served by")
-        self.wait_card(self.nodes[0], "alive")
+        self.wait_card(self.nodes[0], "Up")
         self.addCleanup(self.bed.hosts, "db", "start")
         self.bed.hosts("db", "stop")
         browser.wait_text("The database does not answer. What you see is as of ")
-        self.assertIn("alive", self.card(self.nodes[0]))
+        self.assertIn("Up", self.card(self.nodes[0]))
         browser.picture(LOGS / "ui" / "cluster-without-a-database.png")
         self.bed.hosts("db", "start")
         browser.wait("document.getElementById('banner').textContent === ''")

@@ -186,6 +186,18 @@ class Browser:
             return not self.js("window.clickMissed")
         wait_for(hits, DEADLINE, f"a click reaches {text!r}", self.story)
 
+    def pick(self, text, row=None):
+        """Clicks an item of the view's menu, or of the menu of a row."""
+        self.click(f"Actions for {row}" if row else "More", "summary")
+        self.click(text, ".menu[open] div > *")
+
+    def texts(self, selector):
+        """The texts of all elements that match."""
+        return self.js(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.textContent.trim())")
+
+    def wait_texts(self, selector, texts, seconds=DEADLINE):
+        wait_for(lambda: self.texts(selector) == texts, seconds, f"{selector} are {texts}", self.text)
+
     def fill(self, name, value):
         """Replaces the content of the field `name`."""
         self.wait(f"(() => {{ const one = document.querySelector('[name=\"{name}\"]');"
@@ -193,10 +205,11 @@ class Browser:
         self.type(value)
 
     def choose(self, name, label):
-        """Selects the option of the list `name` whose label begins with `label`."""
+        """Selects the shortest option of the list `name` whose label begins with `label`."""
         self.wait(f"""(() => {{
           const list = document.querySelector('[name="{name}"]');
-          const option = [...list?.options ?? []].find((one) => one.label.startsWith({json.dumps(label)}));
+          const option = [...list?.options ?? []].sort((a, b) => a.label.length - b.label.length)
+            .find((one) => one.label.startsWith({json.dumps(label)}));
           if (!option) return false;
           list.value = option.value;
           list.dispatchEvent(new Event("change", {{bubbles: true}}));
@@ -219,16 +232,17 @@ class Browser:
                       windowsVirtualKeyCode=code)
 
     def press_keys(self, text):
-        """Presses the key of each character: a small letter, a digit, a space or a line end."""
+        """Presses the key of each character: a small letter, a digit, a hyphen, a space or a line end."""
         for character in text:
             if character == "\n":
                 self.press("Enter")
                 continue
             capital = character.upper()
-            code = "Space" if character == " " else f"{'Digit' if character.isdigit() else 'Key'}{capital}"
+            code, number = {" ": ("Space", 32), "-": ("Minus", 189)}.get(character) or (
+                f"{'Digit' if character.isdigit() else 'Key'}{capital}", ord(capital))
             for kind, typed in (("keyDown", character), ("keyUp", "")):
                 self.call("Input.dispatchKeyEvent", type=kind, key=character, code=code, text=typed,
-                          windowsVirtualKeyCode=ord(capital))
+                          windowsVirtualKeyCode=number)
 
     def tab_to(self, text, limit=60):
         """Presses the tab key until the element with `text` has the focus."""

@@ -2,8 +2,17 @@
 """The base of tests of the dashboard: a browser that begins at the login,
 and checks of every page."""
 
+import os
+import pathlib
+
 from support.browser import Browser
 from support.cluster import LOGS
+
+# Debian has no axe-core. If SF_AXE names its file axe.min.js, each screenshot comes with its checks.
+AXE = os.environ.get("SF_AXE")
+RUN_AXE = """axe.run({exclude: [".xterm"]}).then(({violations}) => {
+  window.violations = violations.flatMap(({id, nodes}) => nodes.map(({html}) => `${id}: ${html}`));
+}); window.violations = null"""
 
 # Finds text with less contrast than WCAG 2.2, 1.4.3 requires: 4.5, and 3 for large text.
 TOO_PALE = """(() => {
@@ -62,6 +71,7 @@ class InBrowser:
     def setUp(self):
         super().setUp()
         self.browser.new_page()
+        self.browser.call("Storage.clearDataForOrigin", origin=self.asked().url, storageTypes="local_storage")
         self.browser.screen(1280)
         self.browser.open(f"{self.asked().url}/ui")
         self.browser.wait_text("Log in")
@@ -85,6 +95,7 @@ class InBrowser:
         """Saves a screenshot, and checks that the page can be read and fits the window."""
         browser = self.browser
         with self.subTest(f"{name} {scheme} {width}"):
+            browser.picture(LOGS / "ui" / f"{name}-{scheme}-{width}.png")
             seen = browser.js(TOO_PALE)
             self.assertGreater(seen["count"], 3)
             self.assertEqual([], seen["found"])
@@ -93,4 +104,6 @@ class InBrowser:
                 "[...document.querySelectorAll('input, select, textarea, button')].filter((one) =>"
                 " one.checkVisibility() && !one.labels?.length && !one.textContent.trim()"
                 " && !one.getAttribute('aria-label')).map((one) => one.outerHTML)"))
-            browser.picture(LOGS / "ui" / f"{name}-{scheme}-{width}.png")
+            if AXE:
+                browser.js(pathlib.Path(AXE).read_text() + ";" + RUN_AXE)
+                self.assertEqual([], browser.wait("window.violations && {all: window.violations}")["all"])

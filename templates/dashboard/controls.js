@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// The controls that change something. A read-only key gets none of them.
+
+import { button, h, svg } from "./dom.js";
+import { session } from "./session.js";
+
+/** A button that changes something. */
+export const action = (text, onclick, props) => session.mayChange && button(text, onclick, { key: text, ...props });
+
+/** A button that opens a menu of rare and dangerous `items`. With `about`, it is a small one for that row of a list. */
+export function menu(items, about) {
+  const offered = items.flat().filter(Boolean);
+  const dots = svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: "M3 8h.01M8 8h.01M13 8h.01" }));
+  return offered.length > 0 && h("details", { class: "menu", key: "menu" },
+    h("summary", { class: about ? "button dots" : "button", "aria-label": about && `Actions for ${about}` }, about ? dots : "More"),
+    h("div", null, offered));
+}
+
+function closeMenu(open, takesFocus) {
+  open.open = false;
+  if (takesFocus) open.firstChild.focus();
+}
+
+// This runs before the handler of an item, so that a dialog later gives the focus back to the menu's button.
+document.addEventListener("click", ({ target }) => {
+  for (const open of document.querySelectorAll(".menu[open]")) {
+    if (!open.firstChild.contains(target)) closeMenu(open, open.contains(target));
+  }
+}, true);
+
+document.addEventListener("keydown", ({ key }) => {
+  const open = document.querySelector(".menu[open]");
+  if (key === "Escape" && open) closeMenu(open, true);
+});

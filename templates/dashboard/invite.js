@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Invitations: each person gets a namespace, a quota, and a link that logs them in.
+
+import { call, get, path } from "./api.js";
+import { ask, inform } from "./dialog.js";
+import { copyButton, copyable, field, h, morph, plural, tick } from "./dom.js";
+import { limitFields, setLimits } from "./limits.js";
+import { linkFor } from "./login.js";
+
+const DAY = 86400; // seconds
+const LONGEST_NAME = 63;
+const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
+// These letters are no plain letter with an accent.
+const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i" };
+
+const randomHex = (bytes) => Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** "Zoë Smith" becomes zoe-smith, and ann@example.com becomes ann. */
+function namespaceFor(person) {
+  const name = /([^\s<,;"]+)@/.exec(person)?.[1] ?? person;
+  return name.toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "").replace(/./gu, (letter) => LETTERS[letter] ?? letter)
+    .replace(/[^a-z0-9._]+/g, "-").slice(0, LONGEST_NAME).replace(/^[-._]+|[-._]+$/g, "");
+}
+
+/** A list has a person on each line. Only a single line is split at its commas, because others may be "Smith, Ann". */
+function peopleIn(text) {
+  const lines = text.trim().split("\n");
+  return (lines.length > 1 ? lines : lines[0].split(/[,;]/)).map((person) => person.trim()).filter(Boolean)
+    .map((person) => ({ person, name: namespaceFor(person) }));
+}
+
+/** A second person with the name of a namespace would get the machines of the first. */
+function checkAreNew(people, spaces) {
+  if (people.length === 0) throw new Error("Enter at least one name.");
+  for (const [index, { person, name }] of people.entries()) {
+    if (!name) throw new Error(`Write "${person}" in Latin letters.`);
+    if (people.findIndex((other) => other.name === name) < index) throw new Error(`Two people would share the namespace ${name}. Change one name.`);
+    if (spaces.some((space) => space.name === name)) {
+      throw new Error(`The namespace ${name} exists already. Change the name, or choose "New link" in its menu.`);
+    }
+  }
+}
+
+const daysField = () => field("Days until the link ends", "days", { type: "number", min: 1, placeholder: "never" });
+
+async function makeLink(name, { days, read_only: readOnly }) {
+  const key = randomHex(16);
+  await call("POST", path("auth", "namespaces", name, "keys"),
+    { key_name: `invited-${randomHex(3)}`, key, read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null });
+  return linkFor(name, key);
+}
+
+async function inviteOne({ name }, elements) {
+  try {
+    await call("POST", "/auth/namespaces", { namespace: name });
+    // The quota comes before the key, so that nobody can log in without it.
+    await setLimits(name, elements);
+    return { name, url: await makeLink(name, elements) };
+  } catch (error) {
+    return { name, failure: error.message };
+  }
+}
+
+function showLinks(invited) {
+  const made = invited.filter((one) => one.url);
+  inform(plural(made.length, "invitation"), [
+    h("p", null, "Send each link as you would send a password. The page cannot show them again."),
+    h("dl", { class: "links" }, invited.map(({ name, url, failure }) => [h("dt", null, name),
+      h("dd", null, url ? copyable(url, `the link of ${name}`) : h("span", { class: "why" }, failure))])),
+  ], made.length > 1 && copyButton("Copy all", made.map(({ name, url }) => `${name}\t${url}\n`).join("")));
+}
+
+export async function invitePeople({ live }) {
+  const preview = h("p", { class: "hint" });
+  const oninput = ({ target }) => {
+    const names = peopleIn(target.value).map(({ name }) => name || "?");
+    morph(preview, names.length > 0 && `Their namespaces: ${names.join(", ")}`);
+  };
+  await ask("Invite people", [
+    field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput }, "One on each line"), preview,
+    h("fieldset", null, h("legend", null, "Quota of each"), limitFields(USUAL_QUOTA)), daysField(),
+  ], "Invite", async ({ elements }) => {
+    const people = peopleIn(elements.people.value);
+    checkAreNew(people, await get("/auth/namespaces"));
+    const invited = [];
+    for (const person of people) invited.push(await inviteOne(person, elements));
+    showLinks(invited);
+  });
+  live.refresh();
+}
+
+/** Makes another link for a namespace that exists. */
+export async function askNewLink({ name }, { live }) {
+  await ask(`New link for ${name}`, [h("p", null, "Older links work until you delete their keys."), daysField(),
+    tick("It can only read", "read_only", false)], "Make link",
+  async ({ elements }) => showLinks([{ name, url: await makeLink(name, elements) }]));
+  live.refresh();
+}

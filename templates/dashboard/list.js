@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of a view, with a filter, sorting, and actions for several rows.
+
+import { action, menu } from "./controls.js";
+import { button, h, morph, plural, unseen } from "./dom.js";
+import { session } from "./session.js";
+
+const PAGE = 100; // rows
+const order = new Intl.Collator(undefined, { numeric: true }).compare;
+
+/**
+ * Fills `place` with a list, and returns the function that gives it its items.
+ * `columns` are [title, cell of an item, what it is sorted by]. The filter searches the texts that they are sorted by.
+ * `key` and `name` are those of an item. `empty` is shown if there is none. `actions` returns the menu of an item.
+ * `several` are [text, function of the chosen items].
+ */
+export function makeList(place, { noun, columns, key, name, empty, actions = () => [], several = [] }) {
+  const [count, bar, rows] = [h("span", { class: "none", role: "status" }), h("div", { class: "actions chosen" }), h("div")];
+  const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`, oninput: draw });
+  const top = h("div", { class: "tools", hidden: true }, filter, count, bar);
+  const mayChoose = several.length > 0 && session.mayChange;
+  const chosen = new Set();
+  let all = [];
+  let sorting = { column: columns[0], sign: 1 };
+  let most = PAGE;
+  morph(place, top, rows);
+  return (items) => {
+    all = items;
+    draw();
+  };
+
+  function matching() {
+    const words = filter.value.toLowerCase().split(/\s+/);
+    const textOf = (item) => [key(item), ...columns.map(([, , value]) => value?.(item))].join(" ").toLowerCase();
+    const [, , value] = sorting.column;
+    return all.filter((item) => words.every((word) => textOf(item).includes(word))).sort((one, other) =>
+      sorting.sign * order(value(one) ?? "", value(other) ?? "") || order(name(one), name(other)));
+  }
+
+  function draw() {
+    if (all.length === 0) filter.value = "";
+    const items = matching();
+    // An action must not reach a row that the filter hides.
+    const keys = new Set(items.map(key));
+    for (const one of chosen) if (!keys.has(one)) chosen.delete(one);
+    top.hidden = all.length === 0;
+    morph(count, items.length < all.length && `${items.length} of `, plural(all.length, noun));
+    const picked = items.filter((item) => chosen.has(key(item)));
+    morph(bar, picked.length > 0 && [h("strong", null, `${picked.length} chosen`),
+      several.map(([text, run]) => action(text, () => run(picked), { class: "quiet" }))]);
+    if (items.length === 0) return morph(rows, all.length === 0 ? empty : h("p", { class: "none" }, "Nothing matches the filter."));
+    return morph(rows, h("table", { class: "list" }, h("caption", null, `The ${noun}s`),
+      h("thead", null, h("tr", null, mayChoose && h("td", { class: "choice" }, box("Choose all", items)),
+        columns.map(heading), h("th", { scope: "col", class: "row-menu" }, unseen("Actions")))),
+      h("tbody", null, items.slice(0, most).map(row))),
+    items.length > most && h("p", { class: "further" }, button(`Show ${Math.min(PAGE, items.length - most)} more`, () => {
+      most += PAGE;
+      draw();
+    })));
+  }
+
+  function box(label, items) {
+    const onchange = ({ target }) => {
+      for (const item of items) chosen[target.checked ? "add" : "delete"](key(item));
+      draw();
+    };
+    return h("input", { type: "checkbox", "aria-label": label, checked: items.every((item) => chosen.has(key(item))), onchange });
+  }
+
+  function heading(column) {
+    const [title, , value] = column;
+    const isPresent = column === sorting.column;
+    const sort = () => {
+      sorting = { column, sign: isPresent ? -sorting.sign : 1 };
+      draw();
+    };
+    return h("th", { scope: "col", "aria-sort": isPresent && (sorting.sign > 0 ? "ascending" : "descending") },
+      value ? button(title, sort, { "aria-label": `Sort by ${title}` }) : h("span", null, title));
+  }
+
+  function row(item) {
+    return h("tr", { key: key(item) }, mayChoose && h("td", { class: "choice" }, box(`Choose ${name(item)}`, [item])),
+      columns.map(([, cell], index) => (index === 0 ? h("th", { scope: "row" }, cell(item)) : h("td", null, cell(item)))),
+      h("td", { class: "row-menu" }, menu(actions(item), name(item))));
+  }
+}
+
+/** What an empty list shows: a title, a sentence, and the first step. */
+export const firstStep = (title, text, step) => h("div", { class: "card empty" }, h("h2", null, title), h("p", null, text), step);
+
+/** The column that only administrators need. */
+export const namespaceColumn = () => (session.isAdmin ? [["Namespace", (one) => one.namespace, (one) => one.namespace]] : []);
+
+/** "web1", "web1 and db", or "5 instances". */
+export function named(items, noun) {
+  return items.length > 2 ? plural(items.length, noun) : items.map((one) => one.name).join(" and ");
+}
+
+/**
+ * Returns a function that does `change` to each of the `items`, and then throws an error that names the failures.
+ * If it is called again, it repeats only these.
+ */
+export function forEach(items, change) {
+  let left = items;
+  return async () => {
+    const failures = [];
+    for (const item of left) await change(item).catch((error) => failures.push({ item, error }));
+    left = failures.map(({ item }) => item);
+    const reasons = failures.slice(0, 3).map(({ item, error }) => (items.length > 1 ? `${item.name}: ${error.message}` : error.message));
+    if (left.length > 0) throw new Error(`${items.length > 1 ? `${left.length} of ${items.length} failed. ` : ""}${reasons.join("; ")}`);
+  };
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// The login form, and the invitations that fill it in.
+
+import { logIn, pageUrl } from "./api.js";
+import { decoded, field, h, morph } from "./dom.js";
+import { session } from "./session.js";
+
+/** The link that opens this page logged in. Browsers send no fragment, so the key reaches no log of a proxy. */
+export function linkFor(namespace, key) {
+  const isTunnel = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
+  return `${pageUrl(isTunnel ? session.node : null)}#/login/${encodeURIComponent(namespace)}/${key}`;
+}
+
+/** The namespace and the key in an invitation, which is a link or a line with `sf login`. Otherwise null. */
+export function readInvitation(text) {
+  const inLink = /#\/login\/([^/\s]+)\/([\w%~.-]*[\w%~-])/.exec(text);
+  if (inLink) return { namespace: decoded(inLink[1]), key: decoded(inLink[2]) };
+  const flag = (name) => new RegExp(`--${name}[=\\s]+(?:"([^"]*)"|'([^']*)'|(\\S+))`).exec(text)?.slice(1).find(Boolean);
+  return /\bsf\s+login\s/.test(text) && flag("key") ? { namespace: flag("namespace") ?? "system", key: flag("key") } : null;
+}
+
+/** Fills `place` with the form, and calls `done` after the login. An `invitation` is sent at once. */
+export function showLogIn(place, done, { why = "", invitation = null } = {}) {
+  document.title = "Log in - Shaken Fist";
+  const error = h("p", { class: "error", role: "alert" }, why);
+  const form = h("form", { class: "log-in card", onsubmit, oninput },
+    h("h1", null, "Log in"),
+    field("Namespace", "namespace", { required: true, autocomplete: "username", value: session.namespace, autocapitalize: "none" },
+      "Or paste your invitation here"),
+    field("Key", "key", { type: "password", required: true, autocomplete: "current-password" }),
+    error, h("p", null, h("button", { class: "main" }, "Log in")));
+  const { namespace, key } = form.elements;
+  place.replaceChildren(form);
+  (session.namespace ? key : namespace).focus();
+  if (invitation) {
+    namespace.value = invitation.namespace;
+    attempt(invitation, "This invitation has ended, or the link is incomplete. Ask for a new one.");
+  }
+
+  function oninput({ target, data, inputType }) {
+    // A line that somebody types has its key only in part.
+    const pasted = (data?.length !== 1 && !inputType?.startsWith("delete")) && readInvitation(target.value);
+    if (pasted) [namespace.value, key.value] = [pasted.namespace, pasted.key];
+  }
+
+  function onsubmit(event) {
+    event.preventDefault();
+    attempt({ namespace: namespace.value.trim(), key: key.value }, "No such namespace, or the key is wrong");
+  }
+
+  async function attempt(login, refusal) {
+    try {
+      await logIn(login.namespace, login.key);
+      done();
+    } catch (problem) {
+      morph(error, problem.status === 401 ? refusal : problem.message);
+      // The link has left the address bar, so the form keeps its key for another attempt.
+      if (problem.status !== 401) key.value = login.key;
+      key.select();
+    }
+  }
+}

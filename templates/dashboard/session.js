@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+// Who is logged in. The page stores a token, which ends after ten hours or with its key, and never the key itself.
+// Each tab has its own login, so that a teacher can try a student's link. A new tab begins with the newest login.
+
+const ITEM = "shakenfist.session";
+
+function read(storage) {
+  try {
+    return JSON.parse(storage.getItem(ITEM));
+  } catch {
+    return null;
+  }
+}
+
+/** A browser may forbid the storage. The login then lasts until a reload. */
+function write(name, login) {
+  try {
+    if (login) window[name].setItem(ITEM, JSON.stringify(login));
+    else window[name].removeItem(ITEM);
+  } catch { /* Nothing is stored. */ }
+}
+
+function stored() {
+  try {
+    return read(sessionStorage) ?? read(localStorage) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+let login = stored();
+if (login.token) write("sessionStorage", login);
+
+export const session = {
+  get token() { return login.token; },
+  get open() { return Boolean(login.token); },
+  get namespace() { return login.namespace ?? ""; },
+  get keyName() { return login.keyName; },
+  get isAdmin() { return login.namespace === "system"; },
+  get mayChange() { return !login.readOnly; },
+  get managesKeys() { return Boolean(login.managesKeys); },
+  /** The URL of a node, as other machines reach it. */
+  get node() { return login.node; },
+  /** The passwords that nodes have made for instances, by their UUID. A reload forgets them. */
+  passwords: new Map(),
+
+  /** `welcome` is the answer of POST /auth. */
+  begin(namespace, welcome) {
+    this.passwords.clear();
+    login = {
+      namespace, token: welcome.access_token, keyName: welcome.key_name, readOnly: welcome.read_only,
+      managesKeys: welcome.manages_keys, node: welcome.nodes[0],
+    };
+    write("sessionStorage", login);
+    write("localStorage", login);
+  },
+
+  close() {
+    this.passwords.clear();
+    write("sessionStorage", null);
+    if (stored().token === login.token) write("localStorage", null);
+    login = { namespace: login.namespace };
+  },
+};
+
+const logouts = new BroadcastChannel("shakenfist.logout");
+
+/** Ends this login in all tabs that have it. */
+export function logOut() {
+  logouts.postMessage(login.token);
+  session.close();
+}
+
+/** Calls `handler` when another tab has ended this login. */
+export function onLogOutElsewhere(handler) {
+  logouts.onmessage = ({ data }) => {
+    if (data !== login.token) return;
+    session.close();
+    handler();
+  };
+}

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The page as a class meets it: a teacher invites people, and each of them follows a link to a machine."""
+
+import base64
+import json
+import time
+import uuid
+
+from support.case import guest
+from support.cluster import SYSTEM_KEY, slow, wait_for
+from support.debian_case import BOOT_SECONDS
+from support.in_browser import InBrowser
+from support.sf_program import SfTest
+
+PASSWORD = r"[a-x2-9]{4}(?:-[a-x2-9]{4}){3}"
+NAMES = ".list tbody th"
+
+
+class Invited(InBrowser, SfTest):
+    def asked(self):
+        return self.node
+
+    def invite(self, client, *flags):
+        return self.sf("namespace", "invite", client.namespace, *flags, client=self.admin).strip()
+
+    def follow(self, link):
+        self.browser.open(link)
+        self.browser.wait_text("Log out")
+
+    def add_image(self, name, url):
+        """The teacher has an image of this name."""
+        self.sf("image", "add", name, url, client=self.admin)
+        self.addCleanup(self.admin.call, "DELETE", f"/label/{name}")
+
+    def create(self, client, *names):
+        for name in names:
+            client.wait(client.create(name, self.empty)["uuid"], "created")
+
+    # ---- the link ------------------------------------------------------------------------------------------------
+
+    def test_the_link_logs_in_for_ten_hours_and_its_key_is_kept_nowhere(self):
+        browser, student = self.browser, self.new_namespace()
+        link = self.invite(student, "--link", "--keyname", "link")
+        key = link.rpartition("/")[2]
+        self.follow(link)
+        browser.wait_text("No instances yet")
+        history = browser.call("Page.getNavigationHistory")["entries"]
+        kept = browser.js("JSON.stringify([{...sessionStorage}, {...localStorage}, document.cookie, location.href])")
+        self.assertNotIn(key, kept + " ".join(entry["url"] for entry in history))
+        token = json.loads(browser.js("localStorage.getItem('shakenfist.session')"))["token"]
+        claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+        self.assertAlmostEqual(time.time() + 10 * 3600, claims["exp"], delta=300)
+
+        browser.new_page()
+        self.view("networks")
+        browser.wait_text("No networks yet")
+        self.admin.call("DELETE", f"/auth/namespaces/{student.namespace}/keys/link")
+        browser.wait_text("Your login has ended")
+        browser.open(link)
+        browser.wait_text("This invitation has ended")
+        self.assertNotIn(key, browser.js("location.href"))
+
+    def test_the_form_takes_a_pasted_invitation(self):
+        line = self.invite(self.client)
+        pasted = {"namespace": f"Hello Ann, run this: {line.replace('--key ', '--key=')} Regards",
+                  "key": f"<{self.invite(self.client, '--link')}>."}
+        for field, text in pasted.items():
+            with self.subTest(text):
+                self.browser.fill(field, text)
+                self.browser.press("Enter")
+                self.browser.wait_texts(".who span", [self.client.namespace])
+                self.browser.click("Log out")
+
+    def test_a_read_only_key_sees_no_button_that_it_cannot_use(self):
+        browser, student = self.browser, self.new_namespace()
+        network = student.call("POST", "/networks", {"name": "lan", "netblock": "auto", "provide_dns": True})["uuid"]
+        instance = student.create("web1", self.empty, network=[{"network_uuid": network}], metadata={"a": "b"})["uuid"]
+        student.wait(instance, "created")
+        group = student.call("POST", "/groups", {"name": "herd", "keep": 0, "instance": {"image": self.empty}})["uuid"]
+        self.follow(self.invite(student, "--link", "--read-only"))
+        views = {("instances",): "web1", ("instances", instance): "Usage",
+                 ("instances", instance, "network"): "Published ports", ("instances", instance, "disks"): "Snapshots",
+                 ("instances", instance, "metadata"): "Value", ("groups",): "herd", ("groups", group): "Members",
+                 ("networks",): "lan", ("networks", network): "DNS records", ("images",): "empty.qcow2",
+                 ("namespaces",): "no quota", ("namespaces", student.namespace): "Rights"}
+        for path, text in views.items():
+            with self.subTest(path):
+                self.view(*path)
+                browser.wait(f"document.querySelector('main').innerText.includes('{text}')")
+                offered = browser.texts("main :is(button:not(thead *), .button, .choice, a[href$=console])")
+                self.assertLessEqual(set(offered), {"Copy"})
+
+    # ---- lists -----------------------------------------------------------------------------------------------------
+
+    def test_a_list_is_filtered_and_sorted_and_an_action_reaches_only_the_rows_that_are_shown(self):
+        browser, student = self.browser, self.new_namespace()
+        self.create(student, "web10", "web2", "db")
+        self.follow(self.invite(student, "--link"))
+        browser.wait_texts(NAMES, ["db", "web2", "web10"])
+        browser.click("Sort by Name")
+        browser.wait_texts(NAMES, ["web10", "web2", "db"])
+        browser.pick("Power off", row="db")
+        browser.click("Power off", "dialog button")
+        browser.wait_texts(".list .badge", ["Running", "Running", "Off"])
+        browser.click("Choose all", "input")
+        browser.wait_text("3 chosen")
+        browser.fill("filter", "RUN")
+        browser.wait_text("2 of 3 instances")
+        browser.click("Delete", ".chosen button")
+        browser.wait_text("Delete web10 and web2?")
+        browser.click("Delete", "dialog button")
+        wait_for(lambda: [one["name"] for one in student.call("GET", "/instances")] == ["db"], 60, "only db is left")
+        browser.click("Events")
+        browser.click("db")
+        browser.wait_texts(".title .badge", ["Off"])
+
+    # ---- the teacher -------------------------------------------------------------------------------------------------
+
+    def test_a_teacher_invites_people_shares_an_image_and_resets_a_machine(self):
+        browser, mark = self.browser, uuid.uuid4().hex[:6]
+        zoe, bob = f"zoe-smith-{mark}", f"bob.{mark}"
+        self.add_image("lesson", self.empty)
+        self.log_in("system", SYSTEM_KEY)
+        browser.click("Images")
+        browser.pick("Share with everybody", row="lesson")
+        browser.wait_text("Everybody can use lesson")
+        browser.click("Namespaces")
+        browser.click("Invite people")
+        browser.fill("people", "Ann, System")
+        browser.click("Invite")
+        browser.wait_text("The namespace system exists already")
+        browser.fill("people", f"Zoë Smith {mark}\n\nBob <Bob.{mark}@example.com>\n")
+        browser.fill("cpus", "1")
+        browser.fill("memory", "128")
+        browser.click("Invite")
+        browser.wait_texts(".links dt", [zoe, bob])
+        links = browser.texts(".links code")
+        students = [self.node.client(*link.split("/")[-2:]) for link in links]
+        self.clients += students
+        self.assertEqual({"cpus": 1, "memory": 128, "disk": 30},
+                         students[1].call("GET", f"/auth/namespaces/{bob}")["limits"])
+
+        self.follow(links[0])
+        browser.click("Create instance")
+        browser.wait_text("Left of the quota: 1 CPU, 128 MiB of memory, 30 GB of disk")
+        browser.type("mine")
+        browser.click("Create")
+        browser.wait_texts(".title .badge", ["Running"])
+        self.assertRegex(browser.text(), PASSWORD)
+        first = students[0].show("mine")
+        self.assertEqual(("lesson", 128, True, 1), (first["disk_spec"][0]["base"], first["memory"],
+                                                    first["has_password"], len(first["interfaces"])))
+        browser.call("Page.reload")
+        browser.wait_text("Its password was shown once")
+        self.assertNotRegex(browser.text().replace(first["uuid"], ""), PASSWORD)
+        browser.click("Status")
+        browser.wait_text("1 of 1")
+        self.assertEqual(2, len(browser.texts(".share.full")))
+        self.assertNotIn("has used", browser.text())
+
+        browser.click("Log out")
+        self.log_in("system", SYSTEM_KEY)
+        browser.click("Namespaces")
+        browser.click(zoe)
+        browser.pick("Rebuild", row="mine")
+        browser.click("Rebuild", "dialog button")
+        self.admin.wait(first["uuid"], "deleted")
+        self.assertTrue(students[0].wait(students[0].show("mine")["uuid"], "created")["has_password"])
+
+    # ---- a real guest ------------------------------------------------------------------------------------------------
+
+    def log_in_at_console(self):
+        """Types the user and the password that the page shows beside the console. Returns the password."""
+        browser = self.browser
+        browser.wait_texts(".connection", ["Connected"])
+        user, password = browser.texts(".help code")
+        shown = "[...document.querySelectorAll('.surface [role=listitem]')].map((one) => one.textContent).join(' ')"
+        for keys, answer in (("\n", "box login:"), (f"{user}\n", "Password:"), (f"{password}\n", "debian@box:~$")):
+            browser.press_keys(keys)
+            browser.wait(f"{shown}.trim().endsWith({json.dumps(answer)})", 180)
+        return password
+
+    @slow
+    def test_four_clicks_lead_from_the_link_to_a_shell_of_debian(self):
+        browser, student = self.browser, self.new_namespace()
+        self.add_image("debian13", self.offer("debian13.qcow2", guest("debian13")))
+        self.sf("image", "share", "debian13", client=self.admin)
+        link = self.invite(student, "--link")
+
+        self.follow(link)  # This is the first click.
+        browser.click("Create instance")
+        browser.wait("document.activeElement.name === 'name'")
+        browser.type("box")
+        browser.click("Create")
+        browser.wait_text("cloud-init is setting up", BOOT_SECONDS)
+        self.look("booting", "light", 1280)
+        browser.wait("!document.querySelector('.steps')", BOOT_SECONDS)
+        self.look("booted", "light", 1280)
+        browser.click("Console", "a.main")
+        first = self.log_in_at_console()
+        self.look("shell", "light", 1280)
+        self.assertEqual("ready", student.show("box")["agent_state"])
+
+        browser.press_keys("exit\n")
+        browser.click("Close")
+        browser.click("New password", "section button")
+        browser.click("Set password")
+        browser.click("Close", "dialog button")
+        browser.click("Console", "a.main")
+        self.assertNotEqual(first, self.log_in_at_console())
+        stored = str(self.bed.sql(self.node.database, "SELECT spec FROM instances"))
+        self.assertNotIn(first, stored + self.node.tail())
+        self.assertRegex(stored, r'"password_hash": ?"\$6\$')
