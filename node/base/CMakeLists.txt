@@ -31,6 +31,7 @@ target_link_libraries(sf_loop PUBLIC sf_options Threads::Threads PRIVATE PkgConf
 sf_library(sf_base
   log.cc
   metrics.cc
+  pci_device.cc
   periodic_job.cc
   request_scope.cc
   reserved_netblocks.cc

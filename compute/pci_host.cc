@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "compute/pci_host.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <fstream>
+#include <optional>
+#include <set>
+#include <system_error>
+
+#include "node/base/file.h"
+#include "node/base/text.h"
+
+namespace sf::compute {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kVfio = "vfio-pci";
+
+/// The name of what a link of sysfs leads to; empty if there is no such link.
+std::string TargetOf(const fs::path& link) {
+  std::error_code ignored;
+  return fs::read_symlink(link, ignored).filename();
+}
+
+/// The content of a file such as "0x10de\n", without the "0x".
+std::string HexIn(const fs::path& file) {
+  const std::string text(Trimmed(ReadWhole(file).value_or("")));
+  return text.starts_with("0x") ? text.substr(2) : text;
+}
+
+PciFunction FunctionAt(const fs::path& folder) {
+  return {folder.filename(), HexIn(folder / "vendor") + ":" + HexIn(folder / "device")};
+}
+
+/// "0000:01:" for "0000:01:00.0".
+std::string BusOf(const fs::path& folder) {
+  const std::string slot = folder.filename();
+  return slot.substr(0, slot.rfind(':') + 1);
+}
+
+/// The Device Serial Number of PCI Express, or an empty text if the device has none. Nothing if this
+/// process may not read it. It reads no other register, because that upsets some devices.
+std::optional<std::string> ReadSerial(const fs::path& folder) {
+  constexpr std::uint32_t kLastPlain = 0xfc, kFirstExtended = 0x100, kSerialCapability = 3;
+  constexpr int kMostCapabilities = 480;
+  const auto config = File::OpenForReading(folder / "config");
+  const auto read = [&config](std::uint32_t at) -> std::optional<std::uint32_t> {
+    const std::string bytes = config ? config->ReadAt(at, 4).value_or("") : "";
+    if (bytes.size() != 4) return std::nullopt;
+    std::uint32_t value = 0;
+    for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte)
+      value = value << 8U | static_cast<unsigned char>(*byte);
+    return value;
+  };
+  const bool is_express = config && config->Size().value_or(0) > kLastPlain + 4;
+  if (!is_express) return config ? std::optional<std::string>("") : std::nullopt;
+  std::uint32_t at = kFirstExtended;
+  for (int count = 0; count < kMostCapabilities && at >= kFirstExtended; ++count) {
+    const auto header = read(at);
+    if (!header) return std::nullopt;
+    if ((*header & 0xffffU) == kSerialCapability) {
+      const std::uint64_t serial =
+          std::uint64_t{read(at + 8).value_or(0)} << 32U | read(at + 4).value_or(0);
+      return serial == 0 || serial == UINT64_MAX ? "" : fmt::format("{:016x}", serial);
+    }
+    at = *header >> 20U & 0xffcU;
+  }
+  return "";
+}
+
+/// Each line of the file has a slot, a model and a serial number.
+std::string NotedSerial(const fs::path& file, const PciFunction& function) {
+  std::ifstream lines(file);
+  for (std::string slot, model, serial; lines >> slot >> model >> serial;) {
+    if (slot == function.slot && model == function.model) return serial;
+  }
+  return "";
+}
+
+/// pci.ids has a line for each vendor, and below it an indented one for each product.
+std::string FindName(const fs::path& file, const std::string& model) {
+  const std::string vendor = model.substr(0, model.find(':')) + "  ";
+  const std::string product = "\t" + model.substr(model.find(':') + 1) + "  ";
+  std::ifstream lines(file);
+  std::string name;
+  for (std::string line; std::getline(lines, line);) {
+    if (name.empty()) {
+      if (line.starts_with(vendor)) name = line.substr(vendor.size());
+    } else if (line.starts_with(product)) {
+      return name + " " + line.substr(product.size());
+    } else if (!line.starts_with('\t') && !line.starts_with('#')) {
+      break;
+    }
+  }
+  return name;
+}
+
+/// The file `resource` begins with the first address, the last one and the flags of six ranges.
+std::int64_t MemoryMbOf(const fs::path& folder) {
+  constexpr int kRanges = 6;
+  std::ifstream ranges(folder / "resource");
+  std::uint64_t bytes = 0, first = 0, last = 0, flags = 0;
+  for (int range = 0; range < kRanges && ranges >> std::hex >> first >> last >> flags; ++range)
+    bytes += last > first ? last - first + 1 : 0;
+  return static_cast<std::int64_t>(bytes >> 20U);
+}
+
+/// Without a reset, the next guest would get a device that still works for the last one. If a
+/// function has none of its own, vfio resets its bus, provided that the guest has all of that.
+bool CanBeReset(const fs::path& folder, const std::vector<fs::path>& group,
+                const std::vector<fs::path>& all) {
+  if (Exists(folder / "reset")) return true;
+  std::error_code ignored;
+  const std::string parent = fs::canonical(folder, ignored).parent_path().filename();
+  return !parent.starts_with("pci") && std::ranges::all_of(all, [&](const fs::path& other) {
+    return BusOf(other) != BusOf(folder) || std::ranges::count(group, other) > 0;
+  });
+}
+
+std::string ProblemOf(const std::vector<fs::path>& group, const std::vector<fs::path>& all) {
+  for (const fs::path& folder : group) {
+    const std::string slot = folder.filename();
+    if (TargetOf(folder / "iommu_group").empty() ||
+        Trimmed(ReadWhole(folder / "iommu_group/name").value_or("")) == "vfio-noiommu")
+      return "no IOMMU protects the host from it";
+    if (TargetOf(folder / "driver") != kVfio)
+      return fmt::format("{} is in its IOMMU group, but is not bound to vfio-pci", slot);
+    if (!CanBeReset(folder, group, all)) return fmt::format("{} cannot be reset", slot);
+  }
+  return "";
+}
+
+/// The folders of the functions in each IOMMU group that has a bound one.
+std::vector<std::vector<fs::path>> BoundGroups(const std::vector<fs::path>& all) {
+  const auto group_of = [](const fs::path& folder) {
+    const std::string number = TargetOf(folder / "iommu_group");
+    return number.empty() ? folder.string() : number;
+  };
+  std::set<std::string> bound;
+  for (const fs::path& folder : all) {
+    if (TargetOf(folder / "driver") == kVfio) bound.insert(group_of(folder));
+  }
+  std::vector<std::vector<fs::path>> groups;
+  for (const std::string& number : bound) {
+    std::vector<fs::path> group;
+    for (const fs::path& folder : all) {
+      if (group_of(folder) == number && !HexIn(folder / "class").starts_with("0604"))
+        group.push_back(folder);
+    }
+    if (!group.empty()) groups.push_back(std::move(group));
+  }
+  std::ranges::sort(groups);
+  return groups;
+}
+
+}  // namespace
+
+PciHost::Labels PciHost::LabelsOf(const PciFunction& function) const {
+  const std::lock_guard lock(mutex_);
+  const auto [entry, is_new] = labels_.try_emplace(function.slot + " " + function.model);
+  if (is_new) {
+    const auto serial = ReadSerial(paths_.devices / function.slot);
+    entry->second = {FindName(paths_.names, function.model),
+                     serial ? *serial : NotedSerial(paths_.serials, function)};
+  }
+  return entry->second;
+}
+
+std::vector<PciDevice> PciHost::List() const {
+  const std::vector<fs::path> all = ListFolder(paths_.devices);
+  std::vector<PciDevice> devices;
+  for (const std::vector<fs::path>& group : BoundGroups(all)) {
+    PciDevice& device = devices.emplace_back();
+    for (const fs::path& folder : group) {
+      device.functions.push_back(FunctionAt(folder));
+      device.memory_mb += MemoryMbOf(folder);
+    }
+    Labels labels = LabelsOf(device.functions.front());
+    device.name = std::move(labels.name);
+    device.serial = std::move(labels.serial);
+    device.problem = ProblemOf(group, all);
+  }
+  for (PciDevice& device : devices) {
+    device.is_known_by_slot =
+        device.serial.empty() || std::ranges::count(devices, device.serial, &PciDevice::serial) > 1;
+  }
+  return devices;
+}
+
+Result<void> PciHost::NoteSerials() const {
+  std::string lines;
+  for (const fs::path& folder : ListFolder(paths_.devices)) {
+    const std::string serial = ReadSerial(folder).value_or("");
+    if (serial.empty()) continue;
+    const PciFunction function = FunctionAt(folder);
+    lines += fmt::format("{} {} {}\n", function.slot, function.model, serial);
+  }
+  return WriteWhole(paths_.serials, lines, Readable::kByOwner, Durability::kOrdinary);
+}
+
+}  // namespace sf::compute
