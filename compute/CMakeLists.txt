@@ -15,8 +15,10 @@ sf_library(sf_compute
   kvm_probe.cc
   libvirt_link.cc
   memory_kills.cc
+  pci_host.cc
   process_usage.cc
   screen.cc
+  tpm.cc
   usage_history.cc)
 target_link_libraries(sf_compute
   PUBLIC sf_base sf_templates

@@ -8,6 +8,7 @@
 
 #include "compute/device_names.h"
 #include "node/base/id.h"
+#include "node/base/pci_device.h"
 
 namespace sf::compute {
 
@@ -66,6 +67,8 @@ struct DomainSpec {
   std::vector<SideChannel> side_channels;
   bool new_devices = false;  ///< a tablet and a balloon
   bool hyperv = false;       ///< Hyper-V's enlightenments, under KVM
+  bool windows = false;      ///< a TPM, and a tablet that needs no driver
+  std::vector<PciDevice> pci_devices;
   int iops = 0;              ///< limit for all disks together; 0: none
 };
 

@@ -2,6 +2,7 @@
 #include "compute/domain_xml.h"
 
 #include <algorithm>
+#include <bit>
 #include <nlohmann/json.hpp>
 #include <regex>
 
@@ -57,6 +58,44 @@ json SideChannels(const DomainSpec& spec) {
   return channels;
 }
 
+json PciFunctions(const DomainSpec& spec) {
+  json functions = json::array();
+  for (const PciDevice& device : spec.pci_devices) {
+    for (const PciFunction& function : device.functions) {
+      // A slot is DOMAIN:BB:SS.F, and only its first part varies in length.
+      const std::string& slot = function.slot;
+      const std::size_t bus = slot.find(':') + 1;
+      functions.push_back({{"pci_domain", slot.substr(0, bus - 1)},
+                           {"pci_bus", slot.substr(bus, 2)},
+                           {"pci_slot", slot.substr(bus + 3, 2)},
+                           {"pci_function", slot.substr(bus + 6)}});
+    }
+  }
+  return functions;
+}
+
+/// The addresses that UEFI must reserve for the devices, in MB, or false if its own 32 GB suffice.
+/// Each range is aligned to its size, so they need up to twice their sum.
+json PciWindowMb(const DomainSpec& spec) {
+  constexpr std::uint64_t kUsualMb = 32 << 10;
+  std::uint64_t needed = 0;
+  for (const PciDevice& device : spec.pci_devices)
+    needed += 2 * static_cast<std::uint64_t>(device.memory_mb);
+  return Optional(spec.uefi && needed > kUsualMb, std::bit_ceil(needed));
+}
+
+/// A copy of an older template would start the guest without a word, and without its devices.
+Result<void> CheckHasSections(const DomainSpec& spec, const std::string& xml) {
+  const auto lacks = [&xml](const char* element) { return xml.find(element) == xml.npos; };
+  const char* const missing =
+      !spec.pci_devices.empty() && lacks("<hostdev ")
+          ? "{{#pci_functions}}, {{#has_pci_devices}} and {{#pci_window_mb}}"
+      : spec.windows && lacks("<tpm ") ? "{{#windows}}"
+                                       : nullptr;
+  if (missing == nullptr) return {};
+  return Fail(Code::kConflict, "the node's copy of domain.xml lacks the lines in {}", missing);
+}
+
 /// The limit is not in domain.xml, because operators can replace that.
 std::string WithLimit(std::string xml, int iops) {
   if (iops == 0 || xml.find("<iotune") != xml.npos) return xml;
@@ -85,6 +124,10 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"kvm", kvm},
       {"new_devices", spec.new_devices},
       {"hyperv", spec.hyperv},
+      {"windows", spec.windows},
+      {"has_pci_devices", !spec.pci_devices.empty()},
+      {"pci_functions", PciFunctions(spec)},
+      {"pci_window_mb", PciWindowMb(spec)},
       {"name", DomainName(spec.cluster_id, spec.id)},
       {"uuid", spec.id.value},
       {"title", spec.title},
@@ -97,7 +140,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"nvram", spec.nvram},
       {"disks", Disks(spec)},
       {"has_scsi", HasBus(spec, Bus::kScsi)},
-      {"has_usb", HasBus(spec, Bus::kUsb)},
+      {"has_usb", HasBus(spec, Bus::kUsb) || spec.windows},
       {"interfaces", Interfaces(spec)},
       {"console_address", spec.console.address},
       {"console_port", spec.console.port},
@@ -109,7 +152,25 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"video_memory_kib", spec.video_memory_kib},
       {"side_channels", SideChannels(spec)},
   };
-  return WithLimit(TRY(templates.Render("domain.xml", values)), spec.iops);
+  std::string xml = TRY(templates.Render("domain.xml", values));
+  TRY(CheckHasSections(spec, xml));
+  return WithLimit(std::move(xml), spec.iops);
+}
+
+std::string LackForDevices(const Templates& templates) {
+  DomainSpec spec;
+  spec.virt_type = VirtType::kKvm;
+  spec.uefi = true;
+  spec.pci_devices = {{.functions = {{"0000:01:00.0", "10de:2684"}}, .memory_mb = 1 << 20}};
+  const auto xml = DomainXml(spec, templates);
+  return xml ? "" : xml.error().message;
+}
+
+std::string LackForWindows(const Templates& templates) {
+  DomainSpec spec;
+  spec.windows = true;
+  const auto xml = DomainXml(spec, templates);
+  return xml ? "" : xml.error().message;
 }
 
 Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates& templates) {

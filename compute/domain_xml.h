@@ -10,7 +10,8 @@
 
 namespace sf::compute {
 
-/// Renders `spec` for libvirt with the template domain.xml.
+/// Renders `spec` for libvirt with the template domain.xml. kConflict names the lines that an
+/// operator's copy lacks for it.
 Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates);
 
 /// The part of such a text that describes the NIC with this MAC address. kInvalid if there is none.
@@ -28,6 +29,11 @@ struct DiskCopy {
 
 /// Describes a copy of all `disks` at the same moment for libvirt, with the template backup.xml.
 Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates& templates);
+
+/// The lines that an operator's domain.xml lacks for PCI devices; empty if it lacks none.
+std::string LackForDevices(const Templates& templates);
+/// The same for Windows.
+std::string LackForWindows(const Templates& templates);
 
 /// Checks that all sections of an operator's domain.xml and backup.xml use only existing names.
 Result<void> CheckDomainTemplate(const Templates& templates);

@@ -24,6 +24,8 @@ class InstanceFiles {
   std::filesystem::path domain_xml() const { return folder_ / "domain.xml"; }
   std::filesystem::path console_log() const { return folder_ / "console.log"; }
   std::filesystem::path nvram() const { return folder_ / "nvram.fd"; }
+  /// It is here only while the instance has no domain: see tpm.h.
+  std::filesystem::path tpm_state() const { return folder_ / "tpm.state"; }
   /// The unfinished copy of the disk with this device name.
   std::filesystem::path Copy(const std::string& device) const {
     return folder_ / fmt::format("copy-{}.qcow2", device);

@@ -33,6 +33,7 @@
 #include "node/options/config.h"
 #include "node/store/schema.h"
 #include "node/store/tombstones.h"
+#include "compute/pci_host.h"
 
 namespace sf {
 namespace {
@@ -164,6 +165,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kOpenPorts: return OpenPorts(invocation.config);
     case Command::kClearHost:
       return invocation.all ? LeaveCluster(invocation) : Clear(invocation.config);
+    case Command::kNoteSerials: return compute::PciHost().NoteSerials();
     case Command::kProbeKvm:
     case Command::kPrint: break;
   }

@@ -61,6 +61,10 @@
        Windows for desktops uses no more than one or two sockets. -->
   <cpu mode='host-passthrough' check='none'>
     <topology sockets='1' cores='{{cpus}}' threads='1'/>
+    {{#has_pci_devices}}
+    <!-- With QEMU's 40 bits of address, the firmware finds no place for the memory of large cards. -->
+    <maxphysaddr mode='passthrough'/>
+    {{/has_pci_devices}}
   </cpu>
   {{/kvm}}
   {{^kvm}}
@@ -174,6 +178,24 @@
     </channel>
     {{/side_channels}}
 
+    <!-- The owner of the host has bound these to vfio-pci, and libvirt leaves that as it is. -->
+    {{#pci_functions}}
+    <hostdev mode='subsystem' type='pci' managed='no'>
+      <driver name='vfio'/>
+      <source>
+        <address domain='0x{{pci_domain}}' bus='0x{{pci_bus}}' slot='0x{{pci_slot}}' function='0x{{pci_function}}'/>
+      </source>
+    </hostdev>
+    {{/pci_functions}}
+
+    {{#windows}}
+    <tpm model='tpm-crb'>
+      <backend type='emulator' version='2.0'/>
+    </tpm>
+    <!-- Windows has no driver for the tablet below. -->
+    <input type='tablet' bus='usb'/>
+    {{/windows}}
+
     <!-- A guest that boots from a fresh image has no entropy of its own. -->
     <rng model='virtio'>
       <backend model='random'>/dev/urandom</backend>
@@ -190,4 +212,11 @@
     <memballoon model='none'/>
     {{/new_devices}}
   </devices>
+  {{#pci_window_mb}}
+  <!-- OVMF before 2023 reserves only 32 GB of addresses for cards. libvirt has no element for this. -->
+  <commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>
+    <arg value='-fw_cfg'/>
+    <arg value='name=opt/ovmf/X-PciMmio64Mb,string={{.}}'/>
+  </commandline>
+  {{/pci_window_mb}}
 </domain>

@@ -63,7 +63,7 @@ LIST
         is_debian_12 || echo qemu-system-modules-spice
         tr -s ' \n' '\n' <<'LIST'
         ca-certificates mariadb-server mariadb-server-core mariadb-client mariadb-client-core galera-4 socat
-        libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils ovmf
+        libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils ovmf swtpm swtpm-tools pci.ids
         docker.io apparmor dnsmasq-base iproute2 iputils-ping nftables kmod procps wireguard-tools
 LIST
       ;;

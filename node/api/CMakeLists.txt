@@ -29,6 +29,7 @@ sf_library(sf_api
   routes/artifacts.cc
   routes/blobs.cc
   routes/dashboard.cc
+  routes/devices.cc
   routes/dry_run.cc
   routes/events.cc
   routes/groups.cc

@@ -15,7 +15,7 @@ RouteTable AllRoutes() {
                          nodes::AddRoutes,        uploads::AddRoutes,          labels::AddRoutes,
                          named_images::AddRoutes, artifacts::AddRoutes,        blobs::AddRoutes,
                          dry_run::AddRoutes,      apply_lock::AddRoutes,       events::AddRoutes,
-                         status::AddRoutes}) {
+                         devices::AddRoutes, status::AddRoutes}) {
     add(table);
   }
   return table;

@@ -65,6 +65,9 @@ void AddRoutes(RouteTable& table);
 namespace apply_lock {
 void AddRoutes(RouteTable& table);
 }
+namespace devices {
+void AddRoutes(RouteTable& table);
+}
 namespace dry_run {
 void AddRoutes(RouteTable& table);
 }

@@ -12,6 +12,8 @@
 #include "node/cli/instance_request.h"
 #include "node/cli/stored_images.h"
 #include "node/cli/take_member.h"
+#include "node/cli/progress.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
@@ -25,6 +27,18 @@ void TellRefusedNames(ApiClient& client, const std::string& network) {
        client.Ask("GET", "/networks/" + network + "/events").value_or(json::array())) {
     if (TextAt(event, "message").starts_with("names refused"))
       Warn("--reach: " + TextAt(event, "message"));
+  }
+}
+
+/// Creates the instance. If its device is busy, waits for that without a limit.
+Result<json> CreateWhenFree(ApiClient& client, const json& request) {
+  constexpr int kPausesBetweenAttempts = 4;
+  const Backoff waiting;
+  for (bool is_first = true;; is_first = false) {
+    auto made = client.Ask("POST", "/instances", request);
+    if (made || made.error().reason != Reason::kDeviceBusy) return made;
+    if (is_first) fmt::print(stderr, "sf: {}; waiting for it\n", Printable(made.error().message));
+    for (int pauses = 0; pauses < kPausesBetweenAttempts; ++pauses) TRY(waiting.Pause());
   }
 }
 
@@ -94,7 +108,7 @@ Result<json> FreshMachine::Create() {
   body["lease"] = !job_.keep;
   if (!Has(job_.given, "reach")) {
     TRY(AddDefaults(client_, job_.given, body));
-    return client_.Ask("POST", "/instances", body);
+    return CreateWhenFree(client_, body);
   }
   TRY(UploadLocalImages(client_, body));
   json own = TRY(BodyOf(*FindVerb(*FindNoun("network"), "create"),
@@ -104,7 +118,7 @@ Result<json> FreshMachine::Create() {
   network_ = TextAt(network, "uuid");
   body["network"].push_back({{"network_uuid", network_}});
   auto made = network.contains("reach")
-                  ? client_.Ask("POST", "/instances", body)
+                  ? CreateWhenFree(client_, body)
                   : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
   // The network then ends with the machine.
   if (const auto deleted = client_.Call("DELETE", "/networks/" + network_); !deleted)

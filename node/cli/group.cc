@@ -172,7 +172,7 @@ Verb SetGroupVerb() {
     constexpr std::string_view kRead[] = {
         "disk",         "diskspec",     "floated",  "network",         "networkspec",
         "sshkey",       "sshkeydata",   "userdata", "encodeduserdata", "metadata",
-        "side-channel", "delete-after", "agent",    "no-agent",        "hyperv"};
+        "side-channel", "delete-after", "agent",    "no-agent",        "hyperv", "device"};
     if (std::ranges::find(kRead, parameter.Key()) != std::end(kRead)) {
       parameters.push_back(parameter);
     }

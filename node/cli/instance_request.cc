@@ -230,6 +230,8 @@ std::vector<Parameter> InstanceParameters() {
        Type::kMany},
       {"--agent", "start the agent of the config drive (the default)", {}, Type::kSwitch},
       {"--no-agent", "do not start that agent", {}, Type::kSwitch},
+      {"--device", "a PCI device of sf node devices, as vendor and product: 10de:2684", "devices", Type::kMany},
+      {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent", "windows", Type::kSwitch},
       {"--hyperv", "give it Hyper-V's enlightenments, for Windows", "hyperv", Type::kSwitch},
       {"--configdrive", "openstack-disk or none"},
       {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
@@ -264,11 +266,17 @@ Result<json> InstanceRequest(const Arguments& typed) {
   if (Has(given, "configdrive")) body["configdrive"] = Text(given, "configdrive");
   if (Has(given, "uefi")) body["uefi"] = true;
   if (Has(given, "secure-boot")) body["secure_boot"] = true;
+  // --windows switches these on, unless they are given as false.
+  if (Has(given, Negated("uefi"))) body["uefi"] = false;
+  if (Has(given, Negated("secure-boot"))) body["secure_boot"] = false;
   if (Has(given, "force")) body["force"] = true;
   return body;
 }
 
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
+  // An older node would ignore these, and make an ordinary machine.
+  if (Has(given, "device") || Has(given, "windows"))
+    TRY(client.AskNewerNode("GET", "/devices", nullptr));
   TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};
   if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone)) {

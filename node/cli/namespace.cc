@@ -39,7 +39,7 @@ std::vector<Parameter> KeyParameters(std::string_view name_field) {
 }
 
 constexpr const char* kResources[] = {"cpus",      "memory",    "disk",
-                                      "instances", "addresses", "networks"};
+                                      "instances", "addresses", "networks", "devices"};
 
 /// "none" removes a limit.
 Result<json> LimitsOf(const Arguments& given) {
@@ -71,7 +71,8 @@ Verb LimitVerb() {
                    {"--disk", "of instances, uploads and snapshots, in GB"},
                    {"--instances", "how many"},
                    {"--addresses", "floating and routed ones"},
-                   {"--networks", "how many"}},
+                   {"--networks", "how many"},
+{"--devices", "how many PCI devices; without this limit, it gets none"}},
                   &LimitsOf);
 }
 

@@ -71,6 +71,12 @@ Verb ShowVerb() {
                   {kNode});
 }
 
+Verb DevicesVerb() {
+  return MakeVerb("devices", "GET", "/devices", "List the PCI devices that instances can get; for all users.", "devices",
+                  Table({{"DEVICE", "/model"}, {"NODE", "/node"}, {"SLOTS", "/slots"}, {"STATE", "/state"},
+                         {"INSTANCE", "/instance_uuid"}, {"NAME", "/name"}, {"PROBLEM", "/problem"}}));
+}
+
 Verb DrainVerb() {
   return MakeVerb("drain", "POST", "/nodes/{node}/drain",
                   "Stop placing instances on a node, and list the instances that are there.",
@@ -102,7 +108,7 @@ Noun NodeNoun() {
                            {"USED", "/used/disk_gb"},
                            {"LAST SEEN", "/lastseen", Format::kTime},
                            {"VIRT", "/virt_type"}})),
-           ShowVerb(), DrainVerb(),
+           ShowVerb(), DevicesVerb(), DrainVerb(),
            MakeVerb("undrain", "POST", "/nodes/{node}/undrain", "Place instances on a node again.",
                     "undrain n1", Nothing(), {kNode}),
            MakeVerb("delete", "DELETE", "/nodes/{node}",

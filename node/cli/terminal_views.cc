@@ -86,6 +86,7 @@ void DescribeInstance(json& instance) {
     instance["disk_in_words"] = fmt::format("{} GB", total);
   if (instance["uefi"] == true)
     instance["firmware"] = instance["secure_boot"] == true ? "UEFI with secure boot" : "UEFI";
+  if (instance["windows"] == true) instance["tpm"] = "2.0";
   if (const auto text = DecodeBase64(TextAt(instance, "user_data")); text && !text->empty())
     instance["user_data_size"] = text->size();
   if (TextAt(instance, "agent_state") == "not ready (no contact)") instance.erase("agent_state");
@@ -166,7 +167,7 @@ void DescribeNamespace(json& space) {
                                                                 {"disk", "Disk"},
                                                                 {"instances", "Instances"},
                                                                 {"addresses", "Floating addresses"},
-                                                                {"networks", "Networks"}};
+                                                                {"networks", "Networks"}, {"devices", "PCI devices"}};
   for (const auto& [resource, title] : kResources) {
     const auto in_words = [name = std::string(resource)](const json& amounts) -> json {
       if (FieldAt(amounts, name.c_str()).is_null()) return nullptr;
@@ -176,7 +177,8 @@ void DescribeNamespace(json& space) {
     };
     const json used = in_words(space["used"]);
     const json limit = in_words(space["limits"]);
-    if (used.is_null() && limit.is_null()) continue;
+    const bool needs_limit = std::string_view(resource) == "devices" && space["name"] != "system";
+    if (limit.is_null() && (used.is_null() || needs_limit)) continue;
     space["quota"].push_back(
         {{"title", title}, {"used", used}, {"limit", limit.is_null() ? json("no limit") : limit}});
   }
@@ -209,6 +211,7 @@ std::vector<Column> InstanceSummary() {
           {"CPUs", "/cpus"},
           {"Memory", "/memory_in_words"},
           {"Disk", "/disk_in_words"},
+          {"PCI devices", "/devices"},
           {"Will be deleted", "/delete_at", Format::kTime},
           {"UUID", "/uuid"}};
 }
@@ -231,7 +234,7 @@ TerminalView InstanceOnTerminal() {
   std::vector<Column> columns = InstanceSummary();
   columns.insert(columns.end(), {{"Namespace", "/namespace"},
                                  {"Node", "/node"},
-                                 {"Firmware", "/firmware"},
+                                 {"Firmware", "/firmware"}, {"TPM", "/tpm"},
                                  {"Boot", "/login/boot"},
                                  {"Agent", "/agent_state"},
                                  {"Login user", "/login/user"},

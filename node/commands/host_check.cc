@@ -35,6 +35,8 @@
 #include "node/store/schema.h"
 #include "node/store/sql/server_settings.h"
 #include "templates/render.h"
+#include "compute/tpm.h"
+#include "node/daemon/host_hardware.h"
 
 namespace sf {
 namespace {
@@ -193,6 +195,35 @@ Finding CheckTemplates(const Config& config) {
           "mend the copy in TEMPLATE_PATH, or remove it to use the built-in text"};
 }
 
+/// A node runs without both, so these are only notes.
+std::vector<Finding> CheckHardware(const Config& config) {
+  const auto templates = Templates::Load(config.template_path);
+  if (!templates) return {};
+  const Hardware hardware = HostHardware(*templates).Describe(1);
+  constexpr const char* kLines = "add them from the built-in text, or remove the copy";
+  std::vector<Finding> findings;
+  if (hardware.devices.empty()) {
+    findings.push_back({"devices", Verdict::kOk,
+                        "none is offered; to offer one, bind it: driverctl set-override SLOT vfio-pci", ""});
+  }
+  const std::string lack = compute::LackForDevices(*templates);
+  for (const PciDevice& device : hardware.devices) {
+    if (device.problem.empty()) {
+      findings.push_back({"devices", Verdict::kOk, device.Title() + " is offered", ""});
+      continue;
+    }
+    findings.push_back({"devices", Verdict::kNote, fmt::format("{} is not offered: {}", device.Title(), device.problem),
+                        device.problem == lack ? kLines : "see docs/devices.md; another slot may have a better IOMMU group"});
+  }
+  if (hardware.windows_problem.empty()) {
+    findings.push_back({"Windows", Verdict::kOk, "a TPM can be emulated", ""});
+  } else {
+    findings.push_back({"Windows", Verdict::kNote, hardware.windows_problem,
+                        compute::HasTpmEmulator() ? kLines : "install them if instances need --windows"});
+  }
+  return findings;
+}
+
 Finding CheckHttps(const Config& config) {
   const auto certificates = Certificates::Read(config);
   if (!certificates) {
@@ -285,6 +316,7 @@ std::vector<Finding> CheckHost(const Config& config) {
   for (Finding& finding : CheckFirewall(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckDisk(config));
   findings.push_back(CheckTemplates(config));
+  for (Finding& finding : CheckHardware(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckHttps(config));
   return findings;
 }

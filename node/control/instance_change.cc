@@ -2,6 +2,7 @@
 #include "node/control/instance_change.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,11 +74,15 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
     Error& error = placement.error();
     if (error.code == Code::kNotFound) error.code = Code::kConflict;
     if (!may_leave && !is_bound) error.message += remedy;
-  } else if (MayRun(old)) {
-    auto& ranked = placement->ranked;
-    std::stable_partition(ranked.begin(), ranked.end(), [&old](const Placement::Choice& choice) {
-      return choice.node == old.node;
-    });
+    return placement;
+  }
+  auto& ranked = placement->ranked;
+  const auto is_elsewhere = [&old](const Placement::Choice& choice) { return choice.node != old.node; };
+  // On another node, it would get another device.
+  const bool keeps_devices = !old.devices.list.empty() && !wanted.spec.devices.empty();
+  if (keeps_devices && !std::ranges::all_of(ranked, is_elsewhere)) std::erase_if(ranked, is_elsewhere);
+  if (MayRun(old)) {
+    std::stable_partition(ranked.begin(), ranked.end(), std::not_fn(is_elsewhere));
   }
   return placement;
 }
@@ -97,6 +102,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   wanted.uuid = InstanceId(MakeUuid());
   wanted.spec.replaces = old.uuid;
   wanted.spec.keeps_old_disks = all_nodes_know && old.was_built();
+  wanted.devices = old.devices;
   KeepOpenPorts(old, wanted);
   if (!HasNewLifetime(change.differences)) {
     wanted.spec.delete_after_s = 0;

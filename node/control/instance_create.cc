@@ -15,6 +15,7 @@
 #include "node/control/upgrade_check.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"
+#include "node/store/device_claims.h"
 
 namespace sf::control {
 namespace {
@@ -26,6 +27,20 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ChooseDefaults(context, wanted.spec));
   wanted.uuid = InstanceId(MakeUuid());
   return FindNetworks(context, wanted.spec);
+}
+
+/// The instances that have devices, if `wanted` needs one. A namespace that may have none learns that
+/// here, so that nobody waits for a busy device in vain.
+Result<std::vector<DeviceHolder>> HoldersBesides(Context& context, const Instance& wanted,
+                                                 const Instance* leaving) {
+  if (wanted.spec.devices.empty()) return std::vector<DeviceHolder>();
+  const NamespaceId& owner = wanted.spec.name_space;
+  TRY(store::CheckMayHaveDevices(owner, TRY(context.store.namespaces.Find(owner)).limits, 1));
+  auto holders = TRY(context.store.instances.DeviceHolders());
+  std::erase_if(holders, [leaving](const DeviceHolder& holder) {
+    return leaving != nullptr && holder.instance == leaving->uuid;
+  });
+  return holders;
 }
 
 /// Most instances need only the transaction of InstanceStore::Create().
@@ -57,8 +72,8 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
                          [&](Context& within) -> Result<void> {
                            Instance wanted = parsed;
                            TRY(LookUp(within, request.caller, wanted));
-                           placed.placement = TRY(Rank(within, wanted));
                            TRY(CheckNodesKnow(within, wanted));
+                           placed.placement = TRY(Rank(within, wanted));
                            placed.instance = TRY(Record(within, wanted, placed.placement));
                            WakeFor(within, placed.instance);
                            return {};
@@ -111,7 +126,8 @@ Result<Placement> Rank(Context& context, const Instance& wanted, const Instance*
       if (IsThere(*member)) ++members[member->node];
     }
   }
-  return Place(wanted, {nodes, *cluster, neighbours, members});
+  auto holders = TRY(HoldersBesides(context, wanted, leaving));
+  return Place(wanted, {nodes, *cluster, neighbours, members, std::move(holders)});
 }
 
 Result<void> CheckNodesKnow(Context& context, const Instance& wanted) {

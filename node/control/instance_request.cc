@@ -15,6 +15,7 @@
 #include "node/control/metadata.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
+#include "node/base/pci_device.h"
 
 namespace sf::control {
 namespace {
@@ -52,7 +53,7 @@ Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
     requests.push_back({*bus, disks.back().type == "cdrom" ? compute::DiskType::kCdrom
                                                            : compute::DiskType::kDisk});
   }
-  const auto machine = spec.secure_boot ? compute::Machine::kQ35 : compute::Machine::kPc;
+  const auto machine = spec.needs_q35() ? compute::Machine::kQ35 : compute::Machine::kPc;
   const auto layout = compute::AssignDevices(requests, machine, spec.has_config_drive());
   if (!layout) return InField("disk", tl::unexpected(layout.error()));
   for (std::size_t i = 0; i < layout->disks.size(); ++i) {
@@ -99,6 +100,20 @@ Result<void> CheckSettings(const MemberCreate& request) {
       !(request.has_config_drive() && HasAgentChannel(request.side_channels)))
     return WrongField("agent", "needs a config drive and the side channel sf-agent");
   return CheckFirmware(request);
+}
+
+/// Equal requests get equal lists.
+Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>& typed) {
+  std::vector<std::string> models;
+  for (const std::string& text : typed) {
+    const auto model = ReadPciModel(text);
+    if (!model) {
+      return WrongField("devices", "has '{:.40}', which is not a vendor and a product like 10de:2684; sf node devices lists all", text);
+    }
+    models.push_back(*model);
+  }
+  std::ranges::sort(models);
+  return models;
 }
 
 /// Only the short form has defaults for these.
@@ -154,6 +169,7 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   spec.name = request.name;
   spec.name_space = name_space;
   spec.disks = request.disks;
+  spec.devices = TRY(ReadDeviceModels(request.devices));
   if (request.placed_on) spec.placed_on = NodeId(*request.placed_on);
   spec.delete_after_s = request.delete_after_s;
   spec.lifetime_s = request.delete_after_s;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/scheduler.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -31,6 +33,7 @@ struct Candidate {
   const NodeRecord* node = nullptr;
   const MemberView* member = nullptr;  ///< null: gossip does not know it
   std::string unmet_affinity;  ///< which requirement it does not meet; empty if it meets all
+  std::vector<PciDevice> free_devices;
   std::int64_t affinity = 0;
   std::int64_t members = 0;  ///< of the same group that it has
   std::int64_t images_cached = 0;
@@ -53,7 +56,36 @@ std::string Lacks(std::int64_t wanted, std::int64_t used, std::int64_t limit,
 
 constexpr std::string_view kAffinityFilter = "affinity";
 
-constexpr std::array<Filter, 6> kFilters = {{
+constexpr std::string_view kWindowsFilter = "windows";
+constexpr std::string_view kDevicesFilter = "devices";
+constexpr std::string_view kFreeDevicesFilter = "free_devices";
+
+std::string LacksDevices(const Instance& wanted, const Candidate& candidate) {
+  const std::vector<PciDevice>& devices = candidate.node->hardware.devices;
+  if (ChooseDevices(wanted.spec.devices, devices)) return "";
+  for (const PciDevice& device : devices) {
+    if (!device.problem.empty() &&
+        std::ranges::count(wanted.spec.devices, device.functions.front().model) > 0)
+      return fmt::format("cannot give {}, because {}", device.Title(), device.problem);
+  }
+  return fmt::format("does not have {}", fmt::join(wanted.spec.devices, " and "));
+}
+
+std::int64_t MemoryOn(const NodeRecord& node, const Instance& wanted) {
+  const std::int64_t memory_mb = wanted.spec.memory_mb;
+  return memory_mb + (wanted.spec.devices.empty() ? 0 : node.hardware.SurchargeFor(memory_mb));
+}
+
+/// Most requests pass only the filters for state and room.
+bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affinity) {
+  if (filter.name == kAffinityFilter) return affinity.has_requirements();
+  if (filter.name == kWindowsFilter) return wanted.spec.windows;
+  return !wanted.spec.devices.empty() ||
+         (filter.name != kDevicesFilter && filter.name != kFreeDevicesFilter);
+}
+
+// The holder of a device also takes room, so a busy device is found before a lack of room.
+constexpr std::array<Filter, 9> kFilters = {{
     {"state",
      [](const Instance&, const Candidate& candidate) -> std::string {
        if (candidate.node->state == "created") return "";
@@ -69,6 +101,17 @@ constexpr std::array<Filter, 6> kFilters = {{
      }},
     {kAffinityFilter,
      [](const Instance&, const Candidate& candidate) { return candidate.unmet_affinity; }},
+    {kWindowsFilter,
+     [](const Instance&, const Candidate& candidate) {
+       const std::string& problem = candidate.node->hardware.windows_problem;
+       return problem.empty() ? problem : "cannot run Windows, because " + problem;
+     }},
+    {kDevicesFilter, &LacksDevices},
+    {kFreeDevicesFilter,
+     [](const Instance& wanted, const Candidate& candidate) -> std::string {
+       if (ChooseDevices(wanted.spec.devices, candidate.free_devices)) return "";
+       return fmt::format("has no free {}", fmt::join(wanted.spec.devices, " and "));
+     }},
     {"cpus",
      [](const Instance& wanted, const Candidate& candidate) {
        const NodeRecord& node = *candidate.node;
@@ -77,7 +120,7 @@ constexpr std::array<Filter, 6> kFilters = {{
     {"memory",
      [](const Instance& wanted, const Candidate& candidate) {
        const NodeRecord& node = *candidate.node;
-       return Lacks(wanted.spec.memory_mb, node.used.memory_mb + node.overhead_mb,
+       return Lacks(MemoryOn(node, wanted), node.used.memory_mb + node.overhead_mb,
                     node.limit.memory_mb, "MB of memory");
      }},
     {"disk",
@@ -96,6 +139,8 @@ std::vector<Candidate> Candidates(const Instance& wanted, const Affinity& affini
     candidate.node = &node;
     candidate.member = picture.cluster.Find(node.name);
     candidate.unmet_affinity = affinity.Objection(node.name, picture.neighbours);
+    if (!wanted.spec.devices.empty())
+      candidate.free_devices = FreeDevices(node.name, node.hardware, picture.holders);
     candidate.chance = Lot(node.name, wanted.uuid.value);
   }
   return candidates;
@@ -122,7 +167,7 @@ void Rate(const Instance& wanted, const std::vector<std::uint32_t>& images, Cand
     candidate.scarcest = noun;
   };
   rate(wanted.spec.cpus, used.cpus, limit.cpus, "cpus");
-  rate(wanted.spec.memory_mb + candidate.node->overhead_mb, used.memory_mb, limit.memory_mb,
+  rate(MemoryOn(*candidate.node, wanted) + candidate.node->overhead_mb, used.memory_mb, limit.memory_mb,
        "memory");
   rate(DiskTotalGb(wanted), used.disk_gb, limit.disk_gb, "disk");
   if (!candidate.member || !candidate.member->advert) return;
@@ -170,6 +215,7 @@ struct Filtered {
   json left_out = json::array();
   std::string objections;
   std::string_view last_to_object;  ///< the name of a filter
+  bool has_busy_device = false;
 };
 
 Filtered ApplyFilters(const Instance& wanted, const Affinity& affinity,
@@ -177,11 +223,12 @@ Filtered ApplyFilters(const Instance& wanted, const Affinity& affinity,
   Filtered result;
   std::size_t out = 0;
   for (const Filter& filter : kFilters) {
-    if (filter.name == kAffinityFilter && !affinity.has_requirements()) continue;
+    if (!Concerns(filter, wanted, affinity)) continue;
     std::erase_if(candidates, [&](const Candidate& candidate) {
       const std::string why = filter.objection(wanted, candidate);
       if (why.empty()) return false;
       result.last_to_object = filter.name;
+      result.has_busy_device |= filter.name == kFreeDevicesFilter;
       const std::string& name = candidate.node->name.value;
       if (++out <= kMaxNodesInError) {
         result.objections += fmt::format("{}{} {}", out == 1 ? "" : ", ", name, why);
@@ -201,6 +248,26 @@ Filtered ApplyFilters(const Instance& wanted, const Affinity& affinity,
   return result;
 }
 
+/// The error for a request that no node has passed.
+tl::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered) {
+  const std::string& objections = filtered.objections;
+  if (filtered.last_to_object == kAffinityFilter) {
+    return InField("metadata.affinity",
+                   Fail(Code::kConflict, "no node meets the requirements of metadata.affinity: {}",
+                        objections));
+  }
+  if (filtered.has_busy_device)
+    return Because(Reason::kDeviceBusy, Fail(Code::kNoCapacity, "the device is busy: {}", objections));
+  if (filtered.last_to_object == kDevicesFilter) {
+    return InField("devices", Fail(Code::kNoCapacity, "no node offers that device: {}; sf node devices lists all", objections));
+  }
+  if (filtered.last_to_object == kWindowsFilter)
+    return InField("windows", Fail(Code::kNoCapacity, "no node can run it: {}", objections));
+  return Fail(Code::kNoCapacity, "no node has room for {} cpus, {} MB of memory and {} GB of disk{}{}",
+              wanted.spec.cpus, wanted.spec.memory_mb, DiskTotalGb(wanted),
+              objections.empty() ? "" : ": ", objections);
+}
+
 }  // namespace
 
 Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture) {
@@ -218,19 +285,9 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
       return Fail(Code::kConflict, "node {} is drained: it takes no new instances", *node);
     }
   }
-  auto [left, filters, left_out, objections, last_to_object] =
-      ApplyFilters(wanted, affinity, std::move(candidates));
-  if (left.empty() && last_to_object == kAffinityFilter) {
-    return InField("metadata.affinity",
-                   Fail(Code::kConflict, "no node meets the requirements of metadata.affinity: {}",
-                        objections));
-  }
-  if (left.empty()) {
-    return Fail(Code::kNoCapacity,
-                "no node has room for {} cpus, {} MB of memory and {} GB of disk{}{}",
-                wanted.spec.cpus, wanted.spec.memory_mb, DiskTotalGb(wanted),
-                objections.empty() ? "" : ": ", objections);
-  }
+  Filtered filtered = ApplyFilters(wanted, affinity, std::move(candidates));
+  std::vector<Candidate>& left = filtered.left;
+  if (left.empty()) return NoNodeFor(wanted, filtered);
   const auto images = ImageMarks(wanted);
   const auto scores = affinity.Scores(picture.neighbours);
   for (Candidate& candidate : left) {
@@ -253,8 +310,8 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
                       {"images_cached", candidate.images_cached},
                       {"room_percent", candidate.room_percent}});
   }
-  placement.reasons = {{"filters", std::move(filters)},
-                       {"left_out", std::move(left_out)},
+  placement.reasons = {{"filters", std::move(filtered.filters)},
+                       {"left_out", std::move(filtered.left_out)},
                        {"ranked", std::move(ranked)}};
   return placement;
 }

@@ -19,16 +19,18 @@ struct PlacementPicture {
   const ClusterView& cluster;                   ///< their state according to gossip
   const std::vector<Neighbour>& neighbours;     ///< of the namespace of `wanted`
   std::map<NodeId, std::int64_t> members = {};  ///< of its group, by node
+  std::vector<DeviceHolder> holders = {};
 };
 
-/// Filters the nodes (up, not drained, the requirements of the owner's affinity, room for cpus,
+/// Filters the nodes (up, not drained, the requirements of the owner's affinity, devices, room for cpus,
 /// memory and disk) and ranks the rest: first by that affinity, then by how few members of its
 /// group they have, then by how much of the scarcest resource would be left, with a bonus for
 /// cached images. The order of equal nodes depends on the instance's UUID, so that many instances
 /// are spread over them. Pure.
 ///
 /// kNotFound: the node that the owner requires is not up. kConflict: it is drained, or no node
-/// meets the requirements of the affinity. kNoCapacity says what each node lacks.
+/// meets the requirements of the affinity. kNoCapacity says what each node lacks. Its reason is
+/// kDeviceBusy if a node has the devices, but other instances hold them.
 Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture);
 
 }  // namespace sf

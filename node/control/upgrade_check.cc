@@ -42,6 +42,8 @@ Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance&
   // An older node gives no instance the agent, and every instance the enlightenments.
   if (wanted.spec.agent == true) TRY(CheckAllKnow(nodes, store::kLoginSchema, "agent"));
   if (wanted.spec.hyperv == false) TRY(CheckAllKnow(nodes, store::kLoginSchema, "hyperv"));
+  if (!wanted.spec.devices.empty()) TRY(CheckAllKnow(nodes, store::kDeviceSchema, "devices"));
+  if (wanted.spec.windows) TRY(CheckAllKnow(nodes, store::kDeviceSchema, "windows"));
   if (!wanted.spec.password_hash.empty())
     TRY(CheckAllKnow(nodes, store::kPasswordSchema, "password"));
   const std::string field = FieldForNewerNodes(wanted);

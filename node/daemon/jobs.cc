@@ -42,6 +42,7 @@ NodeRecord Daemon::Describe() {
                                  core_.accelerator->type(), ram_ratio_);
   overhead_mb_ = node.overhead_mb;
   networks_.meshes.Describe(node);
+  node.hardware = guests_.hardware.Describe(ram_ratio_);
   return node;
 }
 

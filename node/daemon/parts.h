@@ -16,6 +16,7 @@
 #include "node/reconcile/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
 #include "node/store/cache/picture_text.h"
+#include "node/daemon/host_hardware.h"
 
 namespace sf {
 
@@ -87,6 +88,7 @@ struct GuestParts {
 
   compute::Hypervisor hypervisor;
   compute::UsageHistory usage;
+  const HostHardware hardware;
   const reconcile::HostSettings host;
   reconcile::InstanceBuilder builder;
   reconcile::SnapshotTaker snapshot_taker;

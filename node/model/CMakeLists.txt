@@ -2,6 +2,7 @@
 sf_library(sf_model
   agent_operation.cc
   group.cc
+  hardware.cc
   instance.cc
   interface.cc
   node_record.cc)

@@ -59,6 +59,11 @@ Result<InstanceSpec> ParseInstanceSpecJson(std::string_view text) {
               spec.error().message);
 }
 
+bool TakesRoom(const Instance& instance) {
+  if (instance.state != InstanceState::kError) return instance.state != InstanceState::kDeleted;
+  return instance.lost_from || instance.was_built();
+}
+
 std::int64_t LifetimeOf(const Instance& instance) {
   if (instance.spec.lifetime_s || instance.delete_at == 0)
     return instance.spec.lifetime_s.value_or(0);

@@ -13,6 +13,7 @@
 #include "node/model/interface.h"
 #include "node/types/instance.h"
 #include "node/types/login.h"
+#include "node/model/hardware.h"
 
 namespace sf {
 
@@ -110,9 +111,15 @@ struct Instance {
   NodeId waits_for_node = {};
   /// Only for InstanceStore::Create(): the predecessor's disks take so much room on its node.
   std::int64_t old_disks_gb = 0;
+  /// The transaction that creates it chooses these. It prefers those that are set already.
+  HeldDevices devices = {};
+  std::int64_t memory_surcharge_mb = 0;  ///< see Hardware::SurchargeFor()
 
   bool was_built() const { return power_state != "initial"; }
 };
+
+/// Whether nobody else may get its room and its devices. store::kTakesRoom says the same in SQL.
+bool TakesRoom(const Instance& instance);
 
 /// The `delete_after` of its request. If an older release made it, this follows from its deadline.
 std::int64_t LifetimeOf(const Instance& instance);

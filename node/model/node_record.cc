@@ -11,7 +11,7 @@ Capacity RoomOf(const Instance& instance, std::int64_t overhead_mb) {
   const bool in_error = instance.state == InstanceState::kError && !instance.lost_from;
   if (!in_error) {
     room.cpus = instance.spec.cpus;
-    room.memory_mb = instance.spec.memory_mb + overhead_mb;
+    room.memory_mb = instance.spec.memory_mb + instance.memory_surcharge_mb + overhead_mb;
   }
   const bool has_disks = !in_error || instance.power_state != "initial";
   if (has_disks) room.disk_gb = DiskTotalGb(instance);

@@ -9,6 +9,7 @@
 
 #include "node/base/id.h"
 #include "node/base/netblock.h"
+#include "node/model/hardware.h"
 
 namespace sf {
 
@@ -53,6 +54,7 @@ struct NodeRecord {
   int mesh_stage = 0;             ///< the net::Encryption that it has reached
   std::string mesh_problem = {};  ///< of that encryption
   std::string public_ip = {};     ///< where it answers public ports; empty: nowhere
+  Hardware hardware = {};
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);

@@ -80,6 +80,7 @@ const std::map<std::string, Command> kCommands = {
     {"delete", Command::kDeleteLost},
     {"open-ports", Command::kOpenPorts},
     {"probe-kvm", Command::kProbeKvm},
+    {"note-serials", Command::kNoteSerials},
     {"config", Command::kPrint}};
 
 /// The commands that make a host a node.
@@ -208,6 +209,7 @@ void AddCommands(CLI::App& app, CommandLine& line) {
                      "--defaults, print\na configuration file with the default values.")
       ->add_flag("--defaults", line.defaults);
   app.add_subcommand("probe-kvm", "")->group("");
+  app.add_subcommand("note-serials", "")->group("");
   app.add_subcommand("open-ports", "")->group("");
   app.add_subcommand("guard-database", "")->group("");
   app.add_subcommand("run-database", "")->group("");

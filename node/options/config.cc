@@ -212,7 +212,7 @@ Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
   CommandLine line = TRY(ReadCommandLine(arguments));
   Invocation invocation = static_cast<const Invocation&>(line);
   if (!line.text.empty()) invocation.command = Command::kPrint;
-  const bool has_no_options = line.command == Command::kProbeKvm ||
+  const bool has_no_options = line.command == Command::kProbeKvm || line.command == Command::kNoteSerials ||
                               line.command == Command::kRunDatabase ||
                               line.command == Command::kGuardDatabase;
   if (!invocation.text.empty() || has_no_options) return invocation;

@@ -128,6 +128,7 @@ enum class Command {
   kDeleteLost,
   kOpenPorts,
   kClearHost,
+  kNoteSerials,
   kProbeKvm,
   kPrint
 };
@@ -137,7 +138,7 @@ struct Invocation {
   Command command = Command::kRun;
   std::string encrypted;  ///< For kEncrypt: "mesh" or "database".
   bool off = false;
-  Config config;                            ///< Not for kProbeKvm and kPrint.
+  Config config;                            ///< Not for commands without options.
   std::string text;                         ///< kPrint: help, version or the settings in force.
   bool json = false;                        ///< kMembers
   std::string backup_file;                  ///< kBackup, kRestore; "-" is standard output or input.

@@ -20,6 +20,7 @@
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/nvram.h"
 #include "node/types/side_channels.h"
+#include "compute/tpm.h"
 
 namespace sf::reconcile {
 namespace {
@@ -70,7 +71,7 @@ Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
         {TRY(compute::ParseBus(spec.disks[i].bus.value_or(""))),
          instance.disks[i].type == "cdrom" ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
   }
-  const auto machine = spec.secure_boot ? compute::Machine::kQ35 : compute::Machine::kPc;
+  const auto machine = spec.needs_q35() ? compute::Machine::kQ35 : compute::Machine::kPc;
   return compute::AssignDevices(requests, machine, spec.has_config_drive());
 }
 
@@ -276,6 +277,7 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
 
 Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& nics,
                                     Steps& steps) {
+  TRY(compute::RestoreTpmState(instance.uuid, FilesOf(instance.uuid)));
   // Another program on this host may use a port that is free in the database.
   for (int attempt = 1;; ++attempt) {
     TRY(steps.Run("ports", [&] { return AvoidTakenPorts(instance); }));
@@ -292,6 +294,10 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
       steps.Took("libvirt_create", started->create);
       return {};
     }
+    // A rebuild frees the device in the database before the old QEMU has ended.
+    const std::string& cause = started.error().message;
+    if (cause.find("is in use by driver QEMU, domain " + compute::DomainPrefix(settings_.cluster_id)) != cause.npos)
+      return Fail(Code::kUnavailable, "{}", cause);
     const bool port_taken = !IsPortFree(settings_.console_address, instance.console_port) ||
                             !IsPortFree(settings_.console_address, instance.vdi_port);
     if (!port_taken || attempt >= kPortAttempts) return tl::unexpected(started.error());
@@ -315,6 +321,14 @@ Result<void> InstanceBuilder::AvoidTakenPorts(Instance& instance) {
               kPortAttempts);
 }
 
+Result<std::vector<PciDevice>> InstanceBuilder::DevicesOf(const Instance& instance) const {
+  std::vector<PciDevice> devices;
+  if (instance.devices.list.empty()) return devices;
+  const std::vector<PciDevice> present = settings_.pci_devices();
+  for (const PciDevice& held : instance.devices.list) devices.push_back(TRY(FindDevice(held, present)));
+  return devices;
+}
+
 Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instance,
                                                           const std::vector<Nic>& nics) const {
   const InstanceFiles files = FilesOf(instance.uuid);
@@ -328,8 +342,10 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   domain.memory_mib = static_cast<int>(spec.memory_mb);
   domain.new_devices = spec.new_devices;
   domain.hyperv = spec.has_hyperv;
+  domain.windows = spec.windows;
+  domain.pci_devices = TRY(DevicesOf(instance));
   domain.iops = settings_.iops;
-  domain.machine = spec.secure_boot ? compute::Machine::kQ35 : compute::Machine::kPc;
+  domain.machine = spec.needs_q35() ? compute::Machine::kQ35 : compute::Machine::kPc;
   domain.uefi = spec.uefi;
   domain.secure_boot = spec.secure_boot;
   domain.nvram = spec.uefi ? files.nvram().string() : "";
@@ -479,9 +495,18 @@ Result<void> InstanceBuilder::RecordPower(const InstanceId& id) {
                                       state.by_guest_or_owner);
 }
 
+Result<void> InstanceBuilder::RemoveDomain(const InstanceId& id, bool keeps_disks) {
+  if (keeps_disks && compute::HasTpmState(id) && Exists(FilesOf(id).folder())) {
+    const auto off = hypervisor_.PowerOff(id);
+    if (!off && off.error().code != Code::kNotFound) return off;
+    TRY(compute::KeepTpmState(id, FilesOf(id)));
+  }
+  return hypervisor_.Remove(id, /*keep_nvram=*/keeps_disks);
+}
+
 Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps) {
-  const bool keep_nvram = ending != Ending::kOwnersWish && ending != Ending::kFirstBuildFailed;
-  TRY(steps.Run("libvirt", [&] { return hypervisor_.Remove(id, keep_nvram); }));
+  const bool keeps_disks = ending != Ending::kOwnersWish && ending != Ending::kFirstBuildFailed;
+  TRY(steps.Run("libvirt", [&] { return RemoveDomain(id, keeps_disks); }));
   // The folder goes last: the successor of a rebuild waits for that, and has the same NICs.
   if (ending != Ending::kFirstBuildFailed && ending != Ending::kBuiltAnew)
     TRY(steps.Run("nics", [&] { return plugs_.leave(id); }));
@@ -489,7 +514,7 @@ Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending
 }
 
 Result<void> InstanceBuilder::Retire(const InstanceId& id, const InstanceId& successor) {
-  TRY(hypervisor_.Remove(id, /*keep_nvram=*/true));
+  TRY(RemoveDomain(id, /*keeps_disks=*/true));
   TRY(plugs_.leave(id));
   return store_.instances.RecordPredecessorStopped(successor);
 }

@@ -48,6 +48,7 @@ struct HostSettings {
   std::string console_address;                   ///< where serial consoles and screens listen
   std::string dns_server;                        ///< for guests of networks with NAT; may be empty
   int iops = 0;                                  ///< GUEST_IOPS
+  std::function<std::vector<PciDevice>()> pci_devices = {};  ///< as they are now
 };
 
 /// The steps from a row to a running domain, and back. All steps are idempotent, so after a crash
@@ -137,6 +138,10 @@ class InstanceBuilder {
   Result<void> AvoidTakenPorts(Instance& instance);
   Result<compute::DomainSpec> ToDomainSpec(const Instance& instance,
                                            const std::vector<Nic>& nics) const;
+  /// kConflict if one of its devices is gone or in doubt.
+  Result<std::vector<PciDevice>> DevicesOf(const Instance& instance) const;
+  /// With `keeps_disks`, its UEFI variables and the state of its TPM stay with them.
+  Result<void> RemoveDomain(const InstanceId& id, bool keeps_disks);
   Result<void> RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps);
   Result<bool> Runs(const InstanceId& id) const;
   Result<void> OnFailedRestart(const Instance& instance, bool has_domain, const Error& error);

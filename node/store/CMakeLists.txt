@@ -17,6 +17,7 @@ sf_library(sf_store
   cache/current_picture.cc
   sql/database.cc
   database_move.cc
+  device_claims.cc
   dump.cc
   event_store.cc
   group_store.cc

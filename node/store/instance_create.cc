@@ -12,6 +12,8 @@
 #include "node/store/interface_store.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/tombstones.h"
+#include "node/store/device_claims.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -44,13 +46,13 @@ Result<void> InsertInstance(Session& session, const Instance& made) {
   TRY(session.Execute(
       "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
-      " lease, waits_for_node, created_at, updated_at)"
+      " lease, waits_for_node, devices, memory_surcharge_mb, created_at, updated_at)"
       " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
+      " NULLIF(?, ''), ?, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
       RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
-      made.waits_for_node));
+      made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb));
   if (made.idempotency_key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
@@ -91,6 +93,7 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
                                        const First& first) {
   json passed_over = json::array();
   std::string refusals;
+  Reason reason = Reason::kNoRoom;
   for (const Placement::Choice& choice : placement.ranked) {
     Instance instance = wanted;
     instance.node = choice.node;
@@ -103,12 +106,13 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
     bool refused = false;
     auto made = CreateOn(instance, first, placed, refused);
     if (!refused || wanted.spec.placed_on) return made;
+    if (made.error().reason == Reason::kDeviceBusy) reason = Reason::kDeviceBusy;
     const std::string& why = made.error().message;
     passed_over.push_back({{"node", choice.node.value}, {"why", why}});
     refusals += (refusals.empty() ? "" : "; ") + why;
     if (passed_over.size() == kMaxNodesTried) break;
   }
-  return sf::Fail(Code::kNoCapacity, "no node has room any more: {}", refusals);
+  return Because(reason, sf::Fail(Code::kNoCapacity, "no node has room any more: {}", refusals));
 }
 
 Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& first,
@@ -120,6 +124,7 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& fi
     if (first) TRY(first(session, made));
     TRY(CheckLimits(session, made.spec.name_space, limits, NeedsOf(made)));
     refused = true;  // until the resources of the node are claimed
+    TRY(ClaimDevices(session, made, /*locks=*/!database_.rehearses()));
     TRY(ClaimCapacity(session, made));
     if (made.spec.delete_after_s > 0) {
       made.delete_at =
@@ -127,6 +132,9 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& fi
               .at(0)
               .Real(0);
     }
+    refused = false;
+    TRY(CheckDeviceLimit(session, made, limits));
+    refused = true;
     TRY(InsertInstance(session, made));
     TRY(ClaimPorts(session, made));
     refused = false;
@@ -157,7 +165,7 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
   }
   const std::int64_t overhead = grows ? 0 : node[0].Integer(4);
   const auto used =
-      TRY(session.Query("SELECT" + RoomTaken("?") + " FROM instances i WHERE i.node = ? AND " +
+      TRY(session.Query("SELECT" + RoomTaken("? + i.memory_surcharge_mb") + " FROM instances i WHERE i.node = ? AND " +
                             std::string(kTakesRoom),
                         overhead, wanted.node));
   struct Room {
@@ -166,7 +174,7 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
   };
   const Room rooms[] = {
       {"cpus", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
-      {"MB of memory", wanted.spec.memory_mb + overhead, used[0].Integer(1), node[0].Integer(1)},
+      {"MB of memory", wanted.spec.memory_mb + wanted.memory_surcharge_mb + overhead, used[0].Integer(1), node[0].Integer(1)},
       {"GB of disk", DiskTotalGb(wanted) + wanted.old_disks_gb, used[0].Integer(2),
        node[0].Integer(2)},
   };

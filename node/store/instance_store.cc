@@ -16,6 +16,7 @@
 #include "node/store/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/store/device_claims.h"
 
 namespace sf::store {
 namespace {
@@ -240,6 +241,10 @@ Result<void> InstanceStore::RecordRequest(const InstanceId& id, const Instance& 
       " NULLIF(?, '')), lease = IF(?, GREATEST(lease, 1), 0), version = version + 1 WHERE uuid = ?",
       spec.lifetime_s.value_or(0), spec.placed_on.value_or(NodeId()), wanted.leased, id));
   return {};
+}
+
+Result<std::vector<DeviceHolder>> InstanceStore::DeviceHolders() const {
+  return database_.OnOneConnection<std::vector<DeviceHolder>>(SelectDeviceHolders);
 }
 
 Result<void> InstanceStore::RecordPassword(const InstanceId& id, const std::string& hash) {

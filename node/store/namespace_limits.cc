@@ -25,6 +25,9 @@ std::string UsersOf(std::string_view resource) {
            "f.instance_uuid"
            " WHERE i.namespace = ? AND f.live = 1 AND f.floating <> '' ORDER BY i.name LIMIT 4";
   }
+  if (resource == "devices") {
+    return fmt::format("SELECT i.name, '' FROM {}{} AND i.devices IS NOT NULL ORDER BY i.created_at LIMIT 4", kInstances, kTakesRoom);
+  }
   const std::string_view column = resource == "cpus"     ? "i.cpus"
                                   : resource == "memory" ? "i.memory_mb"
                                   : resource == "disk"   ? "i.disk_gb"
@@ -80,8 +83,8 @@ Result<Limits> UseOf(Session& session, const NamespaceId& name) {
       " WHERE o.namespace = ? AND f.live = 1 AND f.floating <> ''),"
       " (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
       " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> ''),"
-      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted')"
-      " FROM {}{}",
+      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted'),"
+      " COALESCE(SUM(JSON_LENGTH(i.devices)), 0) FROM {}{}",
       RoomTaken("0"), kInstances, kTakesRoom);
   const Row row = TRY(session.Query(sql, name, name, name, name, name)).at(0);
   const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
@@ -90,7 +93,8 @@ Result<Limits> UseOf(Session& session, const NamespaceId& name) {
                 {"disk", row.Integer(2) + (row.Integer(4) + gigabyte - 1) / gigabyte},
                 {"instances", row.Integer(3)},
                 {"addresses", row.Integer(5) + row.Integer(6)},
-                {"networks", row.Integer(7)}};
+                {"networks", row.Integer(7)},
+{"devices", row.Integer(8)}};
 }
 
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,

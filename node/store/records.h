@@ -135,6 +135,8 @@ void ListFields(Instance& instance, auto field) {
   field("leased", instance.leased, "(i.lease > 0)");
   field("member", instance.member);
   field("disk_gb", instance.disk_gb);
+  field("devices", instance.devices);
+  field("memory_surcharge_mb", instance.memory_surcharge_mb);
   field("waits_for_node", instance.waits_for_node);
   field("version", instance.version);
 }
@@ -206,6 +208,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("mesh_stage", node.mesh_stage);
   field("mesh_problem", node.mesh_problem);
   field("public_ip", node.public_ip);
+  field("hardware", node.hardware);
 }
 
 void ListFields(NamespaceKey& key, auto field) {

@@ -22,7 +22,9 @@ inline constexpr int kChangeSchema = 32;
 /// The step from which on nodes know the fields agent and hyperv of an instance.
 inline constexpr int kLoginSchema = 34;
 /// The step from which on nodes give the password of an instance to its guest and its successor.
-inline constexpr int kPasswordSchema = 35;
+inline constexpr int kPasswordSchema = 36;
+/// The step from which on nodes know PCI devices, their limit, and the field windows.
+inline constexpr int kDeviceSchema = 36;
 
 /// The last step that this program knows.
 int NewestStep();

@@ -42,6 +42,7 @@ enum class Reason : std::uint8_t {
   kUpgradeNeeded,
   kMustReplace,
   kLocked,
+  kDeviceBusy,
 };
 
 constexpr auto NamesOf(Reason /*any*/) {
@@ -66,7 +67,8 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kNameInUse, "name_in_use"},
                                        {Reason::kUpgradeNeeded, "upgrade_needed"},
                                        {Reason::kMustReplace, "must_replace"},
-                                       {Reason::kLocked, "locked"}});
+                                       {Reason::kLocked, "locked"},
+{Reason::kDeviceBusy, "device_busy"}});
 }
 
 /// The general reason of an HTTP status.

@@ -25,7 +25,30 @@ InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error) {
   return InstanceStatus::kFailed;
 }
 
-Result<json> InLongForm(json request) {
+namespace {
+
+/// Sets the fields of `object` that are missing or null.
+void AddMissing(json& object, const json& defaults) {
+  if (!object.is_object()) return;
+  for (const auto& field : defaults.items()) {
+    if (object[field.key()].is_null()) object[field.key()] = field.value();
+  }
+}
+
+void AddWindowsDefaults(json& request) {
+  AddMissing(request, {{"uefi", true},
+                       {"hyperv", true},
+                       {"agent", false},
+                       {"video", ToApi(VideoSpec{.model = "vga"})}});
+  AddMissing(request, {{"secure_boot", request["uefi"]}});
+  for (const auto& [list, defaults] : {std::pair<const char*, json>{"disk", {{"bus", "sata"}}},
+                                       {"network", {{"model", kWindowsNic}}}}) {
+    if (!request.contains(list) || !request[list].is_array()) continue;
+    for (json& entry : request[list]) AddMissing(entry, defaults);
+  }
+}
+
+Result<json> WithImageAsDisk(json request) {
   const auto image = TRY(Fields(request).NonEmpty("image"));
   if (!image && request.contains("image") && request["image"].is_string() &&
       !request.contains("disk"))
@@ -39,12 +62,18 @@ Result<json> InLongForm(json request) {
                          {"disk", json::array()},
                          {"spare_disk", kSpareDiskGb},
                          {"network", json::array({{{"network_uuid", kDefaultNetwork}}})}};
-  for (const auto& field : defaults.items()) {
-    if (request[field.key()].is_null()) request[field.key()] = field.value();
-  }
+  AddMissing(request, defaults);
   json& disks = request["disk"];
   if (!disks.is_array()) return WrongField("disk", "is not a list");
   disks.insert(disks.begin(), ToApi(DiskSpec{.base = image, .type = "disk"}));
+  return request;
+}
+
+}  // namespace
+
+Result<json> InLongForm(json request) {
+  request = TRY(WithImageAsDisk(std::move(request)));
+  if (TRY(Fields(request).Flag("windows", false))) AddWindowsDefaults(request);
   return request;
 }
 

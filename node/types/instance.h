@@ -153,11 +153,15 @@ struct InstanceSettings {
   ConfigDrive config_drive = ConfigDrive::kOpenstackDisk;
   std::vector<std::string> side_channels = {"sf-agent"};
   std::int64_t spare_disk_gb = 0;
+  std::vector<std::string> devices;
+  bool windows = false;
   // If one of these is unset, a new instance gets the default, and an existing one matches.
   std::optional<bool> agent;
   std::optional<bool> hyperv;
 
   bool has_config_drive() const { return config_drive != ConfigDrive::kNone; }
+  /// Whether its machine is a q35, which has PCI Express, and not a pc.
+  bool needs_q35() const { return secure_boot || windows || !devices.empty(); }
 };
 
 void ListApiFields(InstanceSettings& settings, auto field) {
@@ -178,6 +182,12 @@ void ListApiFields(InstanceSettings& settings, auto field) {
         {.about = "GB by which the first disk is larger than its image, if it has no size",
          .least = 0,
          .most = kMaxDiskGb});
+  field("devices", settings.devices,
+        {.about = "PCI devices of its node, each as vendor and product: 10de:2684",
+         .most_entries = 16});
+  field("windows", settings.windows,
+        {.about = "Give it a TPM. Unless the request says otherwise, it also gets secure boot, "
+                  "hyperv, SATA disks, e1000e NICs and a VGA card, and no agent"});
   field("agent", settings.agent,
         {.about = "Whether cloud-init starts the agent of the config drive. Unset: a new instance "
                   "gets it unless GUEST_AGENT is off, and an existing one stays as it is"});
@@ -236,7 +246,10 @@ void ListApiFields(InstanceCreate& request, auto field) {
         {.about = "To publish", .most_entries = kMaxInterfaces * kMaxPorts});
 }
 
-/// Turns a request with `image` into the long form, which nodes store and show, and which older
+/// Windows has a driver for this NIC.
+inline constexpr const char* kWindowsNic = "e1000e";
+
+/// Turns a request with `image` or `windows` into the long form, which nodes store and show, and which older
 /// nodes understand. Other requests stay as they are.
 Result<nlohmann::json> InLongForm(nlohmann::json request);
 

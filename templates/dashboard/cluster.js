@@ -4,7 +4,7 @@
 import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { confirm } from "./dialog.js";
-import { badge, facts, h, link, morph, plural, share } from "./dom.js";
+import { badge, facts, h, link, morph, plural, share, table } from "./dom.js";
 import { eventList } from "./events.js";
 import { limitsOf } from "./limits.js";
 import { session } from "./session.js";
@@ -15,13 +15,24 @@ const STATUS_PERIOD = 5000; // Each call asks all nodes.
 export function showCluster(place, tools) {
   const { live } = tools;
   const [problems, nodes, events] = [h("section", { class: "status", "aria-label": "Status" }), h("div"), h("div")];
-  morph(place, problems, nodes, h("section", { class: "card" }, h("h2", null, "Latest events"), events));
+  const devices = h("div");
+  live.watch(() => get("/devices"), (found) => morph(devices, found.length > 0 && deviceList(found)), () => {}, STATUS_PERIOD);
+  morph(place, problems, nodes, devices, h("section", { class: "card" }, h("h2", null, "Latest events"), events));
   const showFigures = session.isAdmin && showNodes(nodes, tools);
   live.watch(() => get("/status"), (status) => {
     morph(problems, verdict(status));
     if (showFigures) showFigures(status.nodes);
   }, () => {}, STATUS_PERIOD);
   live.watch(() => get("/events?limit=8"), (found) => morph(events, eventList(found, true)), () => {}, STATUS_PERIOD);
+}
+
+function deviceList(devices) {
+  return h("section", { class: "card" }, h("h2", null, "PCI devices"), table("PCI devices", [
+    ["Device", (one) => [h("code", null, one.model), " ", one.name]],
+    ["Node", (one) => one.node],
+    ["State", (one) => [badge(one.state), one.problem && h("span", { class: "why" }, one.problem)]],
+    ["Instance", (one) => one.instance_uuid && link(one.instance_uuid.slice(0, 8), "instances", one.instance_uuid)],
+  ], devices, (one) => `${one.node} ${one.slots[0]} ${one.state}`));
 }
 
 /** Shows text in backquotes as code. */

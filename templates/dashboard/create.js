@@ -17,7 +17,7 @@ const OTHER_IMAGE = "?"; // It is no name of an image.
 export function createInstance(tools, image) {
   const keyHint = "Without a key, you get a password for the console";
   return create(tools, { title: "Create an instance", kind: "instances", image, keyHint }, async (body) => {
-    const made = await call("POST", "/instances", { ...body, password: !body.ssh_key });
+    const made = await call("POST", "/instances", { ...body, password: !body.ssh_key && !body.windows });
     if (made.password) session.passwords.set(made.uuid, made.password);
     return made;
   });
@@ -32,12 +32,12 @@ export function createGroup(tools) {
 }
 
 async function create({ say }, form, send) {
-  const lists = ["/networks", "/instances", "/images?all=true", "/auth/namespaces"];
-  const [networks, instances, images, spaces] = await Promise.all(lists.map((list) => get(list).catch((error) => {
+  const lists = ["/networks", "/instances", "/images?all=true", "/auth/namespaces", "/devices"];
+  const [networks, instances, images, spaces, devices] = await Promise.all(lists.map((list) => get(list).catch((error) => {
     say(error.message, true);
     return [];
   })));
-  const found = { networks, instances, images, spaces: session.isAdmin ? spaces : [], space: await spaceOf(session.namespace) };
+  const found = { networks, instances, images, devices, spaces: session.isAdmin ? spaces : [], space: await spaceOf(session.namespace) };
   let made = null;
   const done = await ask(form.title, fieldsFor(form, found), "Create", async ({ elements }) => {
     const body = bodyOf(elements);
@@ -73,7 +73,16 @@ function imageField(images, wanted) {
   return [field("Image", "image", { tag: "select", onchange, options: [options, h("option", { value: OTHER_IMAGE }, "Another one …")] }), url];
 }
 
-function fieldsFor({ more, image, keyHint }, { networks, instances, images, spaces, space }) {
+function deviceField(devices) {
+  const usable = devices.filter(({ state }) => ["free", "taken"].includes(state));
+  const options = [...new Map(usable.map(({ model, name }) => [model, name]))].map(([model, name]) => {
+    const free = usable.filter((one) => one.model === model && one.state === "free").length;
+    return h("option", { value: model }, `${name ?? model} (${free} free)`);
+  });
+  return options.length > 0 && field("PCI device", "device", { tag: "select", options: [h("option", { value: "" }, "none"), options] });
+}
+
+function fieldsFor({ more, image, keyHint }, { networks, instances, images, devices, spaces, space }) {
   const quota = h("p", { class: "hint quota" }, leftInWords(space));
   const onchange = async ({ target }) => {
     target.form.elements.network.replaceChildren(...networkOptions(networks, target.value));
@@ -91,6 +100,7 @@ function fieldsFor({ more, image, keyHint }, { networks, instances, images, spac
     h("div", { class: "row" },
       field("CPUs", "cpus", { type: "number", required: true, min: 1, max: 1024, value: 1 }),
       field("Memory in MiB", "memory", { type: "number", required: true, min: 1, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
+    (session.isAdmin || space.limits.devices > 0) && deviceField(devices),
     quota,
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys" }, keyHint),
     h("datalist", { id: "keys" }, [...keys].map((key) => h("option", { value: key }, key.split(/\s+/).slice(2).join(" ")))),
@@ -101,7 +111,7 @@ function fieldsFor({ more, image, keyHint }, { networks, instances, images, spac
 function rareFields(networks) {
   const disks = h("div");
   let count = 0;
-  return h("details", { class: "rare" }, h("summary", null, "Disks, network and user data"),
+  return h("details", { class: "rare" }, h("summary", null, "More options"),
     field("Disk size in GB", "size", { type: "number", min: 1 }, "If it is empty, the disk is 8 GB larger than its image"),
     disks, h("p", null, button("Add a disk", () => disks.append(diskFields(++count)), { class: "quiet" })),
     h("div", { class: "row" },
@@ -109,6 +119,7 @@ function rareFields(networks) {
       field("Address", "address", { autocomplete: "off", placeholder: "any" })),
     tick("Add a floating address, which is reached from outside", "float", false),
     field("User data", "user_data", { tag: "textarea", rows: 3, spellcheck: "false" }, "A script or a cloud-config"),
+    tick("It runs Windows: give it secure boot, a TPM, and devices that need no drivers", "windows", false),
     tick("Leave out the agent, which runs commands and sets new passwords", "no_agent", false));
 }
 
@@ -134,6 +145,7 @@ function bodyOf(elements) {
     name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), image: value("size") ? null : base, disk,
     namespace: elements.namespace?.value,
     network: nic.network_uuid ? [nic] : [], ssh_key: value("ssh_key") || null,
+    devices: elements.device?.value ? [elements.device.value] : [], windows: elements.windows.checked,
     agent: elements.no_agent.checked ? false : null,
     user_data: value("user_data") ? base64(elements.user_data.value) : null,
   };

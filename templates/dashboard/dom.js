@@ -115,8 +115,8 @@ export function facts(rows) {
 // The states of the API whose word for people is another one.
 const WORDS = { created: "ready", initial: "preparing", "delete-wait": "deleting", error: "failed", alive: "up" };
 const COLOURS = {
-  good: ["running", "ready", "up", "complete", "connected"],
-  bad: ["failed", "dead", "unreachable", "missing", "disconnected", "lost"],
+  good: ["running", "ready", "up", "complete", "connected", "free"],
+  bad: ["failed", "dead", "unreachable", "missing", "disconnected", "lost", "unusable", "gone"],
   still: ["off", "deleted", "stopped"],
 };
 

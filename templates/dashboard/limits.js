@@ -14,6 +14,7 @@ const LIMITED = {
   instances: { label: "Instances", say: (count) => plural(count, "instance") },
   addresses: { label: "Floating addresses", say: (count) => `${count} floating ${count === 1 ? "address" : "addresses"}` },
   networks: { label: "Networks", say: (count) => plural(count, "network") },
+  devices: { label: "PCI devices", unset: "none", say: (count) => plural(count, "PCI device") },
 };
 
 const limitedIn = ({ limits = {}, used }) => Object.keys(LIMITED).filter((name) => used && name in limits);
@@ -34,8 +35,8 @@ export function leftInWords(space) {
 
 /** The fields of a quota, with these `limits`. */
 export function limitFields(limits) {
-  return h("div", { class: "row thirds" }, Object.entries(LIMITED).map(([name, { label, unit }]) =>
-    field(unit ? `${label} in ${unit}` : label, name, { type: "number", min: 0, value: limits[name], placeholder: "no limit" })));
+  return h("div", { class: "row thirds" }, Object.entries(LIMITED).map(([name, { label, unit, unset = "no limit" }]) =>
+    field(unit ? `${label} in ${unit}` : label, name, { type: "number", min: 0, value: limits[name], placeholder: unset })));
 }
 
 /** Gives the namespace `name` the quota in the `elements` of a form. */

@@ -77,7 +77,7 @@ execute_process(COMMAND ${CMAKE_SOURCE_DIR}/vagrant/provision.sh packages run
 string(STRIP "${packages}" packages)
 string(REPLACE "\n" ";" packages "${packages}")
 set(recommended ${packages})
-list(FILTER recommended INCLUDE REGEX "^(mariadb-.*-core|galera-4|socat|wireguard-tools)$")
+list(FILTER recommended INCLUDE REGEX "^(mariadb-.*-core|galera-4|socat|wireguard-tools|swtpm.*|pci.ids)$")
 # The web page shows consoles and screens with these. noVNC's package needs Node.js, which not every node should get.
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/vagrant/provision.sh packages page
                 OUTPUT_VARIABLE page_packages COMMAND_ERROR_IS_FATAL ANY)
@@ -89,7 +89,7 @@ list(APPEND recommended ${page_packages})
 set(suggested ${packages})
 list(FILTER suggested INCLUDE REGEX "^mariadb-(server|client)$")
 list(APPEND suggested novnc)
-list(FILTER packages EXCLUDE REGEX "^(mariadb-.*|galera-4|socat|wireguard-tools)$")
+list(FILTER packages EXCLUDE REGEX "^(mariadb-.*|galera-4|socat|wireguard-tools|swtpm.*|pci.ids)$")
 list(TRANSFORM packages REPLACE "^docker.io$" "docker.io | docker-ce")
 list(JOIN packages ", " CPACK_DEBIAN_NODE_PACKAGE_DEPENDS)
 list(JOIN recommended ", " CPACK_DEBIAN_NODE_PACKAGE_RECOMMENDS)

@@ -13,6 +13,7 @@
 #include "node/types/image.h"
 #include "node/types/instance_view.h"
 #include "node/types/network.h"
+#include "node/types/device.h"
 
 namespace sf::api {
 namespace {
@@ -119,6 +120,7 @@ void AddTypedSchemas(ordered_json& schemas) {
   AddSchema<GroupMemberView>(schemas, Direction::kAnswer);
   AddSchema<GroupView>(schemas, Direction::kAnswer);
   AddSchema<ImageView>(schemas, Direction::kAnswer);
+  AddSchema<DeviceView>(schemas, Direction::kAnswer);
   AddSchema<Difference>(schemas, Direction::kAnswer);
   AddSchema<ChangeView>(schemas, Direction::kAnswer);
   AddSchema<StepOutcome>(schemas, Direction::kAnswer);

@@ -132,6 +132,7 @@ Answer AddInterface(Context& api, const Call& call) {
   if (network == nullptr) return WrongField("network", "is missing");
   InterfaceSpec spec = TRY(
       control::ToInterfaceSpec(TRY(ReadRequest<InterfaceCreate>(*network, "network")), "network"));
+  if (instance.spec.windows && Fields(*network).Any("model") == nullptr) spec.model = kWindowsNic;
   spec.network =
       TRY(control::FindNetwork(api.control, instance.spec.name_space, spec.network_name)).uuid;
   const auto add = [&](control::Context& within) -> Result<Interface> {

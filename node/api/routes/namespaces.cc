@@ -8,6 +8,7 @@
 #include "node/base/line_end.h"
 #include "node/base/port_ranges.h"
 #include "node/types/error.h"
+#include "node/store/schema.h"
 
 namespace sf::api::namespaces {
 namespace {
@@ -188,6 +189,7 @@ Answer SetLimits(Context& api, const Call& call) {
     if (!most && call.body.contains(resource)) limits.erase(resource);
   }
   if (!limits.empty()) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
+  if (limits.contains("devices")) TRY(api.store.nodes.CheckAllKnow(store::kDeviceSchema));
   TRY(api.store.namespaces.SetLimits(space.name, limits));
   return Json(View(TRY(api.store.namespaces.Find(space.name))));
 }

@@ -111,7 +111,7 @@ class Dashboard(InBrowser, NodeTest):
         self.be_user()
         browser.click("Create instance")
         browser.choose("image", "Another one")
-        browser.click("Disks, network and user data", "summary")
+        browser.click("More options", "summary")
         for name, value in (("name", "web1"), ("cpus", "1"), ("memory", "128"), ("url", url),
                             ("user_data", "#!/bin/sh\necho hello from ä user\n")):
             browser.fill(name, value)
@@ -212,7 +212,7 @@ class Dashboard(InBrowser, NodeTest):
             "[document.querySelector('[name=network]').selectedOptions[0].label, document.querySelector('#keys option').value]"))
         for name, value in (("name", "web1"), ("memory", "128"), ("ssh_key", key)):
             browser.fill(name, value)
-        browser.click("Disks, network and user data", "summary")
+        browser.click("More options", "summary")
         browser.click("Add a floating address, which is reached from outside", "dialog label")
         browser.choose("network", "none")
         browser.click("Create")

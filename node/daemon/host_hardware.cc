@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/daemon/host_hardware.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "compute/domain_xml.h"
+#include "compute/tpm.h"
+
+namespace sf {
+
+HostHardware::HostHardware(const Templates& templates)
+    : lack_for_devices_(compute::LackForDevices(templates)),
+      lack_for_windows_(compute::LackForWindows(templates)) {}
+
+Hardware HostHardware::Describe(double ram_ratio) const {
+  Hardware hardware{.devices = pci_.List(),
+                    .windows_problem = compute::HasTpmEmulator()
+                                           ? lack_for_windows_
+                                           : "swtpm and swtpm-tools are not installed",
+                    .memory_percent = std::llround(std::max(ram_ratio, 1.0) * 100)};
+  for (PciDevice& device : hardware.devices) {
+    if (device.problem.empty()) device.problem = lack_for_devices_;
+  }
+  return hardware;
+}
+
+}  // namespace sf

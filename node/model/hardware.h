@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/id.h"
+#include "node/base/pci_device.h"
+#include "node/base/result.h"
+
+namespace sf {
+
+/// What a node can give to guests besides room. A node of an older release reports nothing.
+struct Hardware {
+  std::vector<PciDevice> devices = {};
+  std::string windows_problem = "it has an older release";  ///< It is empty if there is none.
+  /// The memory that it offers, as a percentage of what it has.
+  std::int64_t memory_percent = 100;
+
+  /// A guest with a device has all its memory locked. It takes so much more of the node's room that
+  /// no other guest can be promised the same memory.
+  std::int64_t SurchargeFor(std::int64_t memory_mb) const;
+};
+
+/// The devices of an instance, as they were when it got them.
+struct HeldDevices {
+  std::vector<PciDevice> list = {};
+};
+
+/// An instance that has devices, even if it is off.
+struct DeviceHolder {
+  InstanceId instance;
+  NodeId node;
+  HeldDevices devices;
+};
+
+/// The devices of `node` that none of the `holders` has.
+std::vector<PciDevice> FreeDevices(const NodeId& node, const Hardware& hardware,
+                                   const std::vector<DeviceHolder>& holders);
+
+// Both are stored as JSON in one column, which is empty for rows of older releases.
+std::string ToString(const Hardware& hardware);
+Result<void> FromText(std::string_view text, Hardware& hardware);
+std::string ToString(const HeldDevices& devices);
+Result<void> FromText(std::string_view text, HeldDevices& devices);
+
+}  // namespace sf

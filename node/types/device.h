@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+
+namespace sf {
+
+enum class DeviceState : std::uint8_t { kFree, kTaken, kUnusable, kGone };
+
+constexpr auto NamesOf(DeviceState /*any*/) {
+  return std::to_array<Named<DeviceState>>({{DeviceState::kFree, "free"},
+                                            {DeviceState::kTaken, "taken"},
+                                            {DeviceState::kUnusable, "unusable"},
+                                            {DeviceState::kGone, "gone"}});
+}
+
+/// A PCI device of a node: all functions of one IOMMU group.
+struct DeviceView {
+  static constexpr std::string_view kSchema = "Device";
+
+  std::string model;
+  std::optional<std::string> name;
+  std::string node;
+  std::vector<std::string> slots;
+  std::optional<std::string> serial;
+  DeviceState state = DeviceState::kFree;
+  std::optional<std::string> problem;
+  std::optional<std::string> instance_uuid;
+};
+
+void ListApiFields(DeviceView& device, auto field) {
+  field("model", device.model, {.about = "Its vendor and product, by which requests name it"});
+  field("name", device.name, {.about = "For people, if its node has the package pci.ids"});
+  field("node", device.node, {});
+  field("slots", device.slots, {.about = "Of all its functions"});
+  field("serial", device.serial, {.about = "Only for administrators"});
+  field("state", device.state, {.about = "gone: an instance has it, but its node does not"});
+  field("problem", device.problem, {.about = "Why it is unusable"});
+  field("instance_uuid", device.instance_uuid, {.about = "Its holder, if you may see that"});
+}
+
+}  // namespace sf
