@@ -11,6 +11,7 @@
 #include "images/archive.h"
 #include "node/base/check.h"
 #include "templates/builtin_texts.h"
+#include "node/base/text.h"
 
 namespace sf::images {
 namespace {
@@ -115,7 +116,15 @@ std::string PasswordConfig(const std::string& hash) {
   return "#cloud-config\n" + Dump({{"password", hash}, {"chpasswd", {{"expire", false}}}}) + "\n";
 }
 
-/// Two parts need MIME, because cloud-init 25.1 crashes on a JSON list.
+/// If the user data leaves out the default user, cloud-init sets no password. The agent then does.
+std::string PasswordHook(const std::string& hash) {
+  return fmt::format(
+      "#!/bin/sh\n[ -e /var/lib/cloud/instance/sem/config_set_passwords ] ||\n"
+      "  (umask 077; echo {} >/run/sf-first-password)\n",
+      ShellQuoted(hash));
+}
+
+/// Several parts need MIME, because cloud-init 25.1 crashes on a JSON list.
 json VendorData(const ConfigDriveSpec& spec) {
   if (spec.password_hash.empty())
     return spec.has_agent ? json{{"cloud-init", AgentHook()}} : json::object();
@@ -124,8 +133,9 @@ json VendorData(const ConfigDriveSpec& spec) {
   return {{"cloud-init",
            fmt::format("Content-Type: multipart/mixed; boundary={0}\nMIME-Version: 1.0\n\n"
                        "--{0}\nContent-Type: text/cloud-boothook\n\n{1}\n"
-                       "--{0}\nContent-Type: text/cloud-config\n\n{2}\n--{0}--\n",
-                       "shakenfist-part", AgentHook(), config)}};
+                       "--{0}\nContent-Type: text/cloud-boothook\n\n{2}\n"
+                       "--{0}\nContent-Type: text/cloud-config\n\n{3}\n--{0}--\n",
+                       "shakenfist-part", AgentHook(), PasswordHook(spec.password_hash), config)}};
 }
 
 }  // namespace

@@ -28,6 +28,8 @@ GIVE_WAY_SECONDS = 30
 
 PORTS = "/sys/class/virtio-ports"
 CLOUD_INIT = "/run/cloud-init"
+# This file has the hash of the instance's password, but only at its first boot.
+FIRST_PASSWORD = "/run/sf-first-password"
 HOST_KEYS = "/etc/ssh/ssh_host_*_key.pub"
 INSTALLED_AGENTS = ("/etc/systemd/system/*.wants/sf-agent*.service", "/etc/runlevels/*/sf-agent*")
 COMMAND_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -64,6 +66,16 @@ def login_user() -> str:
 
     accounts = [one for one in pwd.getpwall() if not one.pw_shell.endswith(("nologin", "false"))]
     return max(accounts, key=rank).pw_name if accounts else "root"
+
+
+def give_first_password(user: str) -> None:
+    """cloud-init gives the password only to the image's default user, whom the user data may have left out."""
+    hashed = read_text(FIRST_PASSWORD).strip()
+    if not hashed:
+        return
+    os.unlink(FIRST_PASSWORD)
+    if any(line.startswith(user + ":") and "$" not in line for line in read_text("/etc/shadow").splitlines()):
+        os.spawnvpe(os.P_WAIT, "usermod", ["usermod", "--password", hashed, "--", user], {"PATH": COMMAND_PATH})
 
 
 def boot_time() -> int:
@@ -206,6 +218,8 @@ class Agent:
 
     def is_system_running(self, request: dict) -> None:
         self.reported = report()
+        if self.reported["message"] != "starting":
+            give_first_password(self.reported["login_user"])
         self.send("is-system-running-response", request, system_boot_time=boot_time(), **self.reported)
 
     def execute(self, request: dict) -> None:

@@ -129,6 +129,7 @@ json View(const Instance& instance) {
   view.version = instance.version;
   view.requested_placement = IfSet(spec.placed_on.value_or(NodeId()).value);
   view.group_uuid = IfSet(instance.member.group.value);
+  view.replaces = IfSet(spec.replaces.value);
   view.waits_for_node = IfSet(instance.waits_for_node.value);
   return ToApi(view);
 }

@@ -30,6 +30,17 @@ std::string WithScheme(const std::string& url) {
   return fmt::format("http://{}{}{}", url, has_port ? "" : ":", has_port ? "" : kUsualPort);
 }
 
+/// If `typed` is the link of an invitation, moves its namespace and key to `flags`. Returns the URL.
+std::string TakeLoginOfLink(const std::string& typed, Flags& flags) {
+  constexpr std::string_view kPart = "/ui#/login/";
+  const std::size_t at = typed.find(kPart);
+  const std::size_t key = typed.rfind('/') + 1;
+  if (at == std::string::npos || key <= at + kPart.size()) return typed;
+  flags.name_space = typed.substr(at + kPart.size(), key - 1 - at - kPart.size());
+  flags.key = typed.substr(key);
+  return typed.substr(0, at);
+}
+
 /// The server is not trusted yet, so it gets no key, and only the fingerprint counts.
 Result<std::string> FetchAuthorities(const std::string& url, const std::string& fingerprint) {
   HttpClient client;
@@ -69,7 +80,7 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   const fs::path path = TRY(LoginFile::Open(environment)).path();
   Flags chosen = flags;
   chosen.url.clear();
-  for (const std::string& url : SplitUrls(urls)) chosen.url += WithScheme(url) + ",";
+  for (const std::string& url : SplitUrls(TakeLoginOfLink(urls, chosen))) chosen.url += WithScheme(url) + ",";
   if (chosen.name_space.empty() && !environment.contains("SHAKENFIST_NAMESPACE"))
     chosen.name_space = "system";
   if (!fingerprint.empty()) {
@@ -115,8 +126,8 @@ Result<std::string> LogOut(const std::string& name, const Environment& environme
   const json login = TRY(file.Find(name));
   TRY(file.Forget(login));
   if (environment.contains("SHAKENFIST_KEY")) Warn("SHAKENFIST_KEY is set, and still logs you in");
-  return fmt::format("Logged out of {}; its key stays valid until it is deleted\n",
-                     LoginFile::NameOf(login));
+  return fmt::format("Logged out of {}; its key stays valid until it is deleted\n{}",
+                     LoginFile::NameOf(login), file.List().empty() ? "" : "sf use chooses among these:\n" + file.List());
 }
 
 }  // namespace sf::cli

@@ -4,6 +4,9 @@
 #include <array>
 #include <utility>
 
+#include "node/base/json_text.h"
+#include "node/types/login.h"
+
 namespace sf {
 namespace {
 
@@ -53,6 +56,17 @@ json GetFileCommand(const std::string& path) { return {{"command", "get-file"}, 
 
 json ExecuteCommand(const std::string& command_line) {
   return {{"command", "execute"}, {"commandline", command_line}, {"block-for-result", true}};
+}
+
+json SetPasswordCommand(const std::string& hash) {
+  json command = ExecuteCommand(CommandToSetPassword(hash));
+  command["password_hash"] = hash;
+  return command;
+}
+
+std::string PasswordSetBy(const AgentOperation& operation, const json& results) {
+  const bool has_succeeded = results.value("/0/result"_json_pointer, false);
+  return has_succeeded ? TextAt(operation.commands.at(0), "password_hash") : "";
 }
 
 std::vector<BlobId> BlobsToPut(const json& commands) {

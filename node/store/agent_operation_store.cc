@@ -152,6 +152,13 @@ Result<void> AgentOperationStore::Complete(const AgentOperation& operation, cons
     }
     for (const BlobId& blob : blobs) TRY(KeepBlob(session, operation.uuid, blob));
     Event event = EventOf(operation, "agent operation complete");
+    if (const std::string hash = PasswordSetBy(operation, results); !hash.empty()) {
+      TRY(session.Execute(
+          "UPDATE instances SET spec = JSON_SET(spec, '$.password_hash', ?), version = version + 1"
+          " WHERE uuid = ?",
+          hash, operation.instance));
+      event.message += ": new password";
+    }
     event.duration_s = seconds;
     return events_.Add(session, event);
   });

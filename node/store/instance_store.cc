@@ -247,14 +247,6 @@ Result<std::vector<DeviceHolder>> InstanceStore::DeviceHolders() const {
   return database_.OnOneConnection<std::vector<DeviceHolder>>(SelectDeviceHolders);
 }
 
-Result<void> InstanceStore::RecordPassword(const InstanceId& id, const std::string& hash) {
-  TRY(database_.Execute(
-      "UPDATE instances SET spec = JSON_SET(spec, '$.password_hash', ?), version = version + 1"
-      " WHERE uuid = ?",
-      hash, id));
-  return events_.Add({.object_type = "instance", .object = id.value, .message = "new password"});
-}
-
 Result<void> InstanceStore::RecordPredecessorStopped(const InstanceId& id) {
   TRY(
       database_.Execute("UPDATE instances SET waits_for_node = '', version = version + 1"

@@ -78,8 +78,6 @@ class InstanceStore {
   /// Within Store::Together(), keeps others from changing it. kNotReady if they have done so.
   Result<void> Lock(const Instance& instance);
   Result<std::vector<DeviceHolder>> DeviceHolders() const;
-  /// Records the hash of a new password, which a successor of the instance gets as well.
-  Result<void> RecordPassword(const InstanceId& id, const std::string& hash);
   /// Records the lifetime, the lease and the node that `wanted` asks for.
   Result<void> RecordRequest(const InstanceId& id, const Instance& wanted);
   /// Claims the space of disks whose images were unknown at Create(). kNoCapacity.

@@ -71,6 +71,7 @@ struct InstanceView : InstanceSettings {
   std::int64_t version = 0;
   std::optional<std::string> requested_placement;
   std::optional<std::string> group_uuid;
+  std::optional<std::string> replaces;
   std::optional<std::string> waits_for_node;
 };
 
@@ -111,6 +112,8 @@ void ListApiFields(InstanceView& view, auto field) {
         {.about = "The placed_on of its request", .omitted_if_unset = true});
   field("group_uuid", view.group_uuid,
         {.about = "Its group, if it is in one", .omitted_if_unset = true});
+  field("replaces", view.replaces,
+        {.about = "The UUID that it had before its last rebuild", .omitted_if_unset = true});
   field("waits_for_node", view.waits_for_node,
         {.about = "The node that has yet to stop the instance that this one replaces",
          .omitted_if_unset = true});

@@ -48,6 +48,7 @@ export function accessTo(instance, tools) {
 function adviceFor(instance, password) {
   if (password) return "Note the password now. It is for the console, and this page forgets it at a reload.";
   if (instance.has_password && hasIgnoredPassword(instance)) return "Its image has no cloud-init, so only the image's own password works.";
+  if (instance.has_password && !session.mayChange) return "Its password was shown once, to the person who created it.";
   if (instance.has_password) return "Its password was shown once. If it is lost, set a new one while the instance runs.";
   return "The cluster has made no password for its console.";
 }

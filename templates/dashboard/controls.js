@@ -28,6 +28,11 @@ document.addEventListener("click", ({ target }) => {
   }
 }, true);
 
+// The menu of a low row would open below the edge of the window.
+document.addEventListener("toggle", ({ target }) => {
+  if (target.matches(".menu[open]")) target.lastChild.scrollIntoView({ block: "nearest" });
+}, true);
+
 document.addEventListener("keydown", ({ key }) => {
   const open = document.querySelector(".menu[open]");
   if (key === "Escape" && open) closeMenu(open, true);

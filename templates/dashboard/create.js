@@ -59,10 +59,11 @@ function networkOptions(networks, namespace) {
     h("option", { value: "" }, "none")];
 }
 
-/** An image that the teacher has shared by name is the likeliest, and then the usual one. */
+/** The newest image that the teacher has shared by name is the likeliest, and then the usual one. */
 function imageField(images, wanted) {
   const isNamed = (one) => ["label", "upload"].includes(one.kind);
-  const chosen = wanted ?? (images.find((one) => one.shared && isNamed(one)) ?? images.find((one) => one.name === USUAL_IMAGE) ?? images[0])?.name;
+  const [newest] = images.filter((one) => one.shared && isNamed(one)).sort((one, other) => other.created_at - one.created_at);
+  const chosen = wanted ?? (newest ?? images.find((one) => one.name === USUAL_IMAGE) ?? images[0])?.name;
   const kindOf = (one) => (one.kind === "short_name" ? "From their vendors" : one.namespace === session.namespace ? "Yours" : "Shared with you");
   const groups = ["Shared with you", "Yours", "From their vendors"].map((label) => [label, images.filter((one) => kindOf(one) === label)]);
   const options = groups.filter(([, members]) => members.length > 0).map(([label, members]) =>
@@ -99,7 +100,7 @@ function fieldsFor({ more, image, keyHint }, { networks, instances, images, devi
     imageField(images, image),
     h("div", { class: "row" },
       field("CPUs", "cpus", { type: "number", required: true, min: 1, max: 1024, value: 1 }),
-      field("Memory in MiB", "memory", { type: "number", required: true, min: 1, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
+      field("Memory in MiB", "memory", { type: "number", required: true, min: 16, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
     (session.isAdmin || space.limits.devices > 0) && deviceField(devices),
     quota,
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys" }, keyHint),

@@ -11,7 +11,7 @@ import { interfacesOf } from "./interfaces.js";
 import { metadataOf } from "./metadata.js";
 import { consoleOf, screenOf } from "./output.js";
 import { publishedPortsOf } from "./ports.js";
-import { menuItems, powerButton, streamLink } from "./power.js";
+import { followRebuild, menuItems, powerButton, streamLink } from "./power.js";
 import { session } from "./session.js";
 import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
@@ -43,6 +43,8 @@ export function showInstance(place, tools, ref, part) {
 
   async function look() {
     const instance = await get(path("instances", ref));
+    const successor = instance.status === "deleted" && (await get("/instances")).find((one) => one.replaces === instance.uuid);
+    if (successor) followRebuild(instance.uuid, successor.uuid);
     const bases = instance.disk_spec.map((disk) => disk.base?.split("#")[0]);
     const artifacts = instance.status === "starting" ? await get("/artifacts") : [];
     // The artifact of a short name has its URL, which the list of images knows.

@@ -5,6 +5,7 @@ import { call, get, path } from "./api.js";
 import { ask, inform } from "./dialog.js";
 import { copyButton, copyable, field, h, morph, plural, tick } from "./dom.js";
 import { limitFields, setLimits } from "./limits.js";
+import { named } from "./list.js";
 import { linkFor } from "./login.js";
 
 const DAY = 86400; // seconds
@@ -17,16 +18,19 @@ const randomHex = (bytes) => Array.from(crypto.getRandomValues(new Uint8Array(by
 
 /** "Zoë Smith" becomes zoe-smith, and ann@example.com becomes ann. */
 function namespaceFor(person) {
-  const name = /([^\s<,;"]+)@/.exec(person)?.[1] ?? person;
-  return name.toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "").replace(/./gu, (letter) => LETTERS[letter] ?? letter)
+  return person.split("@")[0].toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "").replace(/./gu, (letter) => LETTERS[letter] ?? letter)
     .replace(/[^a-z0-9._]+/g, "-").slice(0, LONGEST_NAME).replace(/^[-._]+|[-._]+$/g, "");
 }
 
-/** A list has a person on each line. Only a single line is split at its commas, because others may be "Smith, Ann". */
+/**
+ * Finds the people in a list as mail programs and spreadsheets copy it. Only a single line without addresses is split at
+ * its commas, because other lines may be "Smith, Ann".
+ */
 function peopleIn(text) {
-  const lines = text.trim().split("\n");
-  return (lines.length > 1 ? lines : lines[0].split(/[,;]/)).map((person) => person.trim()).filter(Boolean)
-    .map((person) => ({ person, name: namespaceFor(person) }));
+  const lines = text.split("\n").map((line) => line.replace(/^\s*(\d+[.)]|[-*•])\s/, "").trim()).filter(Boolean);
+  const hasHeading = lines.length > 1 && !lines[0].includes("@") && /\b(e-?)?mail\b|^names?$/i.test(lines[0]);
+  return lines.slice(Number(hasHeading)).flatMap((line) => line.match(/[^\s<,;"]+@[^\s>,;"]+/g) ?? line.split(lines.length > 1 ? ";" : /[,;]/))
+    .map((person) => person.trim()).filter(Boolean).map((person) => ({ person, name: namespaceFor(person) }));
 }
 
 /** A second person with the name of a namespace would get the machines of the first. */
@@ -89,10 +93,15 @@ export async function invitePeople({ live }) {
   live.refresh();
 }
 
-/** Makes another link for a namespace that exists. */
-export async function askNewLink({ name }, { live }) {
-  await ask(`New link for ${name}`, [h("p", null, "Older links work until you delete their keys."), daysField(),
-    tick("It can only read", "read_only", false)], "Make link",
-  async ({ elements }) => showLinks([{ name, url: await makeLink(name, elements) }]));
+/** Makes another link for each of the `spaces`, which exist. */
+export async function askNewLinks(spaces, { live }) {
+  await ask(`New link for ${named(spaces, "namespace")}`, [h("p", null, "Older links work until you delete their keys."), daysField(),
+    tick("It can only read", "read_only", false)], "Make link", async ({ elements }) => {
+    const invited = [];
+    for (const { name } of spaces) {
+      invited.push(await makeLink(name, elements).then((url) => ({ name, url }), (error) => ({ name, failure: error.message })));
+    }
+    showLinks(invited);
+  });
   live.refresh();
 }

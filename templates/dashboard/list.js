@@ -91,9 +91,12 @@ export const firstStep = (title, text, step) => h("div", { class: "card empty" }
 /** The column that only administrators need. */
 export const namespaceColumn = () => (session.isAdmin ? [["Namespace", (one) => one.namespace, (one) => one.namespace]] : []);
 
+/** In a class many machines have one name, so that of another namespace is "ann/web1". */
+const fullName = ({ name, namespace }) => (namespace && namespace !== session.namespace ? `${namespace}/${name}` : name);
+
 /** "web1", "web1 and db", or "5 instances". */
 export function named(items, noun) {
-  return items.length > 2 ? plural(items.length, noun) : items.map((one) => one.name).join(" and ");
+  return items.length > 2 ? plural(items.length, noun) : items.map(fullName).join(" and ");
 }
 
 /**
@@ -106,7 +109,7 @@ export function forEach(items, change) {
     const failures = [];
     for (const item of left) await change(item).catch((error) => failures.push({ item, error }));
     left = failures.map(({ item }) => item);
-    const reasons = failures.slice(0, 3).map(({ item, error }) => (items.length > 1 ? `${item.name}: ${error.message}` : error.message));
+    const reasons = failures.slice(0, 3).map(({ item, error }) => (items.length > 1 ? `${fullName(item)}: ${error.message}` : error.message));
     if (left.length > 0) throw new Error(`${items.length > 1 ? `${left.length} of ${items.length} failed. ` : ""}${reasons.join("; ")}`);
   };
 }

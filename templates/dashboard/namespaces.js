@@ -5,12 +5,14 @@ import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { field, h, link, plural } from "./dom.js";
-import { askNewLink, invitePeople } from "./invite.js";
+import { askNewLinks, invitePeople } from "./invite.js";
 import { askLimits, limitsOf } from "./limits.js";
-import { makeList } from "./list.js";
+import { forEach, makeList, named } from "./list.js";
 import { session } from "./session.js";
 
 const PERIOD = 5000; // Each namespace with a quota takes a call.
+const IN_USE = 400; // The API refuses the deletion of a namespace with this status while it has instances or networks.
+const ATTEMPTS = 60;
 
 export function showNamespaces(place, tools) {
   const { live, offer } = tools;
@@ -24,7 +26,12 @@ export function showNamespaces(place, tools) {
       ["Keys", (one) => h("span", { class: "figure" }, plural(one.keys.length, "key")), (one) => one.keys.length],
       ["Quota", (one) => limitsOf(one) || h("span", { class: "none" }, "no quota")],
     ],
-    several: session.isAdmin ? [["Set quota", (spaces) => askLimits(spaces, tools)]] : [],
+    // "Choose all" includes the namespace system, which must not get the quota of a class.
+    several: !session.isAdmin || !session.managesKeys ? [] : Object.entries({ "New links": askNewLinks, "Set quota": askLimits, "Delete": remove }).map(
+      ([text, run]) => [text, (spaces) => {
+        const others = spaces.filter(({ name }) => name !== "system");
+        return others.length > 0 ? run(others, tools) : tools.say("Use the menu of the namespace system for that");
+      }]),
   });
   live.watch(look, show, undefined, PERIOD);
 
@@ -41,9 +48,9 @@ export function showNamespaces(place, tools) {
 /** The items of the menu of a namespace. */
 export function namespaceActions(space, tools) {
   return [
-    session.managesKeys && action("New link", () => askNewLink(space, tools)),
+    session.managesKeys && action("New link", () => askNewLinks([space], tools)),
     session.isAdmin && action("Set quota", () => askLimits([space], tools)),
-    session.isAdmin && session.managesKeys && space.name !== "system" && action("Delete", () => remove(space, tools), { class: "danger" }),
+    session.isAdmin && session.managesKeys && space.name !== "system" && action("Delete", () => remove([space], tools), { class: "danger" }),
   ];
 }
 
@@ -53,10 +60,28 @@ async function create({ changed }) {
   if (done) changed("The namespace is there");
 }
 
-async function remove({ name }, { changed }) {
-  const done = await confirm("Delete", `namespace ${name}`, "Delete its instances and networks first. Its images and keys are deleted with it.",
-    () => call("DELETE", path("auth", "namespaces", name)));
+/** Deletes a namespace with all that is in it. Its nodes need a moment for the instances. */
+async function removeOne({ name }) {
+  const everything = { confirm: true, namespace: name };
+  await call("DELETE", "/instances", everything);
+  await call("DELETE", "/networks", { ...everything, clean_wait: true });
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await call("DELETE", path("auth", "namespaces", name));
+    } catch (error) {
+      if (error.status !== IN_USE || attempt === ATTEMPTS) throw error;
+    }
+    await new Promise((resolve) => { setTimeout(resolve, 1000); });
+  }
+}
+
+async function remove(spaces, { changed }) {
+  const names = named(spaces, "namespace");
+  const instances = (await get("/instances")).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
+  const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
+    `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. It cannot be undone.`,
+    forEach(spaces, removeOne));
   if (!done) return;
-  changed(`Namespace ${name} is deleted`);
+  changed(`Deleted ${names}`);
   location.hash = "#/namespaces";
 }

@@ -30,12 +30,15 @@ const ACTIONS = {
     loss: "All data on the disks is lost. This cannot be undone." },
 };
 
+/** A rebuilt instance has a new UUID, but its password and its view stay. */
+export function followRebuild(before, after) {
+  if (session.passwords.has(before)) session.passwords.set(after, session.passwords.get(before));
+  if (location.hash.startsWith(`#${path("instances", before)}`)) location.replace(`#${path("instances", after)}`);
+}
+
 async function send({ verb }, { uuid }) {
   const answer = await (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
-  if (verb !== "rebuild") return;
-  // A rebuilt instance has a new UUID.
-  if (session.passwords.has(uuid)) session.passwords.set(answer.uuid, session.passwords.get(uuid));
-  if (location.hash.startsWith(`#${path("instances", uuid)}`)) location.replace(`#${path("instances", answer.uuid)}`);
+  if (verb === "rebuild") followRebuild(uuid, answer.uuid);
 }
 
 async function perform(chosen, instances, { act, changed, say }) {

@@ -58,14 +58,18 @@ TEST_CASE("ConfigDrive: a password comes beside the agent, as Python's parser of
   const std::string both = json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init");
   const auto parts = RunChild({"python3", "-c", R"(import email, json, sys
 parts = email.message_from_string(sys.argv[1]).get_payload()
-print(json.dumps({part.get_content_type(): part.get_payload() for part in parts})))",
+print(json.dumps([[part.get_content_type(), part.get_payload()] for part in parts])))",
                                both},
                               {});
   REQUIRE(parts);
   const std::string config = R"(#cloud-config
 {"chpasswd":{"expire":false},"password":"$6$salt$hash"}
 )";
-  CHECK(json::parse(*parts) == json{{"text/cloud-boothook", hook}, {"text/cloud-config", config}});
+  const json found = json::parse(*parts);
+  REQUIRE(found.size() == 3);
+  CHECK(found[0] == json::array({"text/cloud-boothook", hook}));
+  CHECK(found[1][0] == "text/cloud-boothook");
+  CHECK(found[2] == json::array({"text/cloud-config", config}));
   spec.has_agent = false;
   CHECK(json::parse(Drive(spec).Read("vendor_data.json")).at("cloud-init") == config);
 }

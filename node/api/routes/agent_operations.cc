@@ -93,13 +93,8 @@ Answer SetPassword(Context& api, const Call& call) {
   const Instance instance = TRY(ReadyInstance(api, call));
   TRY(api.store.nodes.CheckAllKnow(store::kPasswordSchema));
   const control::Password password = TRY(control::MakePassword());
-  const json commands = json::array({ExecuteCommand(CommandToSetPassword(password.hash))});
-  const auto record = [&](control::Context& within) -> Result<AgentOperation> {
-    TRY(within.store.instances.RecordPassword(instance.uuid, password.hash));
-    return within.store.agent_operations.Create(instance.uuid, commands);
-  };
-  const AgentOperation made =
-      TRY(control::Together<AgentOperation>(api.control, store::Finish::kCommit, record));
+  const AgentOperation made = TRY(
+      api.store.agent_operations.Create(instance.uuid, json::array({SetPasswordCommand(password.hash)})));
   api.wake(instance.node);
   return Json({{"password", password.text}, {"operation_uuid", made.uuid.value}});
 }

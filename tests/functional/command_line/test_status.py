@@ -112,6 +112,8 @@ class Status(SfTest):
         at_home("use", "system")
         settings = json.loads(pathlib.Path(home, ".shakenfist").read_text())
         self.assertEqual((self.node.url, "system"), (settings["apiurl"], settings["namespace"]))
+        at_home("login", self.as_admin("namespace", "invite", "invited", "--link").strip())
+        at_home("use", "system")
         at_home("logout")
         self.assertEqual(f"  invited@{self.node.address}\n", at_home("use"))
         self.assertNotIn(SYSTEM_KEY, pathlib.Path(home, ".shakenfist").read_text())

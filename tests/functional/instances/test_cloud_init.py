@@ -141,6 +141,17 @@ class Debian12(Debian13):
 
 
 @slow
+class OwnUsers(DebianTest):
+    def test_the_password_reaches_a_user_who_replaces_the_default_one(self):
+        (self.folder / "users").write_text("#cloud-config\nusers: [{name: ann}]\n")
+        made = self.shell(f"sf --simple instance create box {self.debian} --memory 512 -u ../users --password")
+        password = re.search("(?m)^password:(.*)", made)[1]
+        self.wait_login("box", boot="complete", user="ann")
+        hashed = self.shell("sf instance execute box getent shadow ann").split(":")[1]
+        self.assertEqual(hashed + "\n", self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))
+
+
+@slow
 class WithoutAgent(DebianTest):
     def test_the_console_names_the_user_also_if_the_first_key_is_trusted(self):
         self.assertEqual("debian\n3\nsent\n", self.shell(f"""mkdir in; echo sent >in/file

@@ -118,7 +118,7 @@ class Invited(InBrowser, SfTest):
 
     def test_a_teacher_invites_people_shares_an_image_and_resets_a_machine(self):
         browser, mark = self.browser, uuid.uuid4().hex[:6]
-        zoe, bob = f"zoe-smith-{mark}", f"bob.{mark}"
+        zoe, bob, cy = f"zoe-smith-{mark}", f"bob.{mark}", f"cy{mark}"
         self.add_image("lesson", self.empty)
         self.log_in("system", SYSTEM_KEY)
         browser.click("Images")
@@ -129,11 +129,11 @@ class Invited(InBrowser, SfTest):
         browser.fill("people", "Ann, System")
         browser.click("Invite")
         browser.wait_text("The namespace system exists already")
-        browser.fill("people", f"Zoë Smith {mark}\n\nBob <Bob.{mark}@example.com>\n")
+        browser.fill("people", f'Name\tEmail\n1. Zoë Smith {mark}\n\n"Day, Bob" <Bob.{mark}@example.com>; {cy}@example.com\n')
         browser.fill("cpus", "1")
         browser.fill("memory", "128")
         browser.click("Invite")
-        browser.wait_texts(".links dt", [zoe, bob])
+        browser.wait_texts(".links dt", [zoe, bob, cy])
         links = browser.texts(".links code")
         students = [self.node.client(*link.split("/")[-2:]) for link in links]
         self.clients += students
@@ -163,9 +163,23 @@ class Invited(InBrowser, SfTest):
         browser.click("Namespaces")
         browser.click(zoe)
         browser.pick("Rebuild", row="mine")
+        browser.wait_text(f"Rebuild {zoe}/mine?")
         browser.click("Rebuild", "dialog button")
         self.admin.wait(first["uuid"], "deleted")
         self.assertTrue(students[0].wait(students[0].show("mine")["uuid"], "created")["has_password"])
+        self.view("instances", first["uuid"])
+        browser.wait_text(students[0].show("mine")["uuid"])
+
+        browser.click("Namespaces")
+        browser.fill("filter", mark)
+        browser.wait_texts(NAMES, [bob, cy, zoe])
+        browser.click("Choose all", "input")
+        browser.click("Delete", ".chosen button")
+        browser.wait_text("This deletes 1 instance")
+        browser.click("Delete", "dialog button")
+        browser.wait_text("Deleted 3 namespaces", 120)
+        self.assertNotIn(mark, str(self.admin.call("GET", "/auth/namespaces")))
+        del self.clients[-3:]
 
     # ---- a real guest ------------------------------------------------------------------------------------------------
 

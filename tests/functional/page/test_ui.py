@@ -358,7 +358,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.pick("Delete")
         browser.wait_text(f"Delete namespace {name}?")
         browser.click("Delete", "dialog button")
-        browser.wait_text(f"Namespace {name} is deleted")
+        browser.wait_text(f"Deleted {name}")
 
     # ---- text of other users ---------------------------------------------------------------------
 
