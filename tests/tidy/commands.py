@@ -31,6 +31,8 @@ FOLLOWED = {
 # Part of any other command -> the file that does the same, and the words there.
 DONE = {
     "tests/run": (".ci/run", "tests/run"),
+    "sf node devices": ("tests/functional/instances/test_devices.py", 'sf("node", "devices")'),
+    "sf instance create win": ("tests/functional/instances/test_windows.py", '"--windows"'),
     "sf login": ("tests/functional/command_line/test_sf.py", '"login"'),
     "sf events": ("tests/functional/command_line/test_status.py", '"--since"'),
     "sf namespace invite": ("tests/functional/access/test_tls.py", '"invite"'),

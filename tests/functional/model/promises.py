@@ -34,6 +34,9 @@ def check_changes(before, after, effects):
 
 
 def check_owners(before, after):
+    for key, one in before["instances"].items():
+        if one["devices"] and one["state"] == "created" == after["instances"].get(key, {}).get("state"):
+            promise(key in before.device_holders, "a device has one holder", key, before.device_holders)
     for claim, owners in after.claims().items():
         promise(len(owners) == 1, "addresses and ports have one owner", claim, owners)
     for key, one in after["instances"].items():

@@ -104,6 +104,18 @@ def lacks_room(call):
         use_of(call.world, node=node["name"])["cpus"] + call.request["cpus"] > node["limit"]["cpus"] for node in nodes)
 
 
+def lacks_device(call):
+    """The first node has the only one."""
+    world = call.world
+    if not (call.request.get("devices") or call.verb == "rebuild" and call.target and call.target["devices"]):
+        return False
+    home = min(world["nodes"].values(), key=lambda node: node["name"])
+    cpus = use_of(world, node=home["name"])["cpus"] + call.request["cpus"]
+    return ("devices" not in world["auth/namespaces"][call.owner]["limits"] or home["drained"]
+            or cpus > home["limit"]["cpus"]
+            or any(one["devices"] and one is not call.target for one in world["instances"].values()))
+
+
 def network_is_full(call):
     return any(network and ipaddress.ip_network(network["netblock"]).num_addresses <= 8 for network in call.networks())
 
@@ -193,6 +205,7 @@ CAUSES = (
     ("its network has no DNS", (406,), lambda call: call.verb == "dns" and call.target
      and not call.target["provide_dns"]),
     ("a limit is reached", (507,), exceeds_limit),
+    ("the device is not to be had", (507,), lacks_device),
     ("no node has room", (507,), lacks_room),
     ("its node is drained", (409, 507), lambda call: call.request and call.instance
      and call.world["nodes"][call.instance["node"]]["drained"]),

@@ -8,8 +8,9 @@ from hypothesis import strategies as st
 from model.group_steps import PORTS, GroupSteps, appearing
 from model.machine import NotPossible, step
 from model.promises import promise
-from model.requests import FIELDS, one_of
+from model.requests import FIELDS, changed, one_of
 from model.world import is_stored
+from support.pci import CARD
 
 WITHOUT_STEP = {
     "needs a guest with an agent, a console or a screen: test_agent, test_streams": (
@@ -108,6 +109,15 @@ class AllSteps(GroupSteps):
         promise(at > self.world.time + seconds if seconds else at is None, "an instance has its time", at)
         return {("instances", key): {"delete_at": at}}
 
+    @step("POST /instances", limit=one_of(1, 2, None))
+    def create_with_a_device(self, limit):
+        limits = {**self.world["auth/namespaces"][self.owner]["limits"], "devices": limit}
+        self.admin("PUT /auth/namespaces/OWNER/limits", **limits)
+        self.look({("auth/namespaces", self.owner): {"limits": changed(limits)}})
+        made = self.call("POST /instances", name="cuda", cpus=1, memory=64, disk=[{"size": 1}], devices=[CARD])
+        promise(limit, "a namespace without a limit gets no device", made)
+        return appearing(made)
+
     @step("POST /instances/{ref}/lease")
     def renew_a_missing_lease(self):
         self.call(f"POST /instances/{self.pick('instances')['uuid']}/lease")
@@ -124,7 +134,7 @@ class AllSteps(GroupSteps):
     def request_of(self, instance):
         """The whole request that says what an instance is now."""
         nics = instance["interfaces"]
-        fields = ("name", "cpus", "memory", "ssh_key", "delete_after", "metadata")
+        fields = ("name", "cpus", "memory", "ssh_key", "delete_after", "metadata", "devices")
         return {**{field: instance[field] for field in fields},
                 "disk": instance["disk_spec"], "placed_on": instance.get("requested_placement"),
                 "network": [{"network_uuid": nic["network_uuid"], "model": nic["model"], "float": bool(nic["floating"]),

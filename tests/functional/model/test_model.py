@@ -13,11 +13,12 @@ import subprocess
 import hypothesis
 from hypothesis.stateful import run_state_machine_as_test
 
-from support.cluster import LONG, cluster
+from support.cluster import LONG, cluster, wait_for
 from model import machine
 from model.group_steps import GroupSteps
 from model.requests import FILES
 from model.steps import WITHOUT_STEP, AllSteps
+from support.pci import MadeUpPci
 from support.three_nodes import ThreeNodes
 
 STEPS = int(os.environ.get("SF_STEPS", 5000 if LONG else 0))
@@ -39,6 +40,11 @@ class Model(ThreeNodes):
             # The driver forgets its domains when its last client leaves.
             command = cls.bed.inside(node.host, "virsh", "-c", cls.options["LIBVIRT_URI"])
             cls.addClassCleanup(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL).communicate)
+        # One card in the cluster is often taken.
+        pci = MadeUpPci(cls.bed, cls.nodes[0].host)
+        cls.addClassCleanup(pci.close)
+        pci.add_card("01")
+        wait_for(lambda: cls.admin.call("GET", "/devices"), 60, "the node offers its card")
         urls = [cluster().images.offer(f"/model/{name}", data) for name, data in FILES.items()]
         machine.Machine.nodes, machine.Machine.images = cls.nodes, urls[0].rpartition("/")[0]
 

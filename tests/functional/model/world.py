@@ -8,7 +8,8 @@ ENDING = ("delete-wait", "deleted")
 PLAIN_FIELDS = ("cpus", "memory", "ssh_key", "user_data")
 # Only a call of an object's owner may change these fields.
 OWNERS_FIELDS = {
-    "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", "has_agent", *PLAIN_FIELDS),
+    "instances": ("name", "namespace", "disk_spec", "delete_at", "node", "metadata", "has_agent", "devices",
+                  *PLAIN_FIELDS),
     "interfaces": ("network_uuid", "ipv4", "macaddr", "model", "floating", "open_ports", "published", "metadata"),
     "networks": ("name", "namespace", "netblock", "provide_nat", "floating_gateway", "metadata", "reach",
                  "any_address"),
@@ -41,6 +42,7 @@ class World(dict):
             self[kind] = {one.setdefault("uuid", one.get("name")): one for one in get(f"/{kind}")}
         # Nodes have a UUID too, but all other objects and calls name them.
         self["nodes"] = {one["name"]: {**one, "uuid": one["name"]} for one in get("/nodes")}
+        self.device_holders = [one["instance_uuid"] for one in get("/devices")]
         self.time = time.time()
         self["interfaces"] = {nic["uuid"]: {**nic, "namespace": one["namespace"]}
                               for one in self["instances"].values() for nic in one["interfaces"]}
