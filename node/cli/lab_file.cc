@@ -120,6 +120,11 @@ struct ShortForms {
     return {};
   }
 
+  Result<void> ExpandMachine(const Pointer& machine) const {
+    (void)EntriesOf(machine / "devices");
+    return ExpandInterfaces(machine);
+  }
+
   Result<void> ExpandInterfaces(const Pointer& machine) const {
     TRY(Rename(machine, "networks", "network"));
     for (const Pointer& at : EntriesOf(machine / "network")) {
@@ -136,11 +141,11 @@ struct ShortForms {
       if (network.is_object() && !network.contains("netblock")) network["netblock"] = kAnyNetblock;
     }
     for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
-      TRY(ExpandInterfaces(at));
+      TRY(ExpandMachine(at));
       TRY(ExpandPorts(at));
     }
     for (const Pointer& at : EntriesOf(Pointer("/groups"))) {
-      TRY(ExpandInterfaces(at / "instance"));
+      TRY(ExpandMachine(at / "instance"));
       TRY(ExpandPorts(at));
     }
     return {};

@@ -18,7 +18,7 @@ DRIVER = "test+unix:///default"
 class Devices(ThreeNodes):
     """Only the first node has devices."""
 
-    prefix, port = "pci", 18700
+    prefix, port = "pci", 18800
     hosts = ("h1", "h2")
     options = {"LIBVIRT_URI": DRIVER}
 
@@ -59,7 +59,7 @@ class Devices(ThreeNodes):
         self.node.start()
         self.wait_well()
         slots = sorted(link.name for link in (self.pci.folder / "devices").iterdir())
-        for client in (self.here, self.there):
+        for client in (self.here, *self.others):
             wait_for(lambda: slots == sorted(slot for one in client.call("GET", "/devices") for slot in one["slots"]
                                              if one["state"] != "gone"), 30, "the nodes know the devices")
 
@@ -136,10 +136,12 @@ class Devices(ThreeNodes):
         self.assertEqual(["03", "03"], self.buses(job))
         self.assertEqual([("0000:02:00.0", "free"), ("0000:03:00.0", "taken")], self.states())
 
-        self.here.call("POST", "/instances/job/poweroff")
         self.reboot_with(bus02={"serial": 9})
-        self.assertIn("is in doubt", self.here.refused(409, "POST", "/instances/job/poweron"))
+        # A reboot of the host ends the guest, too.
+        domain = self.bed.run("h1", "virsh", "-c", DRIVER, "domname", job["uuid"]).strip()
+        self.bed.run("h1", "virsh", "-c", DRIVER, f"undefine {domain}; destroy {domain}")
         wait_for(lambda: "is in doubt" in (self.here.show("job")["error_message"] or ""), 60, "it says why it is off")
+        self.assertIn("is in doubt", self.here.refused(409, "POST", "/instances/job/poweron"))
         self.assertEqual([("0000:02:00.0", "free"), ("0000:02:00.0", "gone")], self.states())
         self.reboot_with(bus03={"serial": 8})
         wait_for(lambda: self.here.show("job")["status"] == "running", 60, "it starts when its card is back")

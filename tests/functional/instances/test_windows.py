@@ -48,13 +48,13 @@ class Windows(SfTest):
         self.sf("instance", "poweron", "linux")
         self.assertEqual(first + 1, self.starts(uuid, 2))
 
-        # The node sets aside the disks of an instance whose row is elsewhere, and takes them back with the row.
-        move = f"UPDATE instances SET node = '{{}}', version = version + 1 WHERE uuid = '{uuid}'"
-        self.bed.sql(self.node.database, move.format("elsewhere"))
+        # The node sets aside the disks of an instance that a restored database does not know, and takes them back.
+        change = f"UPDATE instances SET state = '{{}}', version = version + 1 WHERE uuid = '{uuid}'"
+        self.bed.sql(self.node.database, change.format("deleted"))
         try:
-            wait_for(lambda: not self.node.folder(uuid).exists(), 120, "its disks are set aside", self.node.tail)
+            wait_for(lambda: not self.node.folder(uuid).exists(), 60, "its disks are set aside", self.node.tail)
             self.assertFalse(self.has_tpm_state(uuid))
         finally:
-            self.bed.sql(self.node.database, move.format(self.node.name))
+            self.bed.sql(self.node.database, change.format("created"))
         wait_for(self.node.folder(uuid).exists, 120, "its disks are back", self.node.tail)
         self.assertEqual(first + 2, self.starts(uuid, 3))
