@@ -69,7 +69,7 @@ struct DomainSpec {
   bool hyperv = false;       ///< Hyper-V's enlightenments, under KVM
   bool windows = false;      ///< a TPM, and a tablet that needs no driver
   std::vector<PciDevice> pci_devices;
-  int iops = 0;              ///< limit for all disks together; 0: none
+  int iops = 0;  ///< limit for all disks together; 0: none
 };
 
 /// The prefix of all names of this cluster's domains: "sf-", 8 digits of the cluster's id, "-".

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <regex>
 
@@ -58,17 +59,26 @@ json SideChannels(const DomainSpec& spec) {
   return channels;
 }
 
+/// Drivers expect the functions of one card in one slot, so each card gets a bus of the guest.
 json PciFunctions(const DomainSpec& spec) {
-  json functions = json::array();
+  std::map<std::string, std::vector<std::string>> cards;
   for (const PciDevice& device : spec.pci_devices) {
-    for (const PciFunction& function : device.functions) {
-      // A slot is DOMAIN:BB:SS.F, and only its first part varies in length.
-      const std::string& slot = function.slot;
-      const std::size_t bus = slot.find(':') + 1;
-      functions.push_back({{"pci_domain", slot.substr(0, bus - 1)},
-                           {"pci_bus", slot.substr(bus, 2)},
-                           {"pci_slot", slot.substr(bus + 3, 2)},
-                           {"pci_function", slot.substr(bus + 6)}});
+    for (const PciFunction& function : device.functions)
+      cards[function.slot.substr(0, function.slot.rfind('.'))].push_back(function.slot);
+  }
+  json functions = json::array();
+  int guest_bus = 0;
+  for (const auto& [card, slots] : cards) {
+    ++guest_bus;
+    for (std::size_t i = 0; i < slots.size(); ++i) {
+      const std::string& slot = slots[i];  // DDDD:BB:SS.F
+      functions.push_back({{"pci_domain", slot.substr(0, 4)},
+                           {"pci_bus", slot.substr(5, 2)},
+                           {"pci_slot", slot.substr(8, 2)},
+                           {"pci_function", slot.substr(11)},
+                           {"guest_bus", guest_bus},
+                           {"guest_function", i},
+                           {"multifunction", i == 0 && slots.size() > 1 ? "on" : "off"}});
     }
   }
   return functions;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "compute/pci_host.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <fstream>
 #include <optional>
-#include <set>
 #include <system_error>
 
 #include "node/base/file.h"
@@ -40,8 +41,8 @@ std::string BusOf(const fs::path& folder) {
   return slot.substr(0, slot.rfind(':') + 1);
 }
 
-/// The Device Serial Number of PCI Express, or an empty text if the device has none. Nothing if this
-/// process may not read it. It reads no other register, because that upsets some devices.
+/// The Device Serial Number of PCI Express, or an empty text if the device has none. Nothing if
+/// this process may not read it. It reads no other register, because that upsets some devices.
 std::optional<std::string> ReadSerial(const fs::path& folder) {
   constexpr std::uint32_t kLastPlain = 0xfc, kFirstExtended = 0x100, kSerialCapability = 3;
   constexpr int kMostCapabilities = 480;
@@ -70,11 +71,20 @@ std::optional<std::string> ReadSerial(const fs::path& folder) {
   return "";
 }
 
-/// Each line of the file has a slot, a model and a serial number.
-std::string NotedSerial(const fs::path& file, const PciFunction& function) {
+/// A word for the function at `folder`. The kernel makes the folder anew if a card is exchanged
+/// while the host runs, so the next card has another word.
+std::string MarkOf(const fs::path& folder) {
+  struct stat facts = {};
+  ::stat(folder.c_str(), &facts);
+  return fmt::format("{}/{}", folder.filename().string(), facts.st_ino);
+}
+
+/// Each line of the file has the mark of a function and its serial number.
+std::string NotedSerial(const fs::path& file, const fs::path& folder) {
+  const std::string wanted = MarkOf(folder);
   std::ifstream lines(file);
-  for (std::string slot, model, serial; lines >> slot >> model >> serial;) {
-    if (slot == function.slot && model == function.model) return serial;
+  for (std::string mark, serial; lines >> mark >> serial;) {
+    if (mark == wanted) return serial;
   }
   return "";
 }
@@ -125,31 +135,45 @@ std::string ProblemOf(const std::vector<fs::path>& group, const std::vector<fs::
     if (TargetOf(folder / "iommu_group").empty() ||
         Trimmed(ReadWhole(folder / "iommu_group/name").value_or("")) == "vfio-noiommu")
       return "no IOMMU protects the host from it";
+    if (slot.find(':') != 4)
+      return "QEMU cannot pass a device behind Intel's VMD; switch that off in the firmware";
     if (TargetOf(folder / "driver") != kVfio)
-      return fmt::format("{} is in its IOMMU group, but is not bound to vfio-pci", slot);
+      return fmt::format("{} belongs to it, but is not bound to vfio-pci", slot);
     if (!CanBeReset(folder, group, all)) return fmt::format("{} cannot be reset", slot);
   }
   return "";
 }
 
-/// The folders of the functions in each IOMMU group that has a bound one.
+/// Whether `one` is a graphics card, and `other` is its sound.
+bool IsCardWithSound(const fs::path& one, const fs::path& other) {
+  return one.stem() == other.stem() && HexIn(one / "class").starts_with("03") &&
+         HexIn(other / "class").starts_with("0403");
+}
+
+/// The folders of the functions of each device that has a bound one. AMD's cards have their sound
+/// in an IOMMU group of its own, but are reset only together with it, so the two groups are joined.
 std::vector<std::vector<fs::path>> BoundGroups(const std::vector<fs::path>& all) {
-  const auto group_of = [](const fs::path& folder) {
-    const std::string number = TargetOf(folder / "iommu_group");
-    return number.empty() ? folder.string() : number;
-  };
-  std::set<std::string> bound;
+  const auto is_bound = [](const fs::path& folder) { return TargetOf(folder / "driver") == kVfio; };
+  if (std::ranges::none_of(all, is_bound)) return {};
+  std::map<fs::path, std::string> group_of;
   for (const fs::path& folder : all) {
-    if (TargetOf(folder / "driver") == kVfio) bound.insert(group_of(folder));
+    const std::string number = TargetOf(folder / "iommu_group");
+    const bool is_bridge = HexIn(folder / "class").starts_with("06");
+    if (!is_bridge) group_of[folder] = number.empty() ? folder.string() : number;
   }
-  std::vector<std::vector<fs::path>> groups;
-  for (const std::string& number : bound) {
-    std::vector<fs::path> group;
-    for (const fs::path& folder : all) {
-      if (group_of(folder) == number && !HexIn(folder / "class").starts_with("0604"))
-        group.push_back(folder);
+  for (const auto& [card, number] : group_of) {
+    const auto sound = group_of.find(fs::path(card).replace_extension(".1"));
+    if (sound == group_of.end() || !IsCardWithSound(card, sound->first)) continue;
+    const std::string joined = sound->second;
+    for (auto& other : group_of) {
+      if (other.second == joined) other.second = number;
     }
-    if (!group.empty()) groups.push_back(std::move(group));
+  }
+  std::map<std::string, std::vector<fs::path>> members;
+  for (const auto& [folder, number] : group_of) members[number].push_back(folder);
+  std::vector<std::vector<fs::path>> groups;
+  for (auto& [number, group] : members) {
+    if (std::ranges::any_of(group, is_bound)) groups.push_back(std::move(group));
   }
   std::ranges::sort(groups);
   return groups;
@@ -159,11 +183,12 @@ std::vector<std::vector<fs::path>> BoundGroups(const std::vector<fs::path>& all)
 
 PciHost::Labels PciHost::LabelsOf(const PciFunction& function) const {
   const std::lock_guard lock(mutex_);
-  const auto [entry, is_new] = labels_.try_emplace(function.slot + " " + function.model);
+  const fs::path folder = paths_.devices / function.slot;
+  const auto [entry, is_new] = labels_.try_emplace(MarkOf(folder) + " " + function.model);
   if (is_new) {
-    const auto serial = ReadSerial(paths_.devices / function.slot);
+    const auto serial = ReadSerial(folder);
     entry->second = {FindName(paths_.names, function.model),
-                     serial ? *serial : NotedSerial(paths_.serials, function)};
+                     serial ? *serial : NotedSerial(paths_.serials, folder)};
   }
   return entry->second;
 }
@@ -193,9 +218,7 @@ Result<void> PciHost::NoteSerials() const {
   std::string lines;
   for (const fs::path& folder : ListFolder(paths_.devices)) {
     const std::string serial = ReadSerial(folder).value_or("");
-    if (serial.empty()) continue;
-    const PciFunction function = FunctionAt(folder);
-    lines += fmt::format("{} {} {}\n", function.slot, function.model, serial);
+    if (!serial.empty()) lines += fmt::format("{} {}\n", MarkOf(folder), serial);
   }
   return WriteWhole(paths_.serials, lines, Readable::kByOwner, Durability::kOrdinary);
 }

@@ -5,8 +5,9 @@
 #include "node/base/id.h"
 #include "node/base/result.h"
 
-// libvirt keeps the state of a TPM in a folder of its own, and deletes it with the domain. Disks may
-// outlive their domain, and an encrypted one is lost without its TPM. So the state moves to them.
+// libvirt keeps the state of a TPM in a folder of its own, and deletes it with the domain. Disks
+// may outlive their domain, and an encrypted one is lost without its TPM. So the state moves to
+// them.
 namespace sf::compute {
 
 /// Whether the programs are installed with which libvirt emulates a TPM.

@@ -10,8 +10,8 @@
 
 #include "images/archive.h"
 #include "node/base/check.h"
-#include "templates/builtin_texts.h"
 #include "node/base/text.h"
+#include "templates/builtin_texts.h"
 
 namespace sf::images {
 namespace {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "compute/kvm_probe.h"
+#include "compute/pci_host.h"
 #include "node/api/auth/auth.h"
 #include "node/base/uuid.h"
 #include "node/cluster/backup.h"
@@ -33,7 +34,6 @@
 #include "node/options/config.h"
 #include "node/store/schema.h"
 #include "node/store/tombstones.h"
-#include "compute/pci_host.h"
 
 namespace sf {
 namespace {

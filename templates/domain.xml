@@ -185,6 +185,7 @@
       <source>
         <address domain='0x{{pci_domain}}' bus='0x{{pci_bus}}' slot='0x{{pci_slot}}' function='0x{{pci_function}}'/>
       </source>
+      <address type='pci' bus='{{guest_bus}}' slot='0' function='{{guest_function}}' multifunction='{{multifunction}}'/>
     </hostdev>
     {{/pci_functions}}
 

@@ -27,23 +27,36 @@ bool IsSameDevice(const PciDevice& former, const PciDevice& present) {
       !std::ranges::equal(former.functions, present.functions, {}, &PciFunction::model,
                           &PciFunction::model))
     return false;
-  return former.functions.front().slot == present.functions.front().slot ||
-         !(former.is_known_by_slot || present.is_known_by_slot);
+  const std::string& before = former.functions.front().slot;
+  const std::string& now = present.functions.front().slot;
+  // The ports of a NIC are functions with one serial number, so the function's number counts, too.
+  return before == now ||
+         (!former.is_known_by_slot && !present.is_known_by_slot && before.back() == now.back());
+}
+
+bool MayOverlap(const PciDevice& former, const PciDevice& present) {
+  if (IsSameDevice(former, present)) return true;
+  const bool is_another_card = former.functions.front() == present.functions.front() &&
+                               !former.serial.empty() && !present.serial.empty() &&
+                               former.serial != present.serial;
+  return !is_another_card &&
+         std::ranges::find_first_of(former.functions, present.functions) != former.functions.end();
 }
 
 Result<PciDevice> FindDevice(const PciDevice& former, const std::vector<PciDevice>& present) {
   for (const PciDevice& device : present) {
     if (!IsSameDevice(former, device)) continue;
     if (device.problem.empty()) return device;
-    return Fail(Code::kConflict, "its device {} cannot be used: {}", device.Title(), device.problem);
+    return Fail(Code::kConflict, "its device {} cannot be used: {}", device.Title(),
+                device.problem);
   }
   const bool has_stranger = std::ranges::any_of(present, [&former](const PciDevice& device) {
     return device.functions.front().slot == former.functions.front().slot;
   });
-  return Fail(Code::kConflict, "its device {} {}; bring it back, or rebuild the instance",
-              former.Title(),
-              has_stranger ? "is in doubt, because that slot has another serial number or other functions"
-                           : "is gone, or is no longer bound to vfio-pci");
+  return Fail(
+      Code::kConflict, "its device {} {}; bring it back, or rebuild the instance", former.Title(),
+      has_stranger ? "is in doubt, because that slot has another serial number or other functions"
+                   : "is gone, or is no longer bound to vfio-pci");
 }
 
 std::optional<std::vector<PciDevice>> ChooseDevices(const std::vector<std::string>& models,

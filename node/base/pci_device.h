@@ -14,10 +14,12 @@ namespace sf {
 struct PciFunction {
   std::string slot;   ///< "0000:01:00.0"
   std::string model;  ///< Its vendor and product: "10de:2684".
+
+  bool operator==(const PciFunction&) const = default;
 };
 
-/// An IOMMU group without its bridges. A guest gets all of its functions or none, such as a
-/// graphics card with its sound.
+/// An IOMMU group without its bridges, or a graphics card with its sound. A guest gets all of its
+/// functions or none.
 struct PciDevice {
   std::vector<PciFunction> functions;  ///< They are sorted by slot. There is at least one.
   std::string name = {};               ///< It is for people, and may be empty.
@@ -52,6 +54,10 @@ std::optional<std::string> ReadPciModel(std::string_view text);
 /// Whether `present` is the card that `former` was, perhaps before a reboot. A card with a serial
 /// number of its own may have moved to another slot.
 bool IsSameDevice(const PciDevice& former, const PciDevice& present);
+
+/// Whether `present` may have a function of `former`, as when a group has lost or gained another
+/// one.
+bool MayOverlap(const PciDevice& former, const PciDevice& present);
 
 /// Finds `former` among the `present` devices of its host. kConflict says why it cannot be used.
 Result<PciDevice> FindDevice(const PciDevice& former, const std::vector<PciDevice>& present);

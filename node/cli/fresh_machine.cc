@@ -10,9 +10,9 @@
 #include "node/base/text.h"
 #include "node/cli/agent.h"
 #include "node/cli/instance_request.h"
+#include "node/cli/progress.h"
 #include "node/cli/stored_images.h"
 #include "node/cli/take_member.h"
-#include "node/cli/progress.h"
 #include "node/types/error.h"
 
 namespace sf::cli {

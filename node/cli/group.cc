@@ -170,9 +170,9 @@ Verb SetGroupVerb() {
       kGroup, {"--cpus", "how many for each"}, {"--memory", "in MB, or with a unit: 2G"}};
   for (const Parameter& parameter : MemberParameters()) {
     constexpr std::string_view kRead[] = {
-        "disk",         "diskspec",     "floated",  "network",         "networkspec",
-        "sshkey",       "sshkeydata",   "userdata", "encodeduserdata", "metadata",
-        "side-channel", "delete-after", "agent",    "no-agent",        "hyperv", "device"};
+        "disk",       "diskspec", "floated",         "network",  "networkspec",  "sshkey",
+        "sshkeydata", "userdata", "encodeduserdata", "metadata", "side-channel", "delete-after",
+        "agent",      "no-agent", "hyperv",          "device"};
     if (std::ranges::find(kRead, parameter.Key()) != std::end(kRead)) {
       parameters.push_back(parameter);
     }

@@ -143,6 +143,7 @@ Result<json> UserData(const Arguments& given) {
 
 Result<json> Video(const Arguments& given) {
   json video = ToApi(VideoSpec(), Spelling::kShortest);
+  if (Has(given, "windows")) video["model"] = kWindowsVideo;
   json chosen = TRY(ParsePairs("--videospec", Text(given, "videospec")));
   TRY(MakeNumber(chosen, "memory"));
   video.update(chosen);
@@ -230,8 +231,11 @@ std::vector<Parameter> InstanceParameters() {
        Type::kMany},
       {"--agent", "start the agent of the config drive (the default)", {}, Type::kSwitch},
       {"--no-agent", "do not start that agent", {}, Type::kSwitch},
-      {"--device", "a PCI device of sf node devices, as vendor and product: 10de:2684", "devices", Type::kMany},
-      {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent", "windows", Type::kSwitch},
+      {"--device",
+       "a PCI device of sf node devices, as vendor and product: 10de:2684; for group set also none",
+       "devices", Type::kMany},
+      {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
+       "windows", Type::kSwitch},
       {"--hyperv", "give it Hyper-V's enlightenments, for Windows", "hyperv", Type::kSwitch},
       {"--configdrive", "openstack-disk or none"},
       {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
@@ -302,6 +306,7 @@ Result<json> InstanceChange(const Arguments& given) {
   if (any({"userdata", "encodeduserdata"})) body["user_data"] = TRY(UserData(given));
   AddAgentFields(given, body);
   if (Has(given, "metadata")) body["metadata"] = TRY(Metadata(given));
+  if (Text(given, "device") == "none") body["devices"] = json::array();
   return body;
 }
 

@@ -25,6 +25,13 @@ json MachineEntry(const Machine& machine) {
   json entry = ToApi(machine, Spelling::kShortest);
   entry["cpus"] = machine.cpus;
   entry["memory"] = machine.memory_mb;
+  if (!machine.windows) return entry;
+  // Windows has other defaults, so the usual ones must be named.
+  entry.update({{"uefi", machine.uefi},
+                {"secure_boot", machine.secure_boot},
+                {"video", ToApi(machine.video)}});
+  for (std::size_t i = 0; i < machine.interfaces.size(); ++i)
+    entry["network"][i]["model"] = machine.interfaces[i].model;
   return entry;
 }
 
@@ -123,7 +130,7 @@ void ShortenInterfaces(json& machine) {
 void ShortenDisks(json& machine) {
   for (json& disk : machine["disk"]) {
     if (TextAt(disk, "type") == "disk") disk.erase("type");
-    if (TextAt(disk, "bus") == "virtio") disk.erase("bus");
+    if (TextAt(disk, "bus") == "virtio" && !machine.contains("windows")) disk.erase("bus");
     if (TextAt(disk, "base").empty()) disk.erase("base");
     if (disk.value("size", 0) > 0) {
       disk["size"] = disk["size"].dump() + "G";

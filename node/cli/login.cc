@@ -30,7 +30,8 @@ std::string WithScheme(const std::string& url) {
   return fmt::format("http://{}{}{}", url, has_port ? "" : ":", has_port ? "" : kUsualPort);
 }
 
-/// If `typed` is the link of an invitation, moves its namespace and key to `flags`. Returns the URL.
+/// If `typed` is the link of an invitation, moves its namespace and key to `flags`. Returns the
+/// URL.
 std::string TakeLoginOfLink(const std::string& typed, Flags& flags) {
   constexpr std::string_view kPart = "/ui#/login/";
   const std::size_t at = typed.find(kPart);
@@ -80,7 +81,8 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   const fs::path path = TRY(LoginFile::Open(environment)).path();
   Flags chosen = flags;
   chosen.url.clear();
-  for (const std::string& url : SplitUrls(TakeLoginOfLink(urls, chosen))) chosen.url += WithScheme(url) + ",";
+  for (const std::string& url : SplitUrls(TakeLoginOfLink(urls, chosen)))
+    chosen.url += WithScheme(url) + ",";
   if (chosen.name_space.empty() && !environment.contains("SHAKENFIST_NAMESPACE"))
     chosen.name_space = "system";
   if (!fingerprint.empty()) {
@@ -127,7 +129,8 @@ Result<std::string> LogOut(const std::string& name, const Environment& environme
   TRY(file.Forget(login));
   if (environment.contains("SHAKENFIST_KEY")) Warn("SHAKENFIST_KEY is set, and still logs you in");
   return fmt::format("Logged out of {}; its key stays valid until it is deleted\n{}",
-                     LoginFile::NameOf(login), file.List().empty() ? "" : "sf use chooses among these:\n" + file.List());
+                     LoginFile::NameOf(login),
+                     file.List().empty() ? "" : "sf use chooses among these:\n" + file.List());
 }
 
 }  // namespace sf::cli

@@ -98,7 +98,8 @@ Result<json> LoginFile::Find(const std::string& name) const {
       found.push_back(login);
   }
   if (found.size() == 1 && found[0].is_object()) return found[0];
-  return Fail(Code::kInvalid, "{} {}; sf use lists them", found.empty() ? "there is no login called" : "several logins are called", name);
+  return Fail(Code::kInvalid, "{} {}; sf use lists them",
+              found.empty() ? "there is no login called" : "several logins are called", name);
 }
 
 Result<void> LoginFile::Use(const json& login) {

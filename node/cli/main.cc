@@ -51,7 +51,8 @@ constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
     {"More", ""}};
 
 constexpr std::string_view kCommonFlags =
-    " cpus memory disk network sshkey userdata password device windows delete-after in out env from keep ready ";
+    " cpus memory disk network sshkey userdata password device windows delete-after in out env "
+    "from keep ready ";
 
 constexpr auto kCompletionTimeout = std::chrono::seconds(2);
 

@@ -38,8 +38,8 @@ std::vector<Parameter> KeyParameters(std::string_view name_field) {
       {"--expires", "end it after this time: 12h, 30d", "expires_in", Type::kSeconds}};
 }
 
-constexpr const char* kResources[] = {"cpus",      "memory",    "disk",
-                                      "instances", "addresses", "networks", "devices"};
+constexpr const char* kResources[] = {"cpus",      "memory",   "disk",   "instances",
+                                      "addresses", "networks", "devices"};
 
 /// "none" removes a limit.
 Result<json> LimitsOf(const Arguments& given) {
@@ -72,7 +72,7 @@ Verb LimitVerb() {
                    {"--instances", "how many"},
                    {"--addresses", "floating and routed ones"},
                    {"--networks", "how many"},
-{"--devices", "how many PCI devices; without this limit, it gets none"}},
+                   {"--devices", "how many PCI devices; without this limit, it gets none"}},
                   &LimitsOf);
 }
 

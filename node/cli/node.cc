@@ -72,9 +72,15 @@ Verb ShowVerb() {
 }
 
 Verb DevicesVerb() {
-  return MakeVerb("devices", "GET", "/devices", "List the PCI devices that instances can get; for all users.", "devices",
-                  Table({{"DEVICE", "/model"}, {"NODE", "/node"}, {"SLOTS", "/slots"}, {"STATE", "/state"},
-                         {"INSTANCE", "/instance_uuid"}, {"NAME", "/name"}, {"PROBLEM", "/problem"}}));
+  return MakeVerb("devices", "GET", "/devices",
+                  "List the PCI devices that instances can get; for all users.", "devices",
+                  Table({{"DEVICE", "/model"},
+                         {"NODE", "/node"},
+                         {"SLOTS", "/slots"},
+                         {"STATE", "/state"},
+                         {"INSTANCE", "/instance_uuid"},
+                         {"NAME", "/name"},
+                         {"PROBLEM", "/problem"}}));
 }
 
 Verb DrainVerb() {

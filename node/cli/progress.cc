@@ -64,7 +64,8 @@ void Progress::Show(const json& object) {
   const auto passed =
       std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - began_);
   Write(fmt::format("{}{}: {}{}  {} s", kClearLine, Printable(TextAt(object, "name")),
-                    TextAt(object, TextAt(object, "status") == "starting" ? "status" : "state"), Bytes(object), passed.count()));
+                    TextAt(object, TextAt(object, "status") == "starting" ? "status" : "state"),
+                    Bytes(object), passed.count()));
 }
 
 void Progress::ShowBytes(const std::string& what, std::uint64_t done, std::uint64_t total) {

@@ -167,7 +167,8 @@ void DescribeNamespace(json& space) {
                                                                 {"disk", "Disk"},
                                                                 {"instances", "Instances"},
                                                                 {"addresses", "Floating addresses"},
-                                                                {"networks", "Networks"}, {"devices", "PCI devices"}};
+                                                                {"networks", "Networks"},
+                                                                {"devices", "PCI devices"}};
   for (const auto& [resource, title] : kResources) {
     const auto in_words = [name = std::string(resource)](const json& amounts) -> json {
       if (FieldAt(amounts, name.c_str()).is_null()) return nullptr;
@@ -234,7 +235,8 @@ TerminalView InstanceOnTerminal() {
   std::vector<Column> columns = InstanceSummary();
   columns.insert(columns.end(), {{"Namespace", "/namespace"},
                                  {"Node", "/node"},
-                                 {"Firmware", "/firmware"}, {"TPM", "/tpm"},
+                                 {"Firmware", "/firmware"},
+                                 {"TPM", "/tpm"},
                                  {"Boot", "/login/boot"},
                                  {"Agent", "/agent_state"},
                                  {"Login user", "/login/user"},
@@ -266,6 +268,7 @@ TerminalView GroupOnTerminal() {
            {"In a change", "/surge_in_words"},
            {"CPUs", "/instance/cpus"},
            {"Memory", "/instance/memory_in_words"},
+           {"PCI devices", "/instance/devices"},
            {"Namespace", "/namespace"},
            {"UUID", "/uuid"},
            {"Metadata", "/metadata"}},

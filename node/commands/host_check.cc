@@ -18,6 +18,7 @@
 #include "compute/domain_xml.h"
 #include "compute/hypervisor.h"
 #include "compute/kvm_probe.h"
+#include "compute/tpm.h"
 #include "images/image_ref.h"
 #include "net/docker.h"
 #include "net/guest_nics.h"
@@ -30,13 +31,12 @@
 #include "node/cluster/database_hosts.h"
 #include "node/commands/firewall_check.h"
 #include "node/daemon/certificates.h"
+#include "node/daemon/host_hardware.h"
 #include "node/daemon/settings.h"
 #include "node/options/host_facts.h"
 #include "node/store/schema.h"
 #include "node/store/sql/server_settings.h"
 #include "templates/render.h"
-#include "compute/tpm.h"
-#include "node/daemon/host_hardware.h"
 
 namespace sf {
 namespace {
@@ -203,8 +203,9 @@ std::vector<Finding> CheckHardware(const Config& config) {
   constexpr const char* kLines = "add them from the built-in text, or remove the copy";
   std::vector<Finding> findings;
   if (hardware.devices.empty()) {
-    findings.push_back({"devices", Verdict::kOk,
-                        "none is offered; to offer one, bind it: driverctl set-override SLOT vfio-pci", ""});
+    findings.push_back(
+        {"devices", Verdict::kOk,
+         "none is offered; to offer one, bind it: driverctl set-override SLOT vfio-pci", ""});
   }
   const std::string lack = compute::LackForDevices(*templates);
   for (const PciDevice& device : hardware.devices) {
@@ -212,14 +213,18 @@ std::vector<Finding> CheckHardware(const Config& config) {
       findings.push_back({"devices", Verdict::kOk, device.Title() + " is offered", ""});
       continue;
     }
-    findings.push_back({"devices", Verdict::kNote, fmt::format("{} is not offered: {}", device.Title(), device.problem),
-                        device.problem == lack ? kLines : "see docs/devices.md; another slot may have a better IOMMU group"});
+    findings.push_back({"devices", Verdict::kNote,
+                        fmt::format("{} is not offered: {}", device.Title(), device.problem),
+                        device.problem == lack
+                            ? kLines
+                            : "see docs/devices.md; another slot may have a better IOMMU group"});
   }
   if (hardware.windows_problem.empty()) {
     findings.push_back({"Windows", Verdict::kOk, "a TPM can be emulated", ""});
   } else {
-    findings.push_back({"Windows", Verdict::kNote, hardware.windows_problem,
-                        compute::HasTpmEmulator() ? kLines : "install them if instances need --windows"});
+    findings.push_back(
+        {"Windows", Verdict::kNote, hardware.windows_problem,
+         compute::HasTpmEmulator() ? kLines : "install them if instances need --windows"});
   }
   return findings;
 }

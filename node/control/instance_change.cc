@@ -77,10 +77,13 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
     return placement;
   }
   auto& ranked = placement->ranked;
-  const auto is_elsewhere = [&old](const Placement::Choice& choice) { return choice.node != old.node; };
+  const auto is_elsewhere = [&old](const Placement::Choice& choice) {
+    return choice.node != old.node;
+  };
   // On another node, it would get another device.
   const bool keeps_devices = !old.devices.list.empty() && !wanted.spec.devices.empty();
-  if (keeps_devices && !std::ranges::all_of(ranked, is_elsewhere)) std::erase_if(ranked, is_elsewhere);
+  if (keeps_devices && !std::ranges::all_of(ranked, is_elsewhere))
+    std::erase_if(ranked, is_elsewhere);
   if (MayRun(old)) {
     std::stable_partition(ranked.begin(), ranked.end(), std::not_fn(is_elsewhere));
   }

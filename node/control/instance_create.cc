@@ -13,9 +13,9 @@
 #include "node/control/password.h"
 #include "node/control/scheduler.h"
 #include "node/control/upgrade_check.h"
+#include "node/store/device_claims.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"
-#include "node/store/device_claims.h"
 
 namespace sf::control {
 namespace {
@@ -29,8 +29,8 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   return FindNetworks(context, wanted.spec);
 }
 
-/// The instances that have devices, if `wanted` needs one. A namespace that may have none learns that
-/// here, so that nobody waits for a busy device in vain.
+/// The instances that have devices, if `wanted` needs one. A namespace that may have none learns
+/// that here, so that nobody waits for a busy device in vain.
 Result<std::vector<DeviceHolder>> HoldersBesides(Context& context, const Instance& wanted,
                                                  const Instance* leaving) {
   if (wanted.spec.devices.empty()) return std::vector<DeviceHolder>();

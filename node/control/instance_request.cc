@@ -11,11 +11,11 @@
 #include "images/ssh_keys.h"
 #include "images/user_data.h"
 #include "node/base/line_end.h"
+#include "node/base/pci_device.h"
 #include "node/base/text.h"
 #include "node/control/metadata.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
-#include "node/base/pci_device.h"
 
 namespace sf::control {
 namespace {
@@ -108,7 +108,10 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
   for (const std::string& text : typed) {
     const auto model = ReadPciModel(text);
     if (!model) {
-      return WrongField("devices", "has '{:.40}', which is not a vendor and a product like 10de:2684; sf node devices lists all", text);
+      return WrongField("devices",
+                        "has '{:.40}', which is not a vendor and a product like 10de:2684; sf node "
+                        "devices lists all",
+                        text);
     }
     models.push_back(*model);
   }

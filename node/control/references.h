@@ -17,7 +17,10 @@ template <class Record>
 Result<Record> OnlyOne(std::vector<Record> found, std::string_view kind, std::string_view ref) {
   if (found.empty()) return Fail(Code::kNotFound, "{} {:.255} not found", kind, ref);
   if (found.size() > 1) {
-    return Fail(Code::kInvalid, "{} {}s are called {:.255}; use a UUID, or NAMESPACE/NAME if their namespaces differ", found.size(), kind, ref);
+    return Fail(
+        Code::kInvalid,
+        "{} {}s are called {:.255}; use a UUID, or NAMESPACE/NAME if their namespaces differ",
+        found.size(), kind, ref);
   }
   return std::move(found.front());
 }

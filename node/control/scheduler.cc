@@ -167,8 +167,8 @@ void Rate(const Instance& wanted, const std::vector<std::uint32_t>& images, Cand
     candidate.scarcest = noun;
   };
   rate(wanted.spec.cpus, used.cpus, limit.cpus, "cpus");
-  rate(MemoryOn(*candidate.node, wanted) + candidate.node->overhead_mb, used.memory_mb, limit.memory_mb,
-       "memory");
+  rate(MemoryOn(*candidate.node, wanted) + candidate.node->overhead_mb, used.memory_mb,
+       limit.memory_mb, "memory");
   rate(DiskTotalGb(wanted), used.disk_gb, limit.disk_gb, "disk");
   if (!candidate.member || !candidate.member->advert) return;
   const auto& cached = candidate.member->advert->images;
@@ -257,13 +257,17 @@ tl::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered
                         objections));
   }
   if (filtered.has_busy_device)
-    return Because(Reason::kDeviceBusy, Fail(Code::kNoCapacity, "the device is busy: {}", objections));
+    return Because(Reason::kDeviceBusy,
+                   Fail(Code::kNoCapacity, "the device is busy: {}", objections));
   if (filtered.last_to_object == kDevicesFilter) {
-    return InField("devices", Fail(Code::kNoCapacity, "no node offers that device: {}; sf node devices lists all", objections));
+    return InField("devices",
+                   Fail(Code::kNoCapacity,
+                        "no node offers that device: {}; sf node devices lists all", objections));
   }
   if (filtered.last_to_object == kWindowsFilter)
     return InField("windows", Fail(Code::kNoCapacity, "no node can run it: {}", objections));
-  return Fail(Code::kNoCapacity, "no node has room for {} cpus, {} MB of memory and {} GB of disk{}{}",
+  return Fail(Code::kNoCapacity,
+              "no node has room for {} cpus, {} MB of memory and {} GB of disk{}{}",
               wanted.spec.cpus, wanted.spec.memory_mb, DiskTotalGb(wanted),
               objections.empty() ? "" : ": ", objections);
 }

@@ -22,9 +22,9 @@ struct PlacementPicture {
   std::vector<DeviceHolder> holders = {};
 };
 
-/// Filters the nodes (up, not drained, the requirements of the owner's affinity, devices, room for cpus,
-/// memory and disk) and ranks the rest: first by that affinity, then by how few members of its
-/// group they have, then by how much of the scarcest resource would be left, with a bonus for
+/// Filters the nodes (up, not drained, the requirements of the owner's affinity, devices, room for
+/// cpus, memory and disk) and ranks the rest: first by that affinity, then by how few members of
+/// its group they have, then by how much of the scarcest resource would be left, with a bonus for
 /// cached images. The order of equal nodes depends on the instance's UUID, so that many instances
 /// are spread over them. Pure.
 ///

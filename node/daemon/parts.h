@@ -8,6 +8,7 @@
 #include "node/cluster/cluster.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
+#include "node/daemon/host_hardware.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/reconcile/copy_keeper.h"
@@ -16,7 +17,6 @@
 #include "node/reconcile/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
 #include "node/store/cache/picture_text.h"
-#include "node/daemon/host_hardware.h"
 
 namespace sf {
 

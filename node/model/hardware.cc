@@ -34,7 +34,7 @@ std::vector<PciDevice> FreeDevices(const NodeId& node, const Hardware& hardware,
   for (const DeviceHolder& holder : holders) {
     if (holder.node != node) continue;
     for (const PciDevice& held : holder.devices.list)
-      std::erase_if(free, [&held](const PciDevice& device) { return IsSameDevice(held, device); });
+      std::erase_if(free, [&held](const PciDevice& device) { return MayOverlap(held, device); });
   }
   return free;
 }

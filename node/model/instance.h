@@ -10,10 +10,10 @@
 
 #include "node/base/id.h"
 #include "node/base/result.h"
+#include "node/model/hardware.h"
 #include "node/model/interface.h"
 #include "node/types/instance.h"
 #include "node/types/login.h"
-#include "node/model/hardware.h"
 
 namespace sf {
 

@@ -17,11 +17,11 @@ namespace sf {
 inline const NamespaceId kSystemNamespace{"system"};
 
 /// Amounts by resource: cpus, memory in MB, disk in GB, instances, addresses (floating and routed
-/// ones), networks, devices. As limits, a missing one has no limit. Only a namespace with a limit for
-/// devices gets any, except for system.
+/// ones), networks, devices. As limits, a missing one has no limit. Only a namespace with a limit
+/// for devices gets any, except for system.
 using Limits = std::map<std::string, std::int64_t, std::less<>>;
-inline constexpr const char* kLimited[] = {"cpus",      "memory",    "disk",
-                                           "instances", "addresses", "networks", "devices"};
+inline constexpr const char* kLimited[] = {"cpus",      "memory",   "disk",   "instances",
+                                           "addresses", "networks", "devices"};
 
 /// A key as it is stored: only the hash of the secret. Every token made with the key contains the
 /// nonce, so replacing or deleting the key ends its tokens.

@@ -212,9 +212,9 @@ Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
   CommandLine line = TRY(ReadCommandLine(arguments));
   Invocation invocation = static_cast<const Invocation&>(line);
   if (!line.text.empty()) invocation.command = Command::kPrint;
-  const bool has_no_options = line.command == Command::kProbeKvm || line.command == Command::kNoteSerials ||
-                              line.command == Command::kRunDatabase ||
-                              line.command == Command::kGuardDatabase;
+  const bool has_no_options =
+      line.command == Command::kProbeKvm || line.command == Command::kNoteSerials ||
+      line.command == Command::kRunDatabase || line.command == Command::kGuardDatabase;
   if (!invocation.text.empty() || has_no_options) return invocation;
 
   // merge() keeps existing entries, so the first source has precedence.

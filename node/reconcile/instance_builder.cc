@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "compute/domain_xml.h"
+#include "compute/tpm.h"
 #include "images/config_drive.h"
 #include "images/image_file.h"
 #include "images/image_ref.h"
@@ -20,7 +21,6 @@
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/nvram.h"
 #include "node/types/side_channels.h"
-#include "compute/tpm.h"
 
 namespace sf::reconcile {
 namespace {
@@ -296,7 +296,8 @@ Result<void> InstanceBuilder::Start(Instance& instance, const std::vector<Nic>& 
     }
     // A rebuild frees the device in the database before the old QEMU has ended.
     const std::string& cause = started.error().message;
-    if (cause.find("is in use by driver QEMU, domain " + compute::DomainPrefix(settings_.cluster_id)) != cause.npos)
+    if (cause.find("is in use by driver QEMU, domain " +
+                   compute::DomainPrefix(settings_.cluster_id)) != cause.npos)
       return Fail(Code::kUnavailable, "{}", cause);
     const bool port_taken = !IsPortFree(settings_.console_address, instance.console_port) ||
                             !IsPortFree(settings_.console_address, instance.vdi_port);
@@ -325,7 +326,8 @@ Result<std::vector<PciDevice>> InstanceBuilder::DevicesOf(const Instance& instan
   std::vector<PciDevice> devices;
   if (instance.devices.list.empty()) return devices;
   const std::vector<PciDevice> present = settings_.pci_devices();
-  for (const PciDevice& held : instance.devices.list) devices.push_back(TRY(FindDevice(held, present)));
+  for (const PciDevice& held : instance.devices.list)
+    devices.push_back(TRY(FindDevice(held, present)));
   return devices;
 }
 

@@ -30,11 +30,13 @@ Result<void> CheckMayHaveDevices(const NamespaceId& name_space, const Limits& li
   if (limit == limits.end() && name_space == kSystemNamespace) return {};
   const std::int64_t most = limit == limits.end() ? 0 : limit->second;
   if (std::cmp_less_equal(count, most)) return {};
-  return Because(Reason::kQuotaExceeded,
-                 InField("devices", Fail(Code::kNoCapacity,
-                      "the limit of namespace {0} for devices is {1}; an administrator raises it "
-                      "with: sf namespace limit {0} --devices {2}",
-                      name_space, most, count)));
+  return Because(
+      Reason::kQuotaExceeded,
+      InField("devices",
+              Fail(Code::kNoCapacity,
+                   "the limit of namespace {0} for devices is {1}; an administrator raises it "
+                   "with: sf namespace limit {0} --devices {2}",
+                   name_space, most, count)));
 }
 
 Result<void> ClaimDevices(Session& session, Instance& made, bool locks) {
@@ -49,8 +51,8 @@ Result<void> ClaimDevices(Session& session, Instance& made, bool locks) {
 
   std::vector<PciDevice> free = FreeDevices(made.node, hardware, TRY(SelectDeviceHolders(session)));
   std::stable_partition(free.begin(), free.end(), [&preferred](const PciDevice& device) {
-    return std::ranges::any_of(preferred.list,
-                               [&device](const PciDevice& one) { return IsSameDevice(one, device); });
+    return std::ranges::any_of(
+        preferred.list, [&device](const PciDevice& one) { return IsSameDevice(one, device); });
   });
   auto chosen = ChooseDevices(made.spec.devices, free);
   if (!chosen) {

@@ -7,12 +7,12 @@
 
 #include "node/base/request_scope.h"
 #include "node/store/artifact_store.h"
+#include "node/store/device_claims.h"
 #include "node/store/instance_states.h"
 #include "node/store/instance_store.h"
 #include "node/store/interface_store.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/tombstones.h"
-#include "node/store/device_claims.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -165,8 +165,8 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
   }
   const std::int64_t overhead = grows ? 0 : node[0].Integer(4);
   const auto used =
-      TRY(session.Query("SELECT" + RoomTaken("? + i.memory_surcharge_mb") + " FROM instances i WHERE i.node = ? AND " +
-                            std::string(kTakesRoom),
+      TRY(session.Query("SELECT" + RoomTaken("? + i.memory_surcharge_mb") +
+                            " FROM instances i WHERE i.node = ? AND " + std::string(kTakesRoom),
                         overhead, wanted.node));
   struct Room {
     std::string_view noun;
@@ -174,7 +174,8 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
   };
   const Room rooms[] = {
       {"cpus", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
-      {"MB of memory", wanted.spec.memory_mb + wanted.memory_surcharge_mb + overhead, used[0].Integer(1), node[0].Integer(1)},
+      {"MB of memory", wanted.spec.memory_mb + wanted.memory_surcharge_mb + overhead,
+       used[0].Integer(1), node[0].Integer(1)},
       {"GB of disk", DiskTotalGb(wanted) + wanted.old_disks_gb, used[0].Integer(2),
        node[0].Integer(2)},
   };

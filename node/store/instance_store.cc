@@ -11,12 +11,12 @@
 
 #include "node/base/request_scope.h"
 #include "node/store/agent_operation_store.h"
+#include "node/store/device_claims.h"
 #include "node/store/event_store.h"
 #include "node/store/instance_states.h"
 #include "node/store/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
-#include "node/store/device_claims.h"
 
 namespace sf::store {
 namespace {

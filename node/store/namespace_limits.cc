@@ -26,7 +26,9 @@ std::string UsersOf(std::string_view resource) {
            " WHERE i.namespace = ? AND f.live = 1 AND f.floating <> '' ORDER BY i.name LIMIT 4";
   }
   if (resource == "devices") {
-    return fmt::format("SELECT i.name, '' FROM {}{} AND i.devices IS NOT NULL ORDER BY i.created_at LIMIT 4", kInstances, kTakesRoom);
+    return fmt::format(
+        "SELECT i.name, '' FROM {}{} AND i.devices IS NOT NULL ORDER BY i.created_at LIMIT 4",
+        kInstances, kTakesRoom);
   }
   const std::string_view column = resource == "cpus"     ? "i.cpus"
                                   : resource == "memory" ? "i.memory_mb"
@@ -94,7 +96,7 @@ Result<Limits> UseOf(Session& session, const NamespaceId& name) {
                 {"instances", row.Integer(3)},
                 {"addresses", row.Integer(5) + row.Integer(6)},
                 {"networks", row.Integer(7)},
-{"devices", row.Integer(8)}};
+                {"devices", row.Integer(8)}};
 }
 
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,

@@ -68,7 +68,7 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kUpgradeNeeded, "upgrade_needed"},
                                        {Reason::kMustReplace, "must_replace"},
                                        {Reason::kLocked, "locked"},
-{Reason::kDeviceBusy, "device_busy"}});
+                                       {Reason::kDeviceBusy, "device_busy"}});
 }
 
 /// The general reason of an HTTP status.

@@ -39,7 +39,7 @@ void AddWindowsDefaults(json& request) {
   AddMissing(request, {{"uefi", true},
                        {"hyperv", true},
                        {"agent", false},
-                       {"video", ToApi(VideoSpec{.model = "vga"})}});
+                       {"video", ToApi(VideoSpec{.model = kWindowsVideo})}});
   AddMissing(request, {{"secure_boot", request["uefi"]}});
   for (const auto& [list, defaults] : {std::pair<const char*, json>{"disk", {{"bus", "sata"}}},
                                        {"network", {{"model", kWindowsNic}}}}) {

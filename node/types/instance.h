@@ -246,11 +246,12 @@ void ListApiFields(InstanceCreate& request, auto field) {
         {.about = "To publish", .most_entries = kMaxInterfaces * kMaxPorts});
 }
 
-/// Windows has a driver for this NIC.
+// Windows has drivers for these models.
+inline constexpr const char* kWindowsVideo = "vga";
 inline constexpr const char* kWindowsNic = "e1000e";
 
-/// Turns a request with `image` or `windows` into the long form, which nodes store and show, and which older
-/// nodes understand. Other requests stay as they are.
+/// Turns a request with `image` or `windows` into the long form, which nodes store and show, and
+/// which older nodes understand. Other requests stay as they are.
 Result<nlohmann::json> InLongForm(nlohmann::json request);
 
 /// `error` is about the long form of `request`. Returns it with the field as the client wrote it.

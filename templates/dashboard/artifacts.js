@@ -21,7 +21,8 @@ export function progressOf(artifact) {
 /** Only administrators share, and only what belongs to the namespace system. */
 export function sharingAction({ uuid, name, namespace, shared }, { act }) {
   return session.isAdmin && namespace === "system" && action(shared ? "Stop sharing" : "Share with everybody", () =>
-    act(() => call("POST", path("artifacts", uuid, shared ? "unshare" : "share")), shared ? `${name} is no longer shared` : `Everybody can use ${name}`));
+    act(() => call("POST", path("artifacts", uuid, shared ? "unshare" : "share")),
+      shared ? `${name} is no longer shared` : `Everybody can use ${name}`));
 }
 
 export function showArtifact(place, tools, ref) {
@@ -34,10 +35,11 @@ export function showArtifact(place, tools, ref) {
     const isOurs = artifact.state !== "deleted" && names.includes(artifact.namespace);
     const name = artifact.source_url.split(/[?#]/)[0].replace(/.*\/(?=.)/, "");
     rename(name, badge(artifact.state));
-    offer(isOurs && [sharingAction({ ...artifact, name }, tools), menu([action("Delete", () => remove(artifact, name), { class: "danger" })])]);
+    offer(isOurs &&
+      [sharingAction({ ...artifact, name }, tools), menu([action("Delete", () => remove(artifact, name), { class: "danger" })])]);
     morph(top, artifact.error_message && h("p", { class: "problem" }, artifact.error_message),
       h("section", { class: "card" }, h("h2", null, "Details"), artifact.state === "initial" && progressOf(artifact),
-        facts([["Source", artifact.source_url], ["Namespace", artifact.namespace], ["Kind", artifact.artifact_type],
+        facts([["Source", h("span", { class: "line" }, artifact.source_url)], ["Namespace", artifact.namespace], ["Kind", artifact.artifact_type],
           ["Versions that are kept", artifact.max_versions], ["Shared", artifact.shared ? "with all namespaces" : "no"]]),
         h("p", { class: "none" }, copyable(artifact.uuid, "the UUID"))),
       versionsOf(artifact, tools), isOurs && metadataOf(tools, ["artifacts", artifact.uuid], artifact));
@@ -55,8 +57,10 @@ function versionsOf(artifact, tools) {
   return h("section", { class: "card" }, h("h2", null, "Versions"), table("Versions, the newest first", [
     ["Version", (one) => one.index], ["Size", (one) => bytes(one.size)],
     ["As a disk", (one) => bytes(one["virtual size"])],
-    ["Used by", (one) => h("span", { class: "more" }, one.instances.map((uuid) => h("span", { class: "line" }, link(uuid.slice(0, 8), "instances", uuid))))],
+    ["Used by", (one) => h("span", { class: "more" },
+      one.instances.map((uuid) => h("span", { class: "line" }, link(uuid.slice(0, 8), "instances", uuid))))],
     ["SHA-256", (one) => h("code", null, one.sha256)],
-    ["", (one) => action("Give it a name", () => labelBlob(one.uuid, tools), { class: "quiet", "aria-label": `Give version ${one.index} a name` })],
+    ["", (one) => action("Give it a name", () => labelBlob(one.uuid, tools),
+      { class: "quiet", "aria-label": `Give it a name: version ${one.index}` })],
   ], versions, (one) => one.uuid, "It has none yet."));
 }

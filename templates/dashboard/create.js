@@ -64,14 +64,17 @@ function imageField(images, wanted) {
   const isNamed = (one) => ["label", "upload"].includes(one.kind);
   const [newest] = images.filter((one) => one.shared && isNamed(one)).sort((one, other) => other.created_at - one.created_at);
   const chosen = wanted ?? (newest ?? images.find((one) => one.name === USUAL_IMAGE) ?? images[0])?.name;
-  const kindOf = (one) => (one.kind === "short_name" ? "From their vendors" : one.namespace === session.namespace ? "Yours" : "Shared with you");
+  const kindOf = (one) =>
+    (one.kind === "short_name" ? "From their vendors" : one.namespace === session.namespace ? "Yours" : "Shared with you");
   const groups = ["Shared with you", "Yours", "From their vendors"].map((label) => [label, images.filter((one) => kindOf(one) === label)]);
   const options = groups.filter(([, members]) => members.length > 0).map(([label, members]) =>
     h("optgroup", { label }, members.map(({ name }) => h("option", { value: name, selected: name === chosen }, name))));
-  const url = field("URL of the image", "url", { autocomplete: "off", placeholder: "https://…" }, "Without a URL, the disk is blank, and needs a size");
+  const url = field("URL of the image", "url", { autocomplete: "off", placeholder: "https://…" },
+    "Without a URL, the disk is blank, and needs a size");
   url.hidden = images.length > 0;
   const onchange = ({ target }) => { url.hidden = target.value !== OTHER_IMAGE; };
-  return [field("Image", "image", { tag: "select", onchange, options: [options, h("option", { value: OTHER_IMAGE }, "Another one …")] }), url];
+  return [field("Image", "image",
+    { tag: "select", onchange, options: [options, h("option", { value: OTHER_IMAGE }, "Another one …")] }), url];
 }
 
 function deviceField(devices) {
@@ -100,7 +103,8 @@ function fieldsFor({ more, image, keyHint }, { networks, instances, images, devi
     imageField(images, image),
     h("div", { class: "row" },
       field("CPUs", "cpus", { type: "number", required: true, min: 1, max: 1024, value: 1 }),
-      field("Memory in MiB", "memory", { type: "number", required: true, min: 16, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
+      field("Memory in MiB", "memory",
+        { type: "number", required: true, min: 16, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
     (session.isAdmin || space.limits.devices > 0) && deviceField(devices),
     quota,
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys" }, keyHint),
@@ -135,7 +139,8 @@ function diskFields(number) {
 function bodyOf(elements) {
   const value = (name) => elements[name].value.trim();
   const diskOf = (base, size) => ({ base: base || null, size: size ? Number(size) : null, type: "disk", bus: null });
-  const disk = [...elements.name.form.querySelectorAll(".disk")].map((row) => diskOf(...[...row.querySelectorAll("input")].map((one) => one.value.trim())));
+  const disk = [...elements.name.form.querySelectorAll(".disk")]
+    .map((row) => diskOf(...[...row.querySelectorAll("input")].map((one) => one.value.trim())));
   const base = value("image") === OTHER_IMAGE ? value("url") : value("image");
   if (!base && !value("size")) throw new Error("Enter the URL of an image, or the size of a blank disk.");
   // The node sizes a first disk that is only an image.

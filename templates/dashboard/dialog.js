@@ -43,7 +43,8 @@ export function ask(title, fields, verb, submit, danger = false) {
 
 /** Shows `content` that cannot be shown again, so a first Escape does not close it. `more` are further buttons. */
 export function inform(title, content, more) {
-  const dialog = h("dialog", { "aria-labelledby": "dialog-title", onclose: () => dialog.remove(), oncancel: (event) => event.preventDefault() },
+  const dialog = h("dialog",
+    { "aria-labelledby": "dialog-title", onclose: () => dialog.remove(), oncancel: (event) => event.preventDefault() },
     h("h2", { id: "dialog-title" }, title), content,
     h("footer", null, h("p", { class: "actions" }, more, button("Close", () => dialog.close(), { class: "main" }))));
   document.body.append(dialog);

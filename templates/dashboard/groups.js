@@ -46,7 +46,8 @@ export function showGroups(place, tools) {
 }
 
 function menuItems(group, tools) {
-  const replace = async (verb, object, route) => await confirm(verb, object, "Instances are replaced one by one. All data on their disks is lost.",
+  const replace = async (verb, object, route) =>
+    await confirm(verb, object, "Instances are replaced one by one. All data on their disks is lost.",
     () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Group ${group.name} is being changed`);
   return [
     action("Publish a port", () => publish(path("groups", group.uuid, "ports"), tools)),

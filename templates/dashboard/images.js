@@ -20,7 +20,8 @@ const ORIGINS = { label: "named here", upload: "uploaded", snapshot: "a snapshot
 const hostOf = (url) => /^https?:\/\/([^/]+)/.exec(url)?.[1];
 const originOf = ({ origin, url }) => hostOf(origin) ?? hostOf(url) ?? (Object.hasOwn(ORIGINS, origin) ? ORIGINS[origin] : origin);
 const usersOf = ({ instances, groups }) =>
-  [instances.length > 0 && plural(instances.length, "instance"), groups.length > 0 && plural(groups.length, "group")].filter(Boolean).join(", ");
+  [instances.length > 0 && plural(instances.length, "instance"), groups.length > 0 && plural(groups.length, "group")].filter(Boolean)
+    .join(", ");
 
 export function showImages(place, tools) {
   const { live, offer } = tools;
@@ -56,14 +57,16 @@ function filesOf(title, artifacts) {
   return artifacts.length > 0 && h("section", { class: "card" }, h("h2", null, title), table(title, [
     ["Source", (one) => link(one.source_url, "images", one.uuid)],
     ["Namespace", (one) => one.namespace],
-    ["State", (one) => [badge(one.state), one.state === "initial" && progressOf(one), one.error_message && h("span", { class: "why" }, one.error_message)]],
+    ["State", (one) => [badge(one.state), one.state === "initial" && progressOf(one),
+      one.error_message && h("span", { class: "why" }, one.error_message)]],
     ["Size", (one) => bytes(one.blobs[one.index]?.size)],
   ], artifacts, (one) => one.uuid));
 }
 
 function uploadsOf(uploads, { changed }) {
   const end = async ({ uuid }) =>
-    await confirm("Delete", `upload ${uuid}`, "It may still be under way.", () => call("DELETE", path("upload", uuid))) && changed("The upload is deleted");
+    await confirm("Delete", `upload ${uuid}`, "It may still be under way.", () => call("DELETE", path("upload", uuid))) &&
+      changed("The upload is deleted");
   return uploads.length > 0 && h("section", { class: "card" }, h("h2", null, "Unfinished uploads"), table("Unfinished uploads", [
     ["Upload", (one) => h("code", null, one.uuid)],
     ["Namespace", (one) => one.namespace],
@@ -75,7 +78,8 @@ function uploadsOf(uploads, { changed }) {
 
 async function fetchImage({ changed }) {
   const done = await ask("Fetch an image", [
-    field("URL", "url", { type: "url", required: true, autofocus: true, placeholder: "https://…" }, "A known URL is fetched again only if its file has changed"),
+    field("URL", "url", { type: "url", required: true, autofocus: true, placeholder: "https://…" },
+      "A known URL is fetched again only if its file has changed"),
     session.isAdmin && tick("Share it with all namespaces", "shared", false),
   ], "Fetch", ({ elements }) => call("POST", "/artifacts", { url: elements.url.value.trim(), shared: elements.shared?.checked ?? false }));
   if (done) changed("The image is being fetched");

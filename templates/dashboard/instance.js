@@ -51,7 +51,8 @@ export function showInstance(place, tools, ref, part) {
     const images = artifacts.some((one) => one.state === "initial") ? await get("/images") : [];
     const urls = [...bases, ...images.filter((one) => bases.includes(one.name)).map((one) => one.url.split("#")[0])];
     const fetched = artifacts.filter((one) => one.state === "initial" && urls.includes(one.source_url.split("#")[0]));
-    return { instance, fetched, networks: tab === TABS.network ? await get("/networks") : [], password: session.passwords.get(instance.uuid) };
+    return { instance, fetched, networks: tab === TABS.network ? await get("/networks") : [],
+      password: session.passwords.get(instance.uuid) };
   }
 
   function show(found) {

@@ -13,7 +13,8 @@ export function interfacesOf(instance, networks, tools) {
   const float = (nic) => act(() => call("POST", path("interfaces", nic.uuid, nic.floating ? "defloat" : "float")),
     nic.floating ? `${nic.floating} is given back` : "It gets a floating address");
   const add = async () => {
-    const options = networks.filter((one) => one.namespace === instance.namespace).map(({ uuid, name }) => h("option", { value: uuid }, name));
+    const options = networks.filter((one) => one.namespace === instance.namespace)
+      .map(({ uuid, name }) => h("option", { value: uuid }, name));
     const done = await ask("Add an interface", field("Network", "network", { tag: "select", required: true, options }), "Add",
       (form) => call("POST", path("instances", instance.uuid, "interfaces"), { network: { network_uuid: form.elements.network.value } }));
     if (done) changed("The interface is being plugged in");
@@ -24,7 +25,8 @@ export function interfacesOf(instance, networks, tools) {
       ["Network", (nic) => link(nameOf(nic.network_uuid), "networks", nic.network_uuid)],
       ["Address", (nic) => nic.ipv4 ?? "none"],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
-      ["Floating address", (nic) => [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`)]],
+      ["Floating address", (nic) =>
+        [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`)]],
       ["", (nic) => nic.ipv4 && h("span", { class: "actions" },
         action(nic.floating ? "Remove floating address" : "Add floating address", () => float(nic), { class: "quiet" }),
         nic.floating && action("Open ports", () => openPorts(nic, tools), { class: "quiet" }))],

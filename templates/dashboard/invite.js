@@ -14,11 +14,13 @@ const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
 // These letters are no plain letter with an accent.
 const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i" };
 
-const randomHex = (bytes) => Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+const randomHex = (bytes) =>
+  Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** "Zoë Smith" becomes zoe-smith, and ann@example.com becomes ann. */
 function namespaceFor(person) {
-  return person.split("@")[0].toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "").replace(/./gu, (letter) => LETTERS[letter] ?? letter)
+  return person.split("@")[0].toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "")
+    .replace(/./gu, (letter) => LETTERS[letter] ?? letter)
     .replace(/[^a-z0-9._]+/g, "-").slice(0, LONGEST_NAME).replace(/^[-._]+|[-._]+$/g, "");
 }
 
@@ -29,7 +31,8 @@ function namespaceFor(person) {
 function peopleIn(text) {
   const lines = text.split("\n").map((line) => line.replace(/^\s*(\d+[.)]|[-*•])\s/, "").trim()).filter(Boolean);
   const hasHeading = lines.length > 1 && !lines[0].includes("@") && /\b(e-?)?mail\b|^names?$/i.test(lines[0]);
-  return lines.slice(Number(hasHeading)).flatMap((line) => line.match(/[^\s<,;"]+@[^\s>,;"]+/g) ?? line.split(lines.length > 1 ? ";" : /[,;]/))
+  return lines.slice(Number(hasHeading))
+    .flatMap((line) => line.match(/[^\s<,;"]+@[^\s>,;"]+/g) ?? line.split(lines.length > 1 ? ";" : /[,;]/))
     .map((person) => person.trim()).filter(Boolean).map((person) => ({ person, name: namespaceFor(person) }));
 }
 
@@ -38,7 +41,9 @@ function checkAreNew(people, spaces) {
   if (people.length === 0) throw new Error("Enter at least one name.");
   for (const [index, { person, name }] of people.entries()) {
     if (!name) throw new Error(`Write "${person}" in Latin letters.`);
-    if (people.findIndex((other) => other.name === name) < index) throw new Error(`Two people would share the namespace ${name}. Change one name.`);
+    if (people.findIndex((other) => other.name === name) < index) {
+      throw new Error(`Two people would share the namespace ${name}. Change one name.`);
+    }
     if (spaces.some((space) => space.name === name)) {
       throw new Error(`The namespace ${name} exists already. Change the name, or choose "New link" in its menu.`);
     }
@@ -81,7 +86,8 @@ export async function invitePeople({ live }) {
     morph(preview, names.length > 0 && `Their namespaces: ${names.join(", ")}`);
   };
   await ask("Invite people", [
-    field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput }, "One on each line"), preview,
+    field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput },
+      "One on each line"), preview,
     h("fieldset", null, h("legend", null, "Quota of each"), limitFields(USUAL_QUOTA)), daysField(),
   ], "Invite", async ({ elements }) => {
     const people = peopleIn(elements.people.value);

@@ -26,7 +26,8 @@ export function limitsOf(space) {
 }
 
 /** What is left of each limit. */
-export const leftOf = (space) => Object.fromEntries(limitedIn(space).map((name) => [name, Math.max(space.limits[name] - space.used[name], 0)]));
+export const leftOf = (space) =>
+  Object.fromEntries(limitedIn(space).map((name) => [name, Math.max(space.limits[name] - space.used[name], 0)]));
 
 export function leftInWords(space) {
   const amounts = Object.entries(leftOf(space)).map(([name, amount]) => LIMITED[name].say(amount));

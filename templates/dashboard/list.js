@@ -109,7 +109,8 @@ export function forEach(items, change) {
     const failures = [];
     for (const item of left) await change(item).catch((error) => failures.push({ item, error }));
     left = failures.map(({ item }) => item);
-    const reasons = failures.slice(0, 3).map(({ item, error }) => (items.length > 1 ? `${fullName(item)}: ${error.message}` : error.message));
+    const reasons = failures.slice(0, 3)
+      .map(({ item, error }) => (items.length > 1 ? `${fullName(item)}: ${error.message}` : error.message));
     if (left.length > 0) throw new Error(`${items.length > 1 ? `${left.length} of ${items.length} failed. ` : ""}${reasons.join("; ")}`);
   };
 }

@@ -20,7 +20,8 @@ const written = (value) => (typeof value === "string" ? value : JSON.stringify(v
 
 /** A section with what `object` has; `at` is its address, a list of words. */
 export function metadataOf({ live, say, act }, at, { metadata }) {
-  return h("section", { class: "card" }, h("h2", null, "Metadata"), action("Add metadata", () => set("", ""), { class: "quiet" }), table("Metadata", [
+  return h("section", { class: "card" }, h("h2", null, "Metadata"), action("Add metadata", () => set("", ""), { class: "quiet" }),
+    table("Metadata", [
     ["Name", ([key]) => key],
     ["Value", ([, value]) => written(value)],
     ["", ([key, value]) => h("span", { class: "actions" },

@@ -64,6 +64,7 @@ async function removeKey({ name, keys }, key, { changed }) {
       : "Everybody who is logged in with this key is logged out.",
     keys.length === 1 && ` It is the last key: nobody can log in to ${name} until an administrator makes a new one.`,
   ];
-  const done = await confirm("Delete", `the key ${key} of ${name}`, consequences, () => call("DELETE", path("auth", "namespaces", name, "keys", key)));
+  const done = await confirm("Delete", `the key ${key} of ${name}`, consequences,
+    () => call("DELETE", path("auth", "namespaces", name, "keys", key)));
   if (done) changed(`Key ${key} is deleted`);
 }

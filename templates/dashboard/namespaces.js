@@ -26,12 +26,7 @@ export function showNamespaces(place, tools) {
       ["Keys", (one) => h("span", { class: "figure" }, plural(one.keys.length, "key")), (one) => one.keys.length],
       ["Quota", (one) => limitsOf(one) || h("span", { class: "none" }, "no quota")],
     ],
-    // "Choose all" includes the namespace system, which must not get the quota of a class.
-    several: !session.isAdmin || !session.managesKeys ? [] : Object.entries({ "New links": askNewLinks, "Set quota": askLimits, "Delete": remove }).map(
-      ([text, run]) => [text, (spaces) => {
-        const others = spaces.filter(({ name }) => name !== "system");
-        return others.length > 0 ? run(others, tools) : tools.say("Use the menu of the namespace system for that");
-      }]),
+    several: session.isAdmin && session.managesKeys ? actionsForSeveral(tools) : [],
   });
   live.watch(look, show, undefined, PERIOD);
 
@@ -45,18 +40,28 @@ export function showNamespaces(place, tools) {
   }
 }
 
+/** "Choose all" includes the namespace system, which must not get the quota of a class. */
+function actionsForSeveral(tools) {
+  return [["New links", askNewLinks], ["Set quota", askLimits], ["Delete", remove]].map(([text, run]) => [text, (spaces) => {
+    const others = spaces.filter(({ name }) => name !== "system");
+    return others.length > 0 ? run(others, tools) : tools.say("Use the menu of the namespace system for that");
+  }]);
+}
+
 /** The items of the menu of a namespace. */
 export function namespaceActions(space, tools) {
   return [
     session.managesKeys && action("New link", () => askNewLinks([space], tools)),
     session.isAdmin && action("Set quota", () => askLimits([space], tools)),
-    session.isAdmin && session.managesKeys && space.name !== "system" && action("Delete", () => remove([space], tools), { class: "danger" }),
+    session.isAdmin && session.managesKeys && space.name !== "system" &&
+      action("Delete", () => remove([space], tools), { class: "danger" }),
   ];
 }
 
 async function create({ changed }) {
   const done = await ask("Create a namespace", field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true },
-    "It has no key until you add one"), "Create", ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
+    "It has no key until you add one"), "Create",
+  ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
   if (done) changed("The namespace is there");
 }
 
@@ -79,7 +84,8 @@ async function remove(spaces, { changed }) {
   const names = named(spaces, "namespace");
   const instances = (await get("/instances")).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
   const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
-    `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. It cannot be undone.`,
+    `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. ` +
+      "It cannot be undone.",
     forEach(spaces, removeOne));
   if (!done) return;
   changed(`Deleted ${names}`);

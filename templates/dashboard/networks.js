@@ -45,7 +45,8 @@ export function showNetworks(place, tools) {
 async function createNetwork({ changed }) {
   const done = await ask("Create a network", [
     field("Name", "name", { required: true, autocomplete: "off", autofocus: true, maxlength: 255 }),
-    field("Netblock", "netblock", { autocomplete: "off", placeholder: "a free one" }, "Such as 10.0.0.0/24. Networks do not see each other"),
+    field("Netblock", "netblock", { autocomplete: "off", placeholder: "a free one" },
+      "Such as 10.0.0.0/24. Networks do not see each other"),
     tick("DHCP gives guests their addresses", "provide_dhcp", true),
     tick("NAT lets guests reach the outside", "provide_nat", true),
     tick("DNS knows the names of the guests", "provide_dns", false),
@@ -59,7 +60,8 @@ async function createNetwork({ changed }) {
   if (done) changed("The network is being created");
 }
 
-const reachField = (list) => field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
+const reachField = (list) =>
+  field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
   "Names and netblocks with commas, or the word none");
 
 function reachOf({ reach }) {
@@ -69,7 +71,8 @@ function reachOf({ reach }) {
 
 function menuItems(network, tools) {
   const changeReach = async () => await ask(`What ${network.name} may reach`, reachField(network.reach), "Change",
-    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) && tools.changed("The reach is saved");
+    ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) &&
+      tools.changed("The reach is saved");
   return [network.provide_nat && action("Change reach", changeReach),
     mayDelete(network) && action("Delete", () => remove([network], tools), { class: "danger" })];
 }
@@ -117,7 +120,8 @@ async function remove(networks, { changed, say }) {
   if (networks.length === 0) return say("None of these can be deleted");
   const names = named(networks, "network");
   const waiting = [];
-  const done = await confirm("Delete", names, "A network in use is deleted with the last of its instances.", forEach(networks, async ({ uuid }) => {
+  const done = await confirm("Delete", names, "A network in use is deleted with the last of its instances.",
+    forEach(networks, async ({ uuid }) => {
     const left = await call("DELETE", path("networks", uuid));
     if (left.state === "delete-wait") waiting.push(`Network ${left.name} waits for ${users(left)}`);
   }));

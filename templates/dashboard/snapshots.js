@@ -26,7 +26,8 @@ export function snapshotsOf(tools, ref) {
 /** Asks for a name for a blob, by which disks can be made from it. */
 export async function labelBlob(blob, { changed }) {
   let name = "";
-  const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true }, "A name that exists gets this as its new version");
+  const label = field("Name", "label", { required: true, autocomplete: "off", autofocus: true },
+    "A name that exists gets this as its new version");
   const done = await ask("Name the image", label, "Save", ({ elements }) => {
     name = elements.label.value.trim();
     return call("POST", path("label", name), { blob_uuid: blob });

@@ -16,7 +16,8 @@ export async function uploadFile({ changed }) {
   const done = await ask("Upload a file", [
     field("File", "file", { type: "file", required: true, autofocus: true, onchange: suggest },
       "A disk image, an ISO, or any other file"),
-    field("Name", "name", { required: true, autocomplete: "off", pattern: "[\\w.\\-]+", title: "Letters, digits, dots and hyphens" }, "The list of images has it by this name"),
+    field("Name", "name", { required: true, autocomplete: "off", pattern: "[\\w.\\-]+", title: "Letters, digits, dots and hyphens" },
+      "The list of images has it by this name"),
     progress,
   ], "Upload", async (form) => {
     name = form.elements.name.value.trim();

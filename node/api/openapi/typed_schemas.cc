@@ -9,11 +9,11 @@
 #include "node/types/apply_lock.h"
 #include "node/types/change.h"
 #include "node/types/codec.h"
+#include "node/types/device.h"
 #include "node/types/group.h"
 #include "node/types/image.h"
 #include "node/types/instance_view.h"
 #include "node/types/network.h"
-#include "node/types/device.h"
 
 namespace sf::api {
 namespace {

@@ -93,8 +93,8 @@ Answer SetPassword(Context& api, const Call& call) {
   const Instance instance = TRY(ReadyInstance(api, call));
   TRY(api.store.nodes.CheckAllKnow(store::kPasswordSchema));
   const control::Password password = TRY(control::MakePassword());
-  const AgentOperation made = TRY(
-      api.store.agent_operations.Create(instance.uuid, json::array({SetPasswordCommand(password.hash)})));
+  const AgentOperation made = TRY(api.store.agent_operations.Create(
+      instance.uuid, json::array({SetPasswordCommand(password.hash)})));
   api.wake(instance.node);
   return Json({{"password", password.text}, {"operation_uuid", made.uuid.value}});
 }

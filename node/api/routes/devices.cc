@@ -33,14 +33,17 @@ std::vector<DeviceView> DevicesOf(const NodeRecord& node, const Call& call) {
        call.rows.picture->List(store::InstanceFilter{.node = node.name})) {
     if (!TakesRoom(*instance)) continue;
     for (const PciDevice& held : instance->devices.list) {
-      const auto found = std::ranges::find_if(
-          present, [&held](const PciDevice& device) { return IsSameDevice(held, device); });
-      DeviceView& view = found == present.end()
-                             ? views.emplace_back(ViewOf(held, node.name, call.caller))
-                             : views[static_cast<std::size_t>(found - present.begin())];
-      if (view.state == DeviceState::kFree)
-        view.state = found == present.end() ? DeviceState::kGone : DeviceState::kTaken;
-      if (call.caller.Owns(instance->spec.name_space)) view.instance_uuid = instance->uuid.value;
+      const auto mark = [&](DeviceView& view, DeviceState state) {
+        if (view.state == DeviceState::kFree) view.state = state;
+        if (call.caller.Owns(instance->spec.name_space)) view.instance_uuid = instance->uuid.value;
+      };
+      bool is_there = false;
+      for (std::size_t i = 0; i < present.size(); ++i) {
+        is_there = is_there || IsSameDevice(held, present[i]);
+        if (MayOverlap(held, present[i])) mark(views[i], DeviceState::kTaken);
+      }
+      if (!is_there)
+        mark(views.emplace_back(ViewOf(held, node.name, call.caller)), DeviceState::kGone);
     }
   }
   return views;

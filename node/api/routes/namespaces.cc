@@ -7,8 +7,8 @@
 #include "node/api/resources.h"
 #include "node/base/line_end.h"
 #include "node/base/port_ranges.h"
-#include "node/types/error.h"
 #include "node/store/schema.h"
+#include "node/types/error.h"
 
 namespace sf::api::namespaces {
 namespace {

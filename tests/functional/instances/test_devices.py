@@ -12,6 +12,7 @@ from support import disk_images
 from support.pci import CARD, SOUND, MadeUpPci
 from support.three_nodes import ThreeNodes
 
+BRIDGE = "0000:00:01.0"
 DRIVER = "test+unix:///default"
 
 
@@ -58,7 +59,7 @@ class Devices(ThreeNodes):
         self.node.stop()
         self.node.start()
         self.wait_well()
-        slots = sorted(link.name for link in (self.pci.folder / "devices").iterdir())
+        slots = sorted(link.name for link in (self.pci.folder / "devices").iterdir() if link.name != BRIDGE)
         for client in (self.here, *self.others):
             wait_for(lambda: slots == sorted(slot for one in client.call("GET", "/devices") for slot in one["slots"]
                                              if one["state"] != "gone"), 30, "the nodes know the devices")
@@ -97,11 +98,25 @@ class Devices(ThreeNodes):
                          collections.Counter((one.status, one.json.get("reason")) for one in answers))
         winner = self.here.wait(next(one.json["uuid"] for one in answers if one.status == 200), "created")
         self.assertEqual((["01", "01"], "q35"), (self.buses(winner), winner["machine_type"]))
+        self.check_real_libvirt_takes(winner)
         self.here.call("POST", "/instances/job/poweroff")
+        (self.pci.folder / "devices/0000:01:00.1").unlink()
+        self.restart()
         self.assertEqual("device_busy", self.refusal()[1])
         self.assertRegex(self.sf("node", "devices").communicate()[0], rf"{CARD} +pci-1 +\S+ +taken +{winner['uuid']}")
         self.here.delete(winner["uuid"])
         self.create()
+
+    def check_real_libvirt_takes(self, instance):
+        """The driver for QEMU gives both functions one slot of the guest."""
+        path = f"/srv/{self.node.name}/instances/{instance['uuid']}/domain.xml"
+        self.bed.run("h1", "virsh", "define", "--validate", path)
+        xml = self.bed.run("h1", "virsh", "dumpxml", instance["uuid"])
+        self.bed.run("h1", "virsh", "undefine", "--nvram", instance["uuid"])
+        self.assertEqual(["bus='0x01' slot='0x00' function='0x0' multifunction='on'",
+                          "bus='0x01' slot='0x00' function='0x1' multifunction='off'"],
+                         re.findall(r"<address type='pci' domain='0x0000' (.*)/>\s*</hostdev>", xml))
+        return xml
 
     def test_a_namespace_has_none_without_a_limit_and_locked_memory_is_not_overcommitted(self):
         self.reboot_with(bus01={}, bus02={"gigabytes": 64})
@@ -121,7 +136,7 @@ class Devices(ThreeNodes):
         # The tests' nodes offer four times their memory.
         wait_for(lambda: self.admin.call("GET", "/nodes/pci-1")["used"]["memory_mb"] == 4 * 64, 30, "it counts 4 times")
         self.limit(2)
-        self.assertIn("X-PciMmio64Mb,string=131072", self.xml(self.create("large", uefi=True)))
+        self.assertIn("X-PciMmio64Mb,string=131072", self.check_real_libvirt_takes(self.create("large", uefi=True)))
 
     def test_an_instance_keeps_its_card_also_in_another_slot_and_stays_off_without_it(self):
         self.reboot_with(bus01={"serial": 7}, bus02={"serial": 8})
@@ -150,10 +165,13 @@ class Devices(ThreeNodes):
         self.pci.clear()
         self.pci.add("0000:00:1f.3", "8086:a348", 9, resets=False)
         self.pci.add("0000:04:00.0", CARD, 4)
-        self.pci.add("0000:04:00.1", SOUND, 4, driver="snd_hda_intel")
+        self.pci.add("0000:04:00.1", SOUND, 5, driver="snd_hda_intel", kind="0x040300")
+        self.pci.add(BRIDGE, "1022:1482", 4, driver="none", kind="0x060000")
+        self.pci.add("10000:e1:00.0", "144d:a80a", 6)
         self.restart()
         self.assertEqual(["0000:00:1f.3 cannot be reset",
-                          "0000:04:00.1 is in its IOMMU group, but is not bound to vfio-pci"],
+                          "0000:04:00.1 belongs to it, but is not bound to vfio-pci",
+                          "QEMU cannot pass a device behind Intel's VMD; switch that off in the firmware"],
                          [one["problem"] for one in self.here.call("GET", "/devices")])
         self.assertIn("is not bound to vfio-pci", self.refusal()[2])
         self.assertRegex(self.node.tool("check").stdout, r"devices +note +8086:a348 in slot \S+ is not offered")
@@ -179,7 +197,13 @@ class Devices(ThreeNodes):
         for _ in range(2):
             said = self.sf("apply", lab).communicate()[0]
             self.assertEqual([("0000:01:00.0", "taken")], self.states(), said)
-        self.assertIn(CARD, self.sf("export").communicate()[0])
+        self.here.call("POST", "/networks", {"name": "lan", "netblock": "auto"})
+        self.create("win", devices=[], windows=True, secure_boot=False, video={"model": "cirrus", "memory": 16384},
+                    image=None, cpus=1, disk=[{"size": 1, "bus": "virtio"}],
+                    network=[{"network_uuid": "lan", "model": "virtio"}])
+        lab.write_text(self.sf("export").communicate()[0])
+        self.assertIn(CARD, lab.read_text())
+        self.assertNotRegex(self.sf("apply", lab, "--adopt", "--dry-run").communicate()[0], "replace|sf: ")
         with self.sf("run", self.image, "--memory", "128", "--name", "waits", "--device", CARD, "true") as run:
             self.addCleanup(run.kill)
             self.assertRegex(run.stdout.readline(), f"the device is busy: .*has no free {CARD}.*; waiting")

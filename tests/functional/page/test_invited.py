@@ -129,7 +129,8 @@ class Invited(InBrowser, SfTest):
         browser.fill("people", "Ann, System")
         browser.click("Invite")
         browser.wait_text("The namespace system exists already")
-        browser.fill("people", f'Name\tEmail\n1. Zoë Smith {mark}\n\n"Day, Bob" <Bob.{mark}@example.com>; {cy}@example.com\n')
+        browser.fill("people",
+                     f'Name\tEmail\n1. Zoë Smith {mark}\n\n"Day, Bob" <Bob.{mark}@example.com>; {cy}@example.com\n')
         browser.fill("cpus", "1")
         browser.fill("memory", "128")
         browser.click("Invite")

@@ -199,7 +199,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Upload")
         browser.wait_text("tiny is uploaded")
         browser.click("tiny")
-        browser.click("Give version 1 a name")
+        browser.click("Give it a name: version 1")
         browser.fill("label", "debian")
         browser.click("Save")
         browser.wait_text("The image debian is ready")

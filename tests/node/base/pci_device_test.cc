@@ -42,6 +42,9 @@ TEST_CASE("IsSameDevice: only a serial number of its own lets a card change its 
   CHECK_FALSE(IsSameDevice(Card("01", model), Card("01", "10de:2704")));
   CHECK(IsSameDevice(Card("01", model, "7"), Card("02", model, "7")));
   CHECK_FALSE(IsSameDevice(Card("01", model, "7"), Card("01", model, "8")));
+  PciDevice port = Card("01", model, "7");
+  port.functions.front().slot.back() = '2';
+  CHECK_FALSE(IsSameDevice(Card("01", model, "7"), port));
   PciDevice twin = Card("02", model, "7");
   twin.is_known_by_slot = true;
   CHECK_FALSE(IsSameDevice(Card("01", model, "7"), twin));
