@@ -295,7 +295,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         # On a terminal, sf shows the progress of a wait on one line, and clears it at the end.
         status, shown = self.on_terminal("instance", "await", "slow", interrupt=True)
         self.assertEqual(-signal.SIGINT, status, shown)
-        self.assertRegex(shown, r"\r\x1b\[Kslow: (initial|creating).*  \d+ s")
+        self.assertRegex(shown, r"\r\x1b\[Kslow: starting.*  \d+ s")
         self.assertTrue(shown.endswith("\r\x1b[KNo longer waiting; what was begun goes on.\r\n"), shown)
         status, shown = self.on_terminal("instance", "await", "slow")
         self.assertEqual(0, status, shown)

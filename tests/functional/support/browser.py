@@ -199,9 +199,9 @@ class Browser:
         wait_for(lambda: self.texts(selector) == texts, seconds, f"{selector} are {texts}", self.text)
 
     def fill(self, name, value):
-        """Replaces the content of the field `name`."""
+        """Replaces the content of the field `name`, as soon as it is shown and so can take the focus."""
         self.wait(f"(() => {{ const one = document.querySelector('[name=\"{name}\"]');"
-                  " one?.focus(); one?.select?.(); return !!one; })()")
+                  " one?.focus(); one?.select?.(); return one === document.activeElement; })()")
         self.type(value)
 
     def choose(self, name, label):
