@@ -39,8 +39,9 @@ export function showArtifact(place, tools, ref) {
       [sharingAction({ ...artifact, name }, tools), menu([action("Delete", () => remove(artifact, name), { class: "danger" })])]);
     morph(top, artifact.error_message && h("p", { class: "problem" }, artifact.error_message),
       h("section", { class: "card" }, h("h2", null, "Details"), artifact.state === "initial" && progressOf(artifact),
-        facts([["Source", h("span", { class: "line" }, artifact.source_url)], ["Namespace", artifact.namespace], ["Kind", artifact.artifact_type],
-          ["Versions that are kept", artifact.max_versions], ["Shared", artifact.shared ? "with all namespaces" : "no"]]),
+        facts([["Source", h("span", { class: "line" }, artifact.source_url)], ["Namespace", artifact.namespace],
+          ["Kind", artifact.artifact_type], ["Versions that are kept", artifact.max_versions],
+          ["Shared", artifact.shared ? "with all namespaces" : "no"]]),
         h("p", { class: "none" }, copyable(artifact.uuid, "the UUID"))),
       versionsOf(artifact, tools), isOurs && metadataOf(tools, ["artifacts", artifact.uuid], artifact));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
