@@ -65,7 +65,7 @@ json SetPasswordCommand(const std::string& hash) {
 }
 
 std::string PasswordSetBy(const AgentOperation& operation, const json& results) {
-  const bool has_succeeded = results.value("/0/result"_json_pointer, false);
+  const bool has_succeeded = results.is_object() && results.value("/0/result"_json_pointer, false);
   return has_succeeded ? TextAt(operation.commands.at(0), "password_hash") : "";
 }
 
