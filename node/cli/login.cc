@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/login.h"
 
+#include <fmt/ranges.h>
 #include <sodium.h>
 
 #include <algorithm>
 #include <array>
 
-#include <fmt/ranges.h>
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
-#include <functional>
 #include "node/base/option_text.h"
 #include "node/options/config_options.h"
 

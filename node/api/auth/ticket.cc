@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/api/auth/ticket.h"
 
+#include <array>
 #include <nlohmann/json.hpp>
 
-#include <array>
 #include "node/base/uuid.h"
 
 namespace sf::api {

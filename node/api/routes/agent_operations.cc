@@ -2,6 +2,7 @@
 // /instances/{ref}/agent/… and /agentoperations: a request for the agent in an instance becomes a
 // row, and the instance's node carries it out.
 #include <string>
+
 #include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cmath>
 #include <utility>
+
 #include "node/api/resources.h"
 #include "node/base/line_end.h"
 #include "node/base/port_ranges.h"

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // /status for people, and /livez, /readyz and /healthz for load balancers.
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <future>
 
-#include <fmt/ranges.h>
 #include "node/api/api.h"
 #include "node/api/resources.h"
 #include "node/api/views.h"
