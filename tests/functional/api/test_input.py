@@ -29,6 +29,7 @@ ELSEWHERE = {
     "test_image_names": ("image delete --yes",),
     "test_rebuild": ("instance rebuild --yes",),
     "test_tls": ("namespace invite --keyname", "namespace invite --read-only", "namespace invite --expires"),
+    "test_invited": ("namespace invite --link",),
     "test_agent": ("instance upload --mode",),
     "test_sf": ("node cpuhogs --ignore", "node cpuhogs --threshold"),
 }

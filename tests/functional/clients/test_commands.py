@@ -294,7 +294,7 @@ class Networks(CommandTest):
         listed = self.command()("GET", "/networks/front/addresses")
         lines = [f"{one['address']},{one['type']},{' '.join(one['user'])},{one['comment']}"
                  for one in listed]
-        self.assertIn(f"{routed},routed,network {made['uuid']},routed to it as it is", lines)
+        self.assertIn(f"{routed},routed,network {made['uuid']},routed to the network, without NAT", lines)
         self.assertIsNone(self.command()("DELETE", f"/networks/front/route/{routed}"))
         # The client does not wait, and drops the option --namespace.
         self.assertEqual(made["uuid"], self.command()("DELETE", "/networks/front")["uuid"])

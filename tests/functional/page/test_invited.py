@@ -155,8 +155,8 @@ class Invited(InBrowser, SfTest):
         browser.wait_text("Its password was shown once")
         self.assertNotRegex(browser.text().replace(first["uuid"], ""), PASSWORD)
         browser.click("Status")
-        browser.wait_text("1 of 1")
-        self.assertEqual(2, len(browser.texts(".share.full")))
+        browser.wait("document.querySelectorAll('.share.full').length === 2")
+        self.assertIn("1 of 1", browser.text())
         self.assertNotIn("has used", browser.text())
 
         browser.click("Log out")

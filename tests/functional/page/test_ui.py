@@ -225,7 +225,7 @@ class Dashboard(InBrowser, NodeTest):
         self.assertEqual((key, False, "debian"), (instance["ssh_key"], instance["has_password"], instance["disk_spec"][0]["base"]))
         # The account is the one that the guest reports, whatever its image is called.
         login = f"ssh root@{instance['interfaces'][0]['floating']}"
-        browser.wait_text(login)
+        browser.wait_text(login, BOOT)
         browser.wait_text("sf ssh web1")
         browser.call("Browser.grantPermissions", permissions=["clipboardReadWrite"])
         browser.click(f"Copy {login}")
