@@ -107,7 +107,7 @@ json View(const Instance& instance) {
   for (const InstanceDisk& disk : instance.disks) view.disks.push_back(ToView(disk));
   for (const Interface& interface : instance.interfaces)
     view.interfaces.push_back(ToView(interface));
-  view.machine_type = spec.needs_q35() ? "q35" : "pc";
+  view.machine_type = spec.needs_pci_express() ? "q35" : "pc";
   view.has_agent = spec.has_agent;
   view.has_password = !spec.password_hash.empty();
   view.disk_total_gb = DiskTotalGb(instance);

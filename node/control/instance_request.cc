@@ -53,7 +53,7 @@ Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
     requests.push_back({*bus, disks.back().type == "cdrom" ? compute::DiskType::kCdrom
                                                            : compute::DiskType::kDisk});
   }
-  const auto machine = spec.needs_q35() ? compute::Machine::kQ35 : compute::Machine::kPc;
+  const auto machine = spec.needs_pci_express() ? compute::Machine::kQ35 : compute::Machine::kPc;
   const auto layout = compute::AssignDevices(requests, machine, spec.has_config_drive());
   if (!layout) return InField("disk", tl::unexpected(layout.error()));
   for (std::size_t i = 0; i < layout->disks.size(); ++i) {

@@ -71,7 +71,7 @@ Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
         {TRY(compute::ParseBus(spec.disks[i].bus.value_or(""))),
          instance.disks[i].type == "cdrom" ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
   }
-  const auto machine = spec.needs_q35() ? compute::Machine::kQ35 : compute::Machine::kPc;
+  const auto machine = spec.needs_pci_express() ? compute::Machine::kQ35 : compute::Machine::kPc;
   return compute::AssignDevices(requests, machine, spec.has_config_drive());
 }
 
@@ -347,7 +347,7 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   domain.windows = spec.windows;
   domain.pci_devices = TRY(DevicesOf(instance));
   domain.iops = settings_.iops;
-  domain.machine = spec.needs_q35() ? compute::Machine::kQ35 : compute::Machine::kPc;
+  domain.machine = spec.needs_pci_express() ? compute::Machine::kQ35 : compute::Machine::kPc;
   domain.uefi = spec.uefi;
   domain.secure_boot = spec.secure_boot;
   domain.nvram = spec.uefi ? files.nvram().string() : "";

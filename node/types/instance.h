@@ -161,7 +161,7 @@ struct InstanceSettings {
 
   bool has_config_drive() const { return config_drive != ConfigDrive::kNone; }
   /// Whether its machine is a q35, which has PCI Express, and not a pc.
-  bool needs_q35() const { return secure_boot || windows || !devices.empty(); }
+  bool needs_pci_express() const { return secure_boot || windows || !devices.empty(); }
 };
 
 void ListApiFields(InstanceSettings& settings, auto field) {
