@@ -12,9 +12,9 @@ namespace sf::compute {
 /// Thread: any.
 class MemoryKills {
  public:
-  /// Whether a kill is not explained yet. It then is.
+  /// Returns whether a kill is still unexplained, and counts that kill as explained.
   bool Explain();
-  /// Call it every minute.
+  /// Drops the unexplained kills from before the previous call. Call it every minute.
   void ForgetOld();
 
  private:
@@ -22,7 +22,7 @@ class MemoryKills {
 
   std::mutex mutex_;
   std::uint64_t explained_ = Count();
-  std::uint64_t earlier_ = explained_;  ///< at the last ForgetOld()
+  std::uint64_t earlier_ = explained_;  ///< This was the count at the last ForgetOld().
 };
 
 }  // namespace sf::compute

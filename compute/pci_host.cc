@@ -19,13 +19,13 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kVfio = "vfio-pci";
 
-/// The name of what a link of sysfs leads to; empty if there is no such link.
+/// Returns the file name of a sysfs link's target, or an empty text if there is no such link.
 std::string TargetOf(const fs::path& link) {
   std::error_code ignored;
   return fs::read_symlink(link, ignored).filename();
 }
 
-/// The content of a file such as "0x10de\n", without the "0x".
+/// Returns the content of a file such as "0x10de\n", without the "0x".
 std::string HexIn(const fs::path& file) {
   const std::string text(Trimmed(ReadWhole(file).value_or("")));
   return text.starts_with("0x") ? text.substr(2) : text;
@@ -35,14 +35,15 @@ PciFunction FunctionAt(const fs::path& folder) {
   return {folder.filename(), HexIn(folder / "vendor") + ":" + HexIn(folder / "device")};
 }
 
-/// "0000:01:" for "0000:01:00.0".
+/// Returns "0000:01:" for "0000:01:00.0".
 std::string BusOf(const fs::path& folder) {
   const std::string slot = folder.filename();
   return slot.substr(0, slot.rfind(':') + 1);
 }
 
-/// The Device Serial Number of PCI Express, or an empty text if the device has none. Nothing if
-/// this process may not read it. It reads no other register, because that upsets some devices.
+/// Returns the Device Serial Number of PCI Express, or an empty text if the device has none.
+/// Returns nothing if this process may not read it. It reads no other register, because that upsets
+/// some devices.
 std::optional<std::string> ReadSerial(const fs::path& folder) {
   constexpr std::uint32_t kLastPlain = 0xfc, kFirstExtended = 0x100, kSerialCapability = 3;
   constexpr int kMostCapabilities = 480;
@@ -71,8 +72,8 @@ std::optional<std::string> ReadSerial(const fs::path& folder) {
   return "";
 }
 
-/// A word for the function at `folder`. The kernel makes the folder anew if a card is exchanged
-/// while the host runs, so the next card has another word.
+/// Returns an identifier for the function at `folder`. The kernel recreates the folder if a card is
+/// exchanged while the host runs, so the next card gets another identifier.
 std::string MarkOf(const fs::path& folder) {
   struct stat facts = {};
   ::stat(folder.c_str(), &facts);
@@ -117,8 +118,9 @@ std::int64_t MemoryMbOf(const fs::path& folder) {
   return static_cast<std::int64_t>(bytes >> 20U);
 }
 
-/// Without a reset, the next guest would get a device that still works for the last one. If a
-/// function has none of its own, vfio resets its bus, provided that the guest has all of that.
+/// Without a reset, the next guest would get a device that still works for the previous one. If a
+/// function has no reset of its own, vfio resets its bus, provided that the guest has the whole
+/// bus.
 bool CanBeReset(const fs::path& folder, const std::vector<fs::path>& group,
                 const std::vector<fs::path>& all) {
   if (Exists(folder / "reset")) return true;
@@ -144,14 +146,15 @@ std::string ProblemOf(const std::vector<fs::path>& group, const std::vector<fs::
   return "";
 }
 
-/// Whether `one` is a graphics card, and `other` is its sound.
+/// Returns whether `one` is a graphics card and `other` is its sound function.
 bool IsCardWithSound(const fs::path& one, const fs::path& other) {
   return one.stem() == other.stem() && HexIn(one / "class").starts_with("03") &&
          HexIn(other / "class").starts_with("0403");
 }
 
-/// The folders of the functions of each device that has a bound one. AMD's cards have their sound
-/// in an IOMMU group of its own, but are reset only together with it, so the two groups are joined.
+/// Returns the folders of all functions of each device that has a bound function. AMD's cards have
+/// their sound in a separate IOMMU group, but are reset only together with it, so the two groups
+/// are joined.
 std::vector<std::vector<fs::path>> BoundGroups(const std::vector<fs::path>& all) {
   const auto is_bound = [](const fs::path& folder) { return TargetOf(folder / "driver") == kVfio; };
   if (std::ranges::none_of(all, is_bound)) return {};

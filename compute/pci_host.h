@@ -27,7 +27,7 @@ class PciHost {
   PciHost() : PciHost(Paths()) {}
   explicit PciHost(Paths paths) : paths_(std::move(paths)) {}
 
-  /// Returns each IOMMU group in which a function is bound, by its first slot.
+  /// Returns each IOMMU group in which a function is bound, sorted by the group's first slot.
   std::vector<PciDevice> List() const;
 
   /// Writes the serial numbers of all devices to a file. The kernel shows them only to a process
@@ -43,7 +43,7 @@ class PciHost {
 
   const Paths paths_;
   mutable std::mutex mutex_;
-  /// They are read only once, because each read wakes a card that sleeps.
+  /// Labels are read only once, because each read wakes a sleeping card.
   mutable std::map<std::string, Labels> labels_;
 };
 

@@ -17,7 +17,7 @@ std::uint64_t LittleEndian(std::string_view bytes, std::size_t offset, std::size
   return value;
 }
 
-/// A file whose errors name its format.
+/// Reads an image file, and names the image's format in errors.
 struct Reader {
   const File& file;
   std::uint64_t size;
@@ -57,7 +57,7 @@ Result<std::uint64_t> CheckGrains(const Reader& vmdk, std::string_view header) {
     const std::string table = at > 1 ? TRY(vmdk.Read(at * kSectorBytes, 4 * kPerTable)) : "";
     for (std::size_t entry = 0; entry < table.size(); entry += 4) {
       const std::uint64_t sector = LittleEndian(table, entry, 4);
-      if (sector > 1) ++grains;  // 1 stands for zeros
+      if (sector > 1) ++grains;  // Sector 1 stands for a grain of zeros.
       last = std::max(last, sector * kSectorBytes);
     }
   }
@@ -109,18 +109,19 @@ Result<void> CheckVhdx(const Reader& vhdx) {
   const auto parameters =
       LittleEndian(TRY(find(metadata, "\x37\x67\xa1\xca\x36\xfa\x43\x4d"sv)), 0, 4);
   const bool has_parent = (LittleEndian(TRY(vhdx.Read(metadata + parameters, 8)), 4, 4) & 2) != 0;
-  return has_parent ? vhdx.NotAlone("a parent") : Result<void>();  // QEMU finds missing blocks.
+  // QEMU itself detects missing blocks.
+  return has_parent ? vhdx.NotAlone("a parent") : Result<void>();
 }
 
 Result<void> CheckVdi(const Reader& vdi) {
-  constexpr std::uint64_t kFixed = 2;  // 1 is dynamic, and higher types add to a parent
+  constexpr std::uint64_t kFixed = 2;  // Type 1 is dynamic, and types above 2 have a parent.
   const std::string header = TRY(vdi.Read(0, kSectorBytes));
   if (LittleEndian(header, 76, 4) > kFixed) return vdi.NotAlone("a parent");
   const std::uint64_t data_bytes = LittleEndian(header, 376, 4) * LittleEndian(header, 388, 4);
   return vdi.Reaches(LittleEndian(header, 344, 4) + data_bytes);
 }
 
-/// Other raw disks do not say how long they are.
+/// Raw disks other than ISO images do not state their length.
 Result<void> CheckIso(const Reader& iso) {
   constexpr std::uint64_t kBlockBytes = 2048;
   const auto volume = iso.Read(16 * kBlockBytes, kBlockBytes);

@@ -10,7 +10,7 @@ namespace sf::images {
 
 /// Checks an untrusted file of a format other than qcow2 before qemu-img opens it: it must refer to
 /// no other file, and must not be cut off. qemu-img would read the missing data as zeros. Returns
-/// how much data it has if that is compressed, and otherwise 0.
+/// the uncompressed size of its data if the data is compressed, and otherwise 0.
 Result<std::uint64_t> CheckForeign(const File& file, DiskFormat format);
 
 }  // namespace sf::images

@@ -10,8 +10,8 @@
 
 namespace sf::images {
 
-/// Runs jobs for which nobody waits: one after the other, when the processors have nothing else to
-/// do. Jobs that have not begun when this object ends are dropped.
+/// Runs background jobs one after the other, when the processors are idle. Jobs that have not begun
+/// when this object is destroyed are dropped.
 ///
 /// Thread: any.
 class IdleJobs {
@@ -25,7 +25,7 @@ class IdleJobs {
   std::mutex mutex_;
   std::condition_variable_any changed_;
   std::deque<Job> jobs_;
-  std::jthread thread_;  // begins with the first job
+  std::jthread thread_;  // It starts with the first job.
 };
 
 }  // namespace sf::images

@@ -18,7 +18,7 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-// In the folder of an entry.
+// The folder of an entry contains these files.
 constexpr const char* kNameplate = "name.json";
 constexpr const char* kRecord = "lost.json";
 constexpr const char* kBases = "bases";
@@ -69,7 +69,7 @@ Result<void> LinkIfNeeded(const fs::path& from, const fs::path& to) {
   return Exists(from) && !Exists(to) ? LinkOrCopy(from, to) : Result<void>();
 }
 
-/// The cached images below the disks in `folder`, each followed by its sidecar.
+/// Returns the cached images below the disks in `folder`, each followed by its sidecar.
 std::vector<fs::path> ImageFilesBelow(const fs::path& folder) {
   std::vector<fs::path> files;
   for (const fs::path& file : ListFolder(folder)) {
@@ -82,7 +82,7 @@ std::vector<fs::path> ImageFilesBelow(const fs::path& folder) {
   return files;
 }
 
-/// The file of a disk or a blob, and then the files below it.
+/// Returns the file of a disk or a blob, and then the files below it.
 Result<std::vector<fs::path>> LayersOf(const fs::path& folder, const LostEntry& entry, int disk) {
   std::vector layers = {folder /
                         (entry.is_instance ? fmt::format("disk{}.qcow2", disk) : kBlobFile)};
@@ -206,7 +206,7 @@ Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path&
   return written;
 }
 
-// The record goes last, so that the rest of an interrupted deletion is still listed.
+// The record is deleted last, so that the remains of an interrupted deletion are still listed.
 Result<void> LostFound::Delete(const LostEntry& entry) const {
   for (const fs::path& file : ListFolder(root_ / entry.id)) {
     if (file.filename() != kRecord) TRY(RemoveAll(file));

@@ -14,24 +14,25 @@ namespace sf::images {
 
 /// A node notes this about an instance or a stored blob while a row still describes it.
 struct Nameplate {
-  std::string name;  ///< with its namespace
+  std::string name;  ///< It includes the namespace.
   std::vector<std::string> bases =
-      {};  ///< digests of the blobs below a thin snapshot, nearest first
+      {};  ///< These are the digests of the blobs below a thin snapshot, nearest first.
 };
 
-/// One folder in lost-found.
+/// Describes one folder in lost-found.
 struct LostEntry {
-  std::string id;      ///< the folder's name: `object`, and a number if that name was taken
-  std::string object;  ///< the UUID of an instance, or the digest of a blob
+  std::string id;  ///< The folder's name is `object`, followed by a number if that name was taken.
+  std::string object;  ///< This is the UUID of an instance, or the digest of a blob.
   bool is_instance = false;
   Nameplate plate;
   std::string reason;
-  std::chrono::seconds left{};  ///< running time of the daemon until it is deleted
-  std::uint64_t bytes = 0;      ///< without its bases
+  std::chrono::seconds left{};  ///< The entry is deleted after the daemon has run for this long.
+  std::uint64_t bytes = 0;      ///< The bases do not count.
 };
 
-/// STORAGE_PATH/lost-found: disks and stored blobs that were set aside. An entry has hard links to
-/// its bases, so it needs no other file. It appears and leaves by one rename.
+/// Manages STORAGE_PATH/lost-found, which holds disks and stored blobs that were set aside. An
+/// entry has hard links to its bases, so it needs no other file. One rename adds an entry or takes
+/// it out.
 ///
 /// Thread: any (blocks), one at a time for each object.
 class LostFound {
@@ -41,7 +42,7 @@ class LostFound {
   explicit LostFound(const std::filesystem::path& storage)
       : storage_(storage), root_(storage / "lost-found") {}
 
-  /// For an object that is in its usual place.
+  /// Reads the nameplate of an object that is in its usual place.
   std::optional<Nameplate> FindNameplate(const std::string& object) const;
   Result<void> PutNameplate(const std::string& object, const Nameplate& plate) const;
   /// Removes the nameplates of blobs that are not here any more.
@@ -52,7 +53,7 @@ class LostFound {
   /// Links the file of a stored blob here. The caller removes its usual name.
   Result<LostEntry> AddBlob(const std::string& sha256, const std::string& reason) const;
 
-  /// By object; the entries of one object from old to new.
+  /// Returns the entries sorted by object, and those of one object from old to new.
   std::vector<LostEntry> List() const;
   /// Returns the files to their usual places, with the bases of disks.
   Result<void> PutBack(const LostEntry& entry) const;

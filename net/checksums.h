@@ -12,9 +12,9 @@ namespace sf::net {
 /// which costs five times the processor time.
 Result<void> FinishChecksums(const char* link);
 
-/// Makes it complete those of the UDP packets that enter the chain "fill" of the table "ip
-/// mangle", by the target CHECKSUM of iptables. Setting them to zero would not do: a NIC that
-/// completes such a checksum later makes a wrong one.
+/// Makes the kernel complete the checksums of UDP packets that enter the chain "fill" of the table
+/// "ip mangle", with the iptables target CHECKSUM. Setting them to zero would not work: a NIC that
+/// completes such a checksum later computes a wrong one.
 Result<void> AddChecksumRule();
 
 }  // namespace sf::net

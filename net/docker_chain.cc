@@ -9,7 +9,7 @@
 namespace sf::net {
 namespace {
 
-/// The handles of the rules with this comment, in nft's listing of a chain.
+/// Returns the handles of the rules with this comment, in nft's listing of a chain.
 std::vector<std::string> HandlesOf(const std::string& chain, const std::string& comment) {
   constexpr std::string_view kHandle = "# handle ";
   std::vector<std::string> handles;
@@ -23,8 +23,7 @@ std::vector<std::string> HandlesOf(const std::string& chain, const std::string& 
   return handles;
 }
 
-/// Whether all that is left of Docker is its policy to drop. firewalld flushes the rest at its
-/// start.
+/// Returns whether only Docker's drop policy is left. firewalld flushes the rest when it starts.
 bool HasOnlyPolicy(const std::string& listing) {
   std::istringstream lines(listing);
   for (std::string line; std::getline(lines, line);) {
@@ -34,7 +33,7 @@ bool HasOnlyPolicy(const std::string& listing) {
   return listing.find("policy drop") != std::string::npos;
 }
 
-/// The commands that give `chain` the two rules, or remove them.
+/// Returns the commands that give `chain` the two rules, or remove them.
 std::string ChangesOf(std::string_view chain, const std::string& listing, const std::string& links,
                       const std::string& comment, bool wanted) {
   const auto ours = HandlesOf(listing, comment);
@@ -44,7 +43,7 @@ std::string ChangesOf(std::string_view chain, const std::string& listing, const 
     commands += fmt::format("delete rule {} handle {}\n", chain, handle);
   for (const char* direction : {"iifname", "oifname"}) {
     if (!wanted) break;
-    // The rules use only what iptables knows as well, because the chain is its own.
+    // The rules use only features that iptables knows as well, because iptables owns the chain.
     commands += fmt::format("insert rule {} {} \"{}\" counter accept comment \"{}\"\n", chain,
                             direction, links, comment);
   }

@@ -8,13 +8,13 @@
 
 namespace sf::net {
 
-/// The chain that Docker reserves for rules of others. Docker drops forwarded packets by policy,
-/// which an accept rule in another chain cannot override.
+/// Docker reserves this chain for rules of others. Docker drops forwarded packets by policy, which
+/// an accept rule in another chain cannot override.
 inline constexpr std::string_view kDockerChain = "ip filter DOCKER-USER";
 
-/// Adds two rules to that chain which accept what comes or goes by `links`, or removes them. The
-/// `comment` tells them from other rules. If a firewall has flushed Docker's chains and left its
-/// policy, the rules go into the chain FORWARD. Does nothing without Docker.
+/// Adds two rules to that chain which accept the packets from and to `links`, or removes them. The
+/// `comment` distinguishes them from other rules. If a firewall has flushed Docker's chains and
+/// left its policy, the rules go into the chain FORWARD. Does nothing without Docker.
 ///
 /// Thread: worker (blocks).
 Result<void> KeepDockerRules(const std::string& links, const std::string& comment, bool wanted);

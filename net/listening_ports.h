@@ -6,8 +6,8 @@
 
 namespace sf::net {
 
-/// The TCP and UDP ports at which programs of this host wait for other hosts. Those that listen
-/// only on the loopback address are not among them.
+/// Returns the TCP and UDP ports on which programs of this host listen, except those that are bound
+/// only to the loopback address.
 ///
 /// Thread: worker (blocks).
 std::set<std::uint16_t> ListeningPorts();

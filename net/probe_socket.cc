@@ -15,7 +15,7 @@
 namespace sf::net {
 namespace {
 
-/// This is the second type that IEEE 802 reserves for local use. Notices of the term have the
+/// This is the second EtherType that IEEE 802 reserves for local use. Notices of the term use the
 /// first.
 constexpr std::uint16_t kProbeType = 0x88b6;
 /// The first byte of a frame is one of these, and the others are zero.

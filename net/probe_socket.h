@@ -20,7 +20,7 @@ class ProbeSocket {
   /// `link` is the index of the node link, which need not exist yet.
   static Result<ProbeSocket> Open(int link);
 
-  /// The size of a probe that every line carries.
+  /// Every network path carries a probe of this size.
   static constexpr int kSmall = 64;
 
   struct Heard {

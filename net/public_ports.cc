@@ -29,7 +29,7 @@ std::string MacText(IpAddress node) {
   return fmt::format("{:02x}", fmt::join(MacOfNode(node), ":"));
 }
 
-/// The values of public.nft that follow from the cluster alone.
+/// Returns the values of public.nft that follow from the cluster alone.
 json ClusterValues(const MeshSettings& settings, const WantedPublicPorts& wanted) {
   constexpr std::uint32_t kZones = 0xffff;
   json ports = json::array();
@@ -54,7 +54,8 @@ json ClusterValues(const MeshSettings& settings, const WantedPublicPorts& wanted
           {"holder_mac", MacText(wanted.holder.value_or(settings.local))}};
 }
 
-/// Lets packets of clients come by the link, and leads marked ones into it.
+/// Returns the changes that accept clients' packets from the link, and route marked packets into
+/// it.
 std::vector<Change> RoutesOf(const NodeLink& link) {
   return {
       SetInet{link.index, IPV4_DEVCONF_RP_FILTER, 2},
@@ -114,7 +115,7 @@ Result<void> PublicPorts::ForgetOutdated(const std::map<std::uint16_t, IpAddress
   return {};
 }
 
-// Others may have flushed the rules, and a chain of a link ends with the link.
+// Other programs may have flushed the rules, and the kernel deletes a link's chain with the link.
 Result<void> PublicPorts::Load(const std::string& rules) {
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = PublicTable(settings_.cluster_id);

@@ -15,10 +15,12 @@ namespace sf::net {
 
 /// This node answers public ports by these values: see templates/public.nft.
 struct WantedPublicPorts {
-  std::map<std::uint16_t, IpAddress> gateways = {};  ///< by port; the floating gateway behind it
-  std::set<IpAddress> addresses = {};                ///< the public ones of all nodes
-  std::set<IpAddress> peers = {};                    ///< the other nodes, as the mesh knows them
-  std::optional<IpAddress> holder = {};              ///< the peer that serves the networks, if any
+  /// Maps each port to the floating gateway behind it.
+  std::map<std::uint16_t, IpAddress> gateways = {};
+  std::set<IpAddress> addresses = {};  ///< These are the public addresses of all nodes.
+  std::set<IpAddress> peers = {};  ///< These are the other nodes, by their addresses in the mesh.
+  /// This peer serves the networks. It is unset if no peer does.
+  std::optional<IpAddress> holder = {};
 };
 
 /// Keeps the rules and routes by which this host answers public ports. They stay when the daemon
@@ -27,30 +29,31 @@ struct WantedPublicPorts {
 /// Thread: worker (blocks); one at a time.
 class PublicPorts {
  public:
-  /// Clients come by the link `nic`.
+  /// Packets of clients arrive on the link `nic`.
   PublicPorts(MeshSettings settings, std::string nic, const Templates& templates)
       : settings_(std::move(settings)), nic_(std::move(nic)), templates_(templates) {}
 
-  /// Returns the wanted ports that programs of this host listen on. These keep their ports.
-  /// Without wanted ports, no rule is left.
+  /// Returns the wanted ports that programs of this host listen on. Those programs keep their
+  /// ports. If no port is wanted, all rules are removed.
   Result<std::set<std::uint16_t>> Keep(const WantedPublicPorts& wanted);
 
  private:
   Result<void> Clear();
-  /// Makes the kernel translate flows again that began while other ports were answered.
+  /// Makes the kernel forget the flows of ports whose gateway has changed, so that it translates
+  /// them again.
   Result<void> ForgetOutdated(const std::map<std::uint16_t, IpAddress>& answered);
   Result<void> Load(const std::string& rules);
 
   const MeshSettings settings_;
   const std::string nic_;
   const Templates& templates_;
-  std::map<std::uint16_t, IpAddress> answered_;  ///< the gateways, as of the last call
-  std::optional<std::string> loaded_;  ///< It is unset until the first call has ended well.
-  std::string listed_;                 ///< the same rules, as the kernel listed them
+  std::map<std::uint16_t, IpAddress> answered_;  ///< These were the gateways at the last call.
+  std::optional<std::string> loaded_;  ///< It is unset until the first call has succeeded.
+  std::string listed_;                 ///< This is the kernel's listing of the loaded rules.
 };
 
-/// The address at which others reach this host by `nic`: `preferred` if the link has it, and else
-/// its first one.
+/// Returns the address at which others reach this host on `nic`: `preferred` if the link has it,
+/// and otherwise the link's first address.
 std::optional<IpAddress> AddressOnNic(const std::string& nic, IpAddress preferred);
 
 }  // namespace sf::net

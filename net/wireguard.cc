@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kStage = "# stage ";
 /// Earlier releases gave the link this address, at which some providers have the host's disk.
-constexpr IpAddress kFormerAddress{0xa9fe0002};  // 169.254.0.2
+constexpr IpAddress kFormerAddress{0xa9fe0002};  // This is 169.254.0.2.
 /// Peers shake hands every two minutes, at one of the keepalives.
 constexpr std::time_t kHandshakeAge = 200;
 constexpr std::size_t kKeyBytes = 32;
