@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf apply: makes a namespace as a file says.
+// sf apply makes a namespace match a file.
 #include <unistd.h>
 
 #include <algorithm>
@@ -70,7 +70,7 @@ Result<Prepared> Prepare(ApiClient& client, const Document& file, const LabWish&
   return PrepareFor(client, file, wish, TRY(ReadNamespace(client)));
 }
 
-/// A long wait for an image gives another run its turn. Then the plan is made again.
+/// During a long wait for an image, another run may take the lock. Then the plan is made again.
 Result<Prepared> PrepareInTurn(ApiClient& client, const Document& file, const LabWish& wish,
                                LabLock& lock) {
   constexpr int kAttempts = 3;
@@ -130,8 +130,8 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
   PrintPlan(prepared, style);
   if (prepared.plan.loses_disks && !Has(given, "yes")) {
     if (::isatty(STDIN_FILENO) != 1) return Fail(Code::kConflict, "this deletes disks; add --yes");
-    // The answer may take hours, or never come. So others get their turn, and the plan is made
-    // again.
+    // The answer may take hours, or never come. So the run releases the lock, and plans again
+    // afterwards.
     lock.Release();
     TRY(Confirm(DescribeLoss(prepared.entries, prepared.present)));
     const auto confirmed = std::move(prepared.entries);

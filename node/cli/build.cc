@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf build: runs a command on a fresh machine, and keeps its disk as an image.
+// sf build runs a command on a fresh machine, and keeps its disk as an image.
 #include <unistd.h>
 
 #include <chrono>
@@ -22,7 +22,7 @@ namespace {
 
 using nlohmann::json;
 
-/// The key in a blob's metadata for the digest of the build that has made it.
+/// This key of a blob's metadata holds the digest of the build that made the blob.
 constexpr const char* kRecipeKey = "build";
 constexpr std::chrono::minutes kShutdownPatience{5};
 
@@ -56,7 +56,8 @@ fi
 sync
 fstrim -a 2>/dev/null || true)sh";
 
-/// Removes all that would let the builder in, or make the instances of the image the same machine.
+/// Removes everything that would let the builder log in, or give all instances of the image the
+/// same identity.
 Result<void> CleanGuest(FreshMachine& machine) {
   std::string keys;
   std::istringstream words(machine.keys() + "\n" + TextAt(machine.guest().instance, "ssh_key"));
@@ -122,7 +123,7 @@ Result<void> SnapshotAndName(ApiClient& client, const LeasedMachine& lease, cons
   return named;
 }
 
-/// The image `name` of this namespace, if the same recipe has made it.
+/// Returns the image `name` of this namespace, if the same recipe has made it.
 Result<std::optional<json>> FindRepeat(ApiClient& client, const std::string& name,
                                        const BuildRecipe& recipe) {
   const auto image = AskImage(client, name);

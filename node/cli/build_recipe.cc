@@ -19,12 +19,12 @@ namespace {
 
 using nlohmann::json;
 
-/// Each text ends with a zero, which none contains.
+/// A zero byte ends each text, because no text contains one.
 void AddText(ContentDigest& digest, const std::string& text) {
   digest.Add({text.c_str(), text.size() + 1});
 }
 
-/// Of a mode, only the right to execute counts, because the rest follows the umask of a checkout.
+/// Only the execute bit of a mode counts, because the other bits follow the umask of a checkout.
 Result<std::string> DigestOfFolder(const std::string& folder) {
   FileTree tree;
   TRY(ReadFileTree(folder, ".", tree));
@@ -55,7 +55,7 @@ Result<std::string> KeyedDigestOf(const Variables& variables, const Settings& se
   return ToHex(digest);
 }
 
-/// The blob that a new disk with this base would get. Empty if that is not known.
+/// Returns the blob that a new disk with this base would get, or an empty text if that is unknown.
 Result<std::string> PresentBlobOf(ApiClient& client, const std::string& base) {
   constexpr std::string_view kBlobPrefix = "sf://blob/";
   if (base.empty() || Lowered(base) == "none") return "";
@@ -88,7 +88,7 @@ Result<BuildRecipe> BuildRecipe::Read(ApiClient& client, const Job& job) {
     recipe.bases_.push_back(TRY(PresentBlobOf(client, TextAt(disk, "base"))));
     disk.erase("base");
   }
-  // These leave no trace in the image.
+  // These fields leave no trace in the image.
   for (const char* const field : {"ssh_key", "delete_after", "namespace", "placed_on"})
     request.erase(field);
   recipe.parts_["machine"] = std::move(request);

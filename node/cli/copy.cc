@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf cp: files and folders to and from an instance.
+// sf cp copies files and folders to and from an instance.
 #include <algorithm>
 #include <filesystem>
 #include <optional>
@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A word of the command line: PATH, or [USER@]INSTANCE:PATH.
+/// A location on the command line is PATH or [USER@]INSTANCE:PATH.
 struct Location {
   std::optional<std::string> guest;
   std::string path;
@@ -32,13 +32,13 @@ Location ToLocation(const std::string& word) {
   return {word.substr(0, colon), path.empty() ? "." : path};
 }
 
-/// The name that `path` gets in a folder; "." if only its content is meant.
+/// Returns the name that `path` gets in a folder, or "." if only its content is meant.
 fs::path NameOf(fs::path path) {
   if (!path.has_filename()) path = path.parent_path();
   return path.filename().empty() || path.filename() == ".." ? "." : path.filename();
 }
 
-/// As a word for the guest's shell, which no program takes for an option.
+/// Quotes `path` for the guest's shell, so that no program takes it for an option.
 std::string Quoted(const fs::path& path) {
   return ShellQuoted((path.is_absolute() ? path : "." / path).string());
 }
@@ -64,7 +64,7 @@ if test -e "$to"; then cat >"$to"; exit; fi
   return Fail(Code::kConflict, "{} could not write it to {}", ssh.user(), destination.string());
 }
 
-// The path that the user has named is followed on both sides, and no link below it.
+// A link in the path that the user has named is followed on both sides. Links below it are not.
 Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& destination) {
   const fs::path name = NameOf(source);
   std::error_code error;
@@ -94,7 +94,7 @@ tar -chf - {2})sh",
   return done;
 }
 
-/// The instance that the words name. It is on one side only.
+/// Returns the instance that the locations name. It must be on one side only.
 Result<std::string> GuestOf(const std::vector<Location>& sources, const Location& destination) {
   const std::optional<std::string>& from = sources.front().guest;
   const auto is_there = [&from](const Location& one) { return one.guest == from; };

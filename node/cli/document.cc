@@ -9,7 +9,7 @@ namespace {
 
 using nlohmann::json;
 
-/// The place of `at`, or else of the nearest value around it.
+/// Returns the place of `at`, or else that of the nearest enclosing value.
 template <class AnyPlace>
 AnyPlace& NearestPlace(AnyPlace& root, Document::Pointer at) {
   std::vector<std::string> keys;
@@ -178,7 +178,7 @@ Result<void> DocumentBuilder::AddToMapping(Open& mapping, Node node) {
   return {};
 }
 
-// Of a list, the first mapping wins. Of several merge keys, the last one does.
+// In a list, the first mapping wins. Among several merge keys, the last one wins.
 Result<void> DocumentBuilder::AddMerged(Open& mapping, Node node, Position position) {
   json& value = node.content.value;
   if (value.is_object()) {

@@ -16,28 +16,30 @@ namespace sf::cli {
 
 inline constexpr std::size_t kLargestDocument = std::size_t{8} << 20;
 inline constexpr std::size_t kDeepestDocument = 32;
-/// The limit for all values of a document, with the copies that its anchors and aliases make.
+/// This limits all values of a document together, including the copies that anchors and aliases
+/// make.
 inline constexpr std::size_t kLargestExpansion = std::size_t{16} << 20;
-/// Each value counts so much besides its text.
+/// Each value counts this many bytes in addition to its text.
 inline constexpr std::size_t kBytesOfValue = 32;
 
-/// Both count from 1.
+/// Lines and columns count from 1.
 struct Position {
   std::size_t line = 1;
   std::size_t column = 1;
 };
 
-/// The position after `text`, which is UTF-8 and begins at `position`.
+/// Returns the position after `text`, which is UTF-8 and begins at `position`.
 Position Advance(Position position, std::string_view text);
 
-/// Where a value and its parts stand in a file. The place of a field is that of its key.
+/// Records where a value and its parts stand in a file. The place of a field is that of its key.
 struct Place {
   Position position = {};
-  std::string key = {};  ///< in the value around it; in a list, its index
+  std::string key = {};  ///< This is its key in the enclosing mapping, or its index in a list.
   std::vector<Place> parts = {};
 };
 
-/// A YAML or JSON file. A word without quotes is a number or a boolean only if JSON writes it so.
+/// Holds a parsed YAML or JSON file. A word without quotes is a number or a boolean only if JSON
+/// writes it so.
 struct Document {
   using Pointer = nlohmann::json::json_pointer;
 
@@ -45,27 +47,27 @@ struct Document {
   nlohmann::json root = nlohmann::json::object();
   Place places = {};
 
-  /// An error with the place of `at`, or else of the nearest value around it.
+  /// Returns an error with the place of `at`, or else with that of the nearest enclosing value.
   tl::unexpected<Error> Mistake(const Pointer& at, const std::string& what,
                                 Code code = Code::kInvalid) const;
-  /// Gives the field `from` of the mapping at `at` the key `to`. It keeps its place.
+  /// Renames the field `from` of the mapping at `at` to `to`. The field keeps its place.
   void RenameField(const Pointer& at, const std::string& from, const std::string& to);
 };
 
-/// kInvalid, as "PATH:LINE:COLUMN: what".
+/// Returns kInvalid with the message "PATH:LINE:COLUMN: what".
 tl::unexpected<Error> MistakeAt(const std::string& path, Position position,
                                 const std::string& what);
 
-/// The value of a word without quotes: null, a boolean, a number or a text.
+/// Returns the value of a word without quotes: null, a boolean, a number or a text.
 nlohmann::json ValueOfWord(const std::string& word);
 
-/// Makes a Document of the events of a parser. It enforces the limits above, refuses a key that
-/// stands twice, and resolves aliases and merge keys.
+/// Builds a Document from the events of a parser. It enforces the limits above, refuses duplicate
+/// keys, and resolves aliases and merge keys.
 class DocumentBuilder {
  public:
   explicit DocumentBuilder(std::string path) : path_(std::move(path)) {}
 
-  /// `text` is the scalar as it counts as a key. `merges`: it is the key "<<", without quotes.
+  /// `text` is used if the scalar is a key. `merges` is true for the key "<<" without quotes.
   struct Scalar {
     nlohmann::json value;
     std::string text = {};
@@ -91,8 +93,8 @@ class DocumentBuilder {
   struct Open {
     Node node;
     std::string anchor;
-    std::optional<Node> key = {};   ///< that waits for its value
-    std::vector<Node> merged = {};  ///< by rising precedence
+    std::optional<Node> key = {};   ///< This key waits for its value.
+    std::vector<Node> merged = {};  ///< They are sorted by rising precedence.
   };
 
   Result<void> Count(Position position, std::size_t bytes);

@@ -8,14 +8,15 @@
 
 namespace sf::cli {
 
-/// Variables for a command in a guest, by name. Their values are secrets, so no message has them.
+/// Maps the names of variables for a guest's command to their values. The values are secrets, so no
+/// message contains them.
 using Variables = std::map<std::string, std::string>;
 
-/// The variables of --env-file and then those of --env, in the forms of `docker run`. A name
-/// without a value has that of sf's own environment. kInvalid names the file and the line.
+/// Reads the variables of --env-file and then those of --env, in the forms of `docker run`. A name
+/// without a value takes it from sf's own environment. kInvalid names the file and the line.
 Result<Variables> ReadVariables(const Arguments& given);
 
-/// A script that exports them.
+/// Returns a script that exports the variables.
 std::string ExportScript(const Variables& variables);
 
 }  // namespace sf::cli

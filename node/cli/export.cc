@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf export: prints a namespace as a file.
+// sf export prints a namespace as a file.
 #include <algorithm>
 
 #include "node/cli/api_client.h"

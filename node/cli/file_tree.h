@@ -14,7 +14,7 @@ struct crypto_generichash_blake2b_state;
 
 namespace sf::cli {
 
-/// A BLAKE2b digest of bytes that come in pieces.
+/// Computes a BLAKE2b digest of bytes that come in pieces.
 class ContentDigest {
  public:
   ContentDigest();
@@ -23,7 +23,7 @@ class ContentDigest {
   ContentDigest& operator=(const ContentDigest&) = delete;
 
   void Add(std::string_view bytes);
-  /// In hexadecimal. Call it once.
+  /// Returns the digest in hexadecimal. Call it only once.
   std::string Finish();
 
  private:
@@ -32,17 +32,17 @@ class ContentDigest {
 
 Result<std::string> DigestOfFile(const std::filesystem::path& file);
 
-/// All that counts of a file, a folder or a link. Owners and times do not.
+/// Holds the facts by which files, folders and links are compared. Owners and times do not count.
 struct FileFacts {
   std::filesystem::file_type type = std::filesystem::file_type::none;
-  unsigned mode = 0;  ///< 0 for a link.
+  unsigned mode = 0;  ///< It is 0 for a link.
   std::uintmax_t size = 0;
-  std::string content = {};  ///< The digest of a file, or the target of a link.
+  std::string content = {};  ///< This is the digest of a file, or the target of a link.
 
   bool operator==(const FileFacts&) const = default;
 };
 
-/// By normal, relative paths. The folder itself is ".".
+/// The keys are normalized, relative paths. The folder itself is ".".
 using FileTree = std::map<std::filesystem::path, FileFacts>;
 
 /// Adds `path` of `folder` and all below it to `tree`, if it exists. Follows no link.

@@ -22,7 +22,7 @@ using nlohmann::json;
 using namespace std::chrono_literals;
 
 void TellRefusedNames(ApiClient& client, const std::string& network) {
-  std::this_thread::sleep_for(1s);  // The node records the last ones within this time.
+  std::this_thread::sleep_for(1s);  // The node records the last refusals within this time.
   for (const json& event :
        client.Ask("GET", "/networks/" + network + "/events").value_or(json::array())) {
     if (TextAt(event, "message").starts_with("names refused"))
@@ -30,7 +30,7 @@ void TellRefusedNames(ApiClient& client, const std::string& network) {
   }
 }
 
-/// Creates the instance. If its device is busy, waits for that without a limit.
+/// Creates the instance. If its device is busy, it waits for the device without a time limit.
 Result<json> CreateWhenFree(ApiClient& client, const json& request) {
   constexpr int kPausesBetweenAttempts = 4;
   const Backoff waiting;
@@ -120,7 +120,7 @@ Result<json> FreshMachine::Create() {
   auto made = network.contains("reach")
                   ? CreateWhenFree(client_, body)
                   : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
-  // The network then ends with the machine.
+  // The cluster deletes the network once the machine is gone.
   if (const auto deleted = client_.Call("DELETE", "/networks/" + network_); !deleted)
     Warn(deleted.error().message);
   return made;
@@ -145,7 +145,7 @@ Result<void> FreshMachine::Connect(const std::optional<SshKey>& own_key) {
                                .patience = job_.silence,
                                .check = [this] { return lease_->Check(); }}));
   if (!own_key || own_key->IsUnprotected()) return {};
-  // The user's key opens the door once, so ssh asks for its passphrase only once.
+  // The user's key is used for only one login, so ssh asks for its passphrase only once.
   const std::string add =
       fmt::format("printf '\\n%s\\n' {} >>.ssh/authorized_keys", ShellQuoted(keys_));
   if (TRY(ssh_->Run(add, {.input = NoInput(), .output = STDERR_FILENO})) == 0)
@@ -154,7 +154,7 @@ Result<void> FreshMachine::Connect(const std::optional<SshKey>& own_key) {
 }
 
 // cloud-init gives the keys of the config drive only to the image's default user. User data may
-// have made another one instead.
+// have made another user instead.
 Result<void> FreshMachine::AddKeysByAgent() {
   const std::string command =
       fmt::format("SF_LOGIN_USER={}; grep -q \"^$SF_LOGIN_USER:\" /etc/passwd || exit\n{}",

@@ -13,11 +13,12 @@
 
 namespace sf::cli {
 
-/// The body of POST /instances for a job that names an image, without a name and the job's keys.
+/// Returns the body of POST /instances for a job that names an image, without a name and the job's
+/// keys.
 Result<nlohmann::json> MachineRequest(const Job& job);
 
-/// A machine that was made or taken for one job, with a session to it. The job logs in with a key
-/// that exists only in the memory of this object.
+/// Represents a machine that was made or taken for one job, with a session to it. The job logs in
+/// with a key that exists only in the memory of this object.
 class FreshMachine {
  public:
   /// Returns when the boot of the machine is complete.
@@ -29,7 +30,7 @@ class FreshMachine {
   SshSession& ssh() { return *ssh_; }
   const Guest& guest() const { return guest_; }
   const LeasedMachine& lease() const { return *lease_; }
-  /// The public keys that the machine has got for the job, one a line.
+  /// Returns the public keys that the machine got for the job, one per line.
   const std::string& keys() const { return keys_; }
 
  private:
@@ -45,7 +46,7 @@ class FreshMachine {
   const Job job_;
   const MemoryFile identity_;
   std::string keys_;
-  std::string network_;  ///< Its own, for --reach.
+  std::string network_;  ///< This is the machine's own network, which --reach needs.
   Guest guest_;
   std::optional<LeasedMachine> lease_;
   std::unique_ptr<SshSession> ssh_;

@@ -40,7 +40,7 @@ class ServerWatch {
       guest.server = {};
     if (boot == BootState::kConfiguring || boot == BootState::kStopping) return false;
     if (!guest.server.stream && !TRY(Greet(client, guest))) return false;
-    // cirros starts its server before it prints the first sign.
+    // cirros starts its SSH server before its console shows the first sign of a boot.
     return !was_missing_ || guest.login.user || boot != BootState::kUnknown || Age() > kSignDelay;
   }
 

@@ -13,17 +13,17 @@
 
 namespace sf::cli {
 
-/// The login of `instance`, which is an answer of the API.
+/// Returns the login of `instance`, which is an answer of the API.
 LoginView LoginOf(ApiClient& client, const nlohmann::json& instance);
 
-/// The lines of a file known_hosts.
+/// Returns the lines for a known_hosts file.
 std::string KnownHosts(const std::string& alias, const LoginView& login);
 
-/// An instance on the way to a login.
+/// Holds the state of an instance while sf waits to log in.
 struct Guest {
-  nlohmann::json instance;  ///< As the API has last shown it.
+  nlohmann::json instance;  ///< This is the last answer of the API.
   LoginView login = {};
-  GreetedStream server = {};  ///< An unused connection to its SSH server, if one was made.
+  GreetedStream server = {};  ///< This is an unused connection to its SSH server, if one was made.
 };
 
 enum class Awaited : std::uint8_t {
@@ -31,29 +31,30 @@ enum class Awaited : std::uint8_t {
   kSshServer,  ///< The guest is not known to be booting, and its SSH server answers.
 };
 
-/// Waits for `guest`, and updates it. kNotReady: its console has been silent for `silence`.
-/// kConflict: it is off or has failed.
+/// Waits for `guest`, and updates it. Returns kNotReady if its console has been silent for
+/// `silence`, and kConflict if it is off or has failed.
 Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
                         std::chrono::seconds silence);
 
-/// The last `bytes` that `guest` has written to its console.
+/// Returns the last `bytes` that `guest` has written to its console.
 std::string ConsoleEnd(ApiClient& client, const Guest& guest, int bytes);
 
-/// "user@name" as its two parts. The user is empty if there is none.
+/// Holds the two parts of "user@name". The user is empty if there is none.
 struct UserAt {
   std::string user;
   std::string instance;
 };
 UserAt SplitUser(const std::string& text);
 
-/// `instance`, an answer of the API, after the wait for its SSH server. A guest that is silent
-/// for too long is returned all the same, because a login may work.
+/// Waits for the SSH server of `instance`, which is an answer of the API. A guest that is silent
+/// for too long is still returned, because a login may work.
 Result<Guest> ReachGuest(ApiClient& client, const nlohmann::json& instance);
 
-/// The files of the user's keys that a login to `guest` offers.
+/// Returns the files of the user's keys that a login to `guest` offers.
 std::vector<std::string> IdentitiesFor(const Guest& guest);
 
-/// Why `guest` may have refused these; empty if it should have one of them.
+/// Explains why `guest` may have refused the user's keys. The text is empty if the guest should
+/// have one of them.
 std::string WhyNoKeyFits(const Guest& guest);
 
 }  // namespace sf::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf image: what disks are made from, by name. Each name of one's own is a label.
+// sf image manages by name what disks are made from. Each name that a user gives is a label.
 #include <fmt/ranges.h>
 #include <unistd.h>
 
@@ -42,7 +42,7 @@ Result<ImageView> FindNamedImage(ApiClient& client, const std::string& name) {
   return ReadAnswer<ImageView>(TRY(AskImage(client, name)));
 }
 
-/// "group ci, 3 instances"
+/// Returns a text such as "group ci, 3 instances".
 std::string UsersInWords(const ImageView& image) {
   constexpr std::size_t kMostNamed = 2;
   std::vector<std::string> users;
@@ -108,7 +108,7 @@ Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::
       TRY(UploadFile(client, file, fmt::format("{}-new-{}", name, RandomHex(4)), json::object())),
       nullptr, /*allow_exceptions=*/false);
   const HeldInterruption held("deleting what was uploaded");
-  // The content of a packed file is judged when a disk is made from it.
+  // The content of a packed file is checked when a disk is made from it.
   auto named = IsPacked(file) ? Result<void>() : CheckIsDisk(artifact, file);
   const std::string origin = "file " + std::filesystem::path(file).filename().string();
   if (named) named = NameBlob(client, name, TextAt(artifact, "blob_uuid"), {{kOriginKey, origin}});
@@ -142,7 +142,7 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
   return ShowNamed(client, name, style);
 }
 
-/// The path of the artifact of `image`, if the namespace may change it.
+/// Returns the path of the artifact of `image`, if the namespace may change it.
 Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& image) {
   if (!image.artifact_uuid)
     return Fail(Code::kConflict, "{} is a short name of the cluster, and no file of it is stored",

@@ -10,8 +10,8 @@ namespace {
 
 using nlohmann::json;
 
-/// The library tells no positions. But it reads from a stream, so a token begins at the first
-/// letter after what it had read for the one before.
+/// The library reports no positions. But it reads from a stream, so a token begins at the first
+/// significant character after the previous token.
 class JsonEvents final : public json::json_sax_t {
  public:
   JsonEvents(const std::string& path, const std::string& text)
@@ -56,7 +56,7 @@ class JsonEvents final : public json::json_sax_t {
     return outcome_.has_value();
   }
 
-  /// The position of the token that has just been read.
+  /// Returns the position of the token that has just been read.
   Position Next() {
     const std::size_t begin = std::min(text_.find_first_not_of(" \t\n,:]}", read_), text_.size());
     position_ = Advance(position_, text_.substr(offset_, begin - offset_));
@@ -70,7 +70,7 @@ class JsonEvents final : public json::json_sax_t {
   DocumentBuilder builder_;
   Result<void> outcome_;
   std::size_t read_ = 0;
-  std::size_t offset_ = 0;  ///< of position_
+  std::size_t offset_ = 0;  ///< This is the byte offset of position_.
   Position position_;
 };
 

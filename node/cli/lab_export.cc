@@ -140,7 +140,7 @@ void ShortenDisks(json& machine) {
   }
 }
 
-/// The field `image` brings defaults, so some fields can go, and others must be named.
+/// The field `image` implies defaults, so some fields can be left out, and others must be named.
 void UseImageField(json& machine) {
   json& disks = machine["disk"];
   if (disks.empty() || disks[0].size() != 1 || !disks[0].contains("base")) return;
@@ -183,7 +183,7 @@ ExportedLab ToLab(const LabObjects& present,
     if (entry.owner.is_string()) files.insert(entry.owner);
   }
   const json file = files.size() == 1 ? *files.begin() : json(name);
-  // Of objects with one name, sf apply takes the first that the file owns.
+  // If several objects have one name, sf apply takes the first that the file owns.
   std::stable_partition(entries.begin(), entries.end(),
                         [&file](const Entry& one) { return one.owner == file; });
 

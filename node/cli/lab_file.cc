@@ -27,7 +27,7 @@ using Pointer = Document::Pointer;
 
 json ListOf(json schema) { return {{"type", "array"}, {"items", std::move(schema)}}; }
 
-/// A file has the requests that create objects.
+/// A file consists of the requests that create objects.
 json LabSchema(const json& api) {
   const json& schemas = api.at("components").at("schemas");
   const auto list = [&](std::string_view name) {
@@ -52,7 +52,7 @@ Result<std::int64_t> ToInteger(const std::string& field, const std::string& text
   return WholeNumber(field, text);
 }
 
-/// "disk[0]" for the first entry of the list `disk`.
+/// Returns "disk[0]" for the first entry of the list `disk`.
 std::string NameOf(const Pointer& at) {
   if (at.empty()) return "the file";
   if (!ToNumber<std::size_t>(at.back())) return at.back();
@@ -88,7 +88,7 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
 struct ShortForms {
   Document& file;
 
-  /// The places of the entries of the list at `at`. A single word stands for a list of it.
+  /// Returns the places of the entries of the list at `at`. A single word stands for a list of it.
   std::vector<Pointer> EntriesOf(const Pointer& at) const {
     std::vector<Pointer> entries;
     if (!file.root.contains(at)) return entries;
@@ -203,7 +203,8 @@ struct Checker {
   }
 };
 
-/// Finds what a node would not refuse: twins, and the addresses of a group, which it checks later.
+/// Finds mistakes that a node would not refuse: duplicates, and wrong addresses of a group, which a
+/// node checks only later.
 struct References {
   Document& file;
   std::map<std::string, Netblock> netblocks = {};

@@ -41,7 +41,7 @@ Result<void> LabLock::Keep() {
 }
 
 void LabLock::Release() {
-  // If this fails, the lock ends by itself.
+  // If this fails, the lock expires by itself.
   if (std::exchange(is_held_, false)) (void)Ask("DELETE");
 }
 

@@ -11,8 +11,9 @@
 
 namespace sf::cli {
 
-/// The right of one run of `sf apply` to change the namespace. It ends with this object. If the
-/// process is killed, it ends after kApplyLockTime, so that its last call can finish first.
+/// Gives one run of `sf apply` the right to change the namespace, until this object is destroyed.
+/// If the process is killed, the lock expires after kApplyLockTime, so that its last call can
+/// finish first.
 class LabLock {
  public:
   explicit LabLock(ApiClient& client) : client_(client) {}
@@ -20,10 +21,10 @@ class LabLock {
   LabLock(const LabLock&) = delete;
   LabLock& operator=(const LabLock&) = delete;
 
-  /// Waits while another run has it.
+  /// Waits while another run holds the lock.
   Result<void> Take();
-  /// Call it before each change. Reason::kLocked if another run has had the lock since Take(),
-  /// which is possible after a long pause.
+  /// Renews the lock. Call it before each change. Returns Reason::kLocked if another run has held
+  /// the lock since Take(), which is possible after a long pause.
   Result<void> Keep();
   void Release();
 
@@ -36,7 +37,7 @@ class LabLock {
   ApiClient& client_;
   const std::string holder_ = MakeUuid();
   bool is_held_ = false;
-  Clock::time_point asked_;  ///< when the last successful call began
+  Clock::time_point asked_;  ///< The last successful call began at this time.
 };
 
 }  // namespace sf::cli

@@ -15,33 +15,34 @@ namespace sf::cli {
 
 class ApiClient;
 
-/// The key in the metadata whose value is the name of the file that owns an object.
+/// This key of an object's metadata holds the name of the file that owns the object.
 inline constexpr const char* kOwner = "sf-apply";
 
-/// The objects of a namespace, without those that are being deleted.
+/// Holds the objects of a namespace, without those that are being deleted.
 struct LabObjects {
   std::vector<NetworkView> networks;
-  std::vector<InstanceView> instances;  ///< also the members of groups
+  std::vector<InstanceView> instances;  ///< They include the members of groups.
   std::vector<GroupView> groups;
-  std::vector<InstanceView> leaving = {};                 ///< the instances that are being deleted
-  std::map<std::string, std::string> network_names = {};  ///< by UUID, also of those in delete-wait
+  std::vector<InstanceView> leaving = {};  ///< These instances are being deleted.
+  /// Maps UUIDs to names, also for networks in delete-wait.
+  std::map<std::string, std::string> network_names = {};
 
-  /// `ref` itself, if it is not the UUID of a network.
+  /// Returns `ref` itself if it is not the UUID of a network.
   std::string NameOfNetwork(const std::string& ref) const;
 };
 
 Result<LabObjects> ReadNamespace(ApiClient& client);
 
-/// The name of the file that has made the object with this metadata; null if none has.
+/// Returns the name of the file that made the object with this metadata, or null if no file did.
 inline nlohmann::json OwnerIn(const nlohmann::json& metadata) {
   return metadata.value(kOwner, nlohmann::json());
 }
 
-/// "belongs to the file lab", or "was not made by a file".
+/// Returns "belongs to the file lab", or "was not made by a file".
 std::string DescribeOwner(const nlohmann::json& owner);
 
-// These write values as a file has them.
-std::string ShortMemory(std::int64_t megabytes);  ///< "512M", "2G"
-std::string ShortTime(std::int64_t seconds);      ///< "90s", "2h", "never"
+// These functions format values as a file has them.
+std::string ShortMemory(std::int64_t megabytes);  ///< Returns a text such as "512M" or "2G".
+std::string ShortTime(std::int64_t seconds);      ///< Returns "90s", "2h", "never" or the like.
 
 }  // namespace sf::cli

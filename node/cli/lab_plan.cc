@@ -17,13 +17,13 @@ namespace {
 
 using nlohmann::json;
 
-/// An object that the entry of a file could mean.
+/// An entry of a file could mean this object.
 struct Candidate {
   std::string uuid;
   json owner;
   bool is_built_in = false;
 };
-using Candidates = std::multimap<std::string, Candidate>;  ///< by name
+using Candidates = std::multimap<std::string, Candidate>;  ///< The key is the name.
 
 Candidates CandidatesOf(ObjectKind kind, const LabObjects& present) {
   Candidates found;
@@ -59,7 +59,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
     Candidates& among = own.contains(made.name) ? own : others;
     if (among.contains(made.name)) {
       const Candidate found = among.extract(among.lower_bound(made.name)).mapped();
-      if (found.is_built_in) continue;  // An older sf has exported it.
+      if (found.is_built_in) continue;  // An older sf has exported this built-in network.
       made.step.uuid = found.uuid;
       made.owner = found.owner;
       made.is_foreign = found.owner != lab && !wish.adopts;
@@ -84,7 +84,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
   }
 }
 
-/// The interfaces that the request of an instance, or that for the members of a group, asks for.
+/// Returns the interfaces that a request for an instance, or for the members of a group, asks for.
 std::vector<InterfaceCreate> InterfacesIn(const json& machine) {
   const json long_form = InLongForm(machine).value_or(json::object());
   return ReadAnswer<std::vector<InterfaceCreate>>(long_form.value("network", json::array()))
@@ -118,7 +118,7 @@ bool NamesNetwork(const std::vector<InterfaceCreate>& interfaces, const LabStep&
   });
 }
 
-/// The instances and groups in `network` that the plan does not move or delete.
+/// Returns the instances and groups in `network` that the plan does not move or delete.
 std::vector<std::string> OtherUsersOf(const LabStep& network, const LabObjects& present,
                                       const std::vector<LabStep>& steps) {
   std::set<std::string> own;
@@ -172,7 +172,8 @@ Result<void> CheckForeignIsUnchanged(const Document& file, const LabStep& step) 
                   step.owner.is_null() ? "" : ": it " + DescribeOwner(step.owner)));
 }
 
-/// The place in the file of `field`, a field of the request of `step`, such as "disk[0].bus".
+/// Returns the place in the file of `field`, which is a field of the request of `step`, such as
+/// "disk[0].bus".
 Document::Pointer PlaceOf(const LabStep& step, const std::string& field) {
   Document::Pointer place = step.at;
   std::string part;

@@ -28,7 +28,7 @@ std::string ShowAny(const json& value) {
   return value.is_string() ? value.get<std::string>() : ToText(value);
 }
 
-/// The values of `fields` that `object` has, with blanks between them.
+/// Returns the values of `fields` that `object` has, with blanks between them.
 std::string ShowFields(const json& object, std::initializer_list<const char*> fields) {
   std::vector<std::string> words;
   for (const std::string field : fields) {
@@ -62,7 +62,7 @@ std::string FirstDifference(const std::string& from, const std::string& to) {
                      std::count(before.begin(), differs, '\n') + 1);
 }
 
-/// The end of each key, which has its comment.
+/// Shows only the end of each key, with its comment.
 std::string ShowSshKeys(const json& value) {
   constexpr std::size_t kShown = 12;
   std::vector<std::string> keys;
@@ -121,7 +121,7 @@ class StepDetails {
     return !difference.in_place && changes_others_in_place ? " (cannot change in place)" : "";
   }
 
-  /// The network that the file names for the interface at `position`.
+  /// Returns the network that the file names for the interface at `position`.
   std::string NetworkInRequest(std::size_t position) const {
     const auto interfaces = InterfacesOf(step_);
     return position < interfaces.size() ? interfaces[position].network
@@ -184,7 +184,7 @@ bool EndsMember(const LabStep& group, const InstanceView& member) {
   return number.value_or(0) > group.step.request.value("keep", GroupSettings().keep);
 }
 
-/// The instances by their own UUID, or by that of their group.
+/// Indexes the instances by their own UUID, or by that of their group.
 using InstanceIndex = std::multimap<std::string, const InstanceView*>;
 
 void AddLostDisks(const LabStep& step, const InstanceIndex& index, PlanEntry& entry) {

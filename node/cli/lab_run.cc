@@ -15,13 +15,14 @@ namespace {
 using nlohmann::json;
 using namespace std::chrono_literals;
 
-/// To stop between two steps is worse than to wait, so --async does not shorten this.
+/// Stopping between two steps is worse than waiting, so --async does not shorten this.
 constexpr std::chrono::seconds kPatienceBetweenSteps = 10min;
 
-/// The UUIDs of instances and groups. A group stands for its members, too.
+/// Holds the UUIDs of instances and groups. A group stands for its members, too.
 using Uuids = std::set<std::string>;
 
-/// The names of those of `uuids` on which the cluster still works. kConflict if one has failed.
+/// Returns the names of the objects in `uuids` on which the cluster still works, or kConflict if
+/// one has failed.
 Result<std::vector<std::string>> UnderWay(const LabObjects& present, const Uuids& uuids) {
   std::vector<std::string> names;
   for (const InstanceView& instance : present.leaving) {
@@ -119,7 +120,7 @@ class Runner {
     if (!step.uuid) return client_.AskNewerNode("POST", list, step.request);
     const std::string path = list + "/" + *step.uuid;
     if (lab_step.deletes()) {
-      // Its time may have ended since the plan.
+      // The object may have expired since the plan was made.
       auto deleted = client_.Ask("DELETE", path);
       return deleted || deleted.error().code != Code::kNotFound ? deleted : json();
     }
@@ -153,8 +154,8 @@ class Runner {
   ApiClient& client_;
   const Document& file_;
   LabLock& lock_;
-  Uuids starting_;  ///< must have succeeded before another disk is deleted
-  Uuids freeing_;   ///< will free room or addresses that a later step may need
+  Uuids starting_;  ///< These must have succeeded before another disk is deleted.
+  Uuids freeing_;   ///< These will free room or addresses that a later step may need.
 };
 
 }  // namespace

@@ -122,7 +122,8 @@ Result<Trial> TryInOrder(ApiClient& client, const Document& file, std::vector<La
 
 Result<Trial> TryLab(ApiClient& client, const Document& file, const std::vector<LabStep>& steps) {
   auto trial = TryInOrder(client, file, steps, Deletions::kLast);
-  // The node puts off a machine until there is room, but not a network, or a name that is in use.
+  // The node postpones a machine until there is room. It does not postpone a network, or a step
+  // whose name is in use.
   if (trial || trial.error().code == Code::kUnavailable ||
       std::ranges::none_of(steps, &LabStep::deletes))
     return trial;

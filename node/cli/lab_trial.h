@@ -9,8 +9,8 @@
 namespace sf::cli {
 
 struct Trial {
-  std::vector<LabStep> steps;  ///< with the node's answers, in the order that works
-  bool is_whole = true;        ///< Otherwise the changes were too many to be tried together.
+  std::vector<LabStep> steps;  ///< They have the node's answers, and are in an order that works.
+  bool is_whole = true;        ///< It is false if there were too many changes to try them together.
 };
 
 /// Lets the cluster try `steps`, and waits while it fetches their images. A deletion comes as late

@@ -11,7 +11,7 @@
 
 namespace sf::cli {
 
-/// An instance for one job. Its lease is renewed until it is deleted with this object.
+/// Holds an instance for one job. It renews the lease, and its destructor deletes the instance.
 class LeasedMachine {
  public:
   /// With `keep`, the instance has no lease, and stays.
@@ -20,10 +20,10 @@ class LeasedMachine {
   LeasedMachine(const LeasedMachine&) = delete;
   LeasedMachine& operator=(const LeasedMachine&) = delete;
 
-  /// An error if the job cannot go on.
+  /// Returns an error if the job cannot go on.
   Result<void> Check() const;
 
-  /// That of the instance in the API.
+  /// Returns the instance's path in the API.
   const std::string& path() const { return path_; }
 
  private:

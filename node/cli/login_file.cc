@@ -29,7 +29,7 @@ fs::path FollowLinks(fs::path path) {
   return path;
 }
 
-/// The object in the file; an empty one if there is no file.
+/// Returns the object in the file, or an empty one if there is no file.
 Result<json> ReadObject(const fs::path& path) {
   auto text = ReadWhole(path);
   if (!text && text.error().code == Code::kNotFound) return json::object();

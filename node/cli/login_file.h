@@ -12,8 +12,8 @@
 
 namespace sf::cli {
 
-/// ~/.shakenfist. The present login has its fields at the top, where other clients read them. If
-/// there are others, all are in the field `logins`, by name.
+/// Reads and writes ~/.shakenfist. The present login has its fields at the top, where other clients
+/// read them. If there are others, all are in the field `logins`, by name.
 ///
 /// While this object exists, no other sf changes the file.
 class LoginFile {
@@ -21,13 +21,14 @@ class LoginFile {
   /// A missing file has no logins.
   static Result<LoginFile> Open(const Environment& environment);
 
-  /// "ann@192.0.2.11:13000"
+  /// Returns a name such as "ann@192.0.2.11:13000".
   static std::string NameOf(const nlohmann::json& login);
 
   const std::filesystem::path& path() const { return path_; }
   /// Returns a line for each login. The present one has a star.
   std::string List() const;
-  /// The only login with this name, namespace or host. Without a name, it is the present one.
+  /// Returns the only login with this name, namespace or host. Without a name, it returns the
+  /// present login.
   Result<nlohmann::json> Find(const std::string& name) const;
 
   /// Makes `login` the present one. It replaces one with the same key for the same cluster.
@@ -41,7 +42,8 @@ class LoginFile {
   std::filesystem::path path_;
   std::filesystem::path target_;  ///< If `path_` is a link, this is the file that it leads to.
   FileDescriptor lock_;
-  nlohmann::json others_ = nlohmann::json::object();  ///< The fields that are no login's stay.
+  /// Fields that belong to no login are preserved.
+  nlohmann::json others_ = nlohmann::json::object();
   nlohmann::json present_ = nlohmann::json::object();
   nlohmann::json logins_ = nlohmann::json::object();
 };

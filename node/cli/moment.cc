@@ -20,7 +20,7 @@ bool TakeParts(std::string& text, const char* format, std::tm& parts) {
   return true;
 }
 
-/// The seconds by which `zone` is ahead of UTC: "z", "utc", "+01", "+0100" or "+01:00".
+/// Returns the seconds by which `zone` is ahead of UTC: "z", "utc", "+01", "+0100" or "+01:00".
 std::optional<int> OffsetOf(std::string zone) {
   if (zone == "z" || zone == "utc" || zone == "gmt") return 0;
   std::erase(zone, ':');

@@ -9,9 +9,9 @@
 namespace sf::cli {
 
 struct Moment {
-  std::int64_t seconds = 0;  ///< since 1970
-  /// Whether the text has the form in which sf prints UTC to a pipe, but means another moment,
-  /// because it names no zone and the local one differs.
+  std::int64_t seconds = 0;  ///< They count from 1970.
+  /// This is true if the text has the form in which sf prints UTC to a pipe, but was read as
+  /// another moment, because it names no zone and the local zone is not UTC.
   bool may_be_utc = false;
 };
 

@@ -7,18 +7,19 @@
 #include "node/base/result.h"
 #include "node/types/login.h"
 
-// All that sf does in the place of a node of release 0.2.0 or before.
+// These functions make up for what nodes of release 0.2.0 or older lack.
 namespace sf::cli {
 
 class ApiClient;
 
-/// The reason for an error that has none. This is the only place where sf reads a node's English.
+/// Derives the reason for an error that has none. This is the only place where sf reads a node's
+/// English.
 Reason ReasonOfOlderNode(int status, std::string_view message);
 
 /// Makes the network kDefaultNetwork in `name_space` unless it is there, or the node will do it.
 Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string& name_space);
 
-/// The login of an instance whose node reports none, from its console.
+/// Reads the login from the console, for an instance whose node reports none.
 LoginView LoginOnOlderNode(ApiClient& client, const std::string& instance);
 
 }  // namespace sf::cli

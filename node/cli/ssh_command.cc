@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf ssh: a login with the user's own ssh and its settings.
+// sf ssh logs in with the user's own ssh and its settings.
 #include <unistd.h>
 
 #include <string>

@@ -45,7 +45,7 @@ std::string WireNumber(std::size_t number) {
 
 std::string WireText(std::string_view text) { return WireNumber(text.size()).append(text); }
 
-/// The public keys of the ssh-agent, one a line.
+/// Returns the public keys of the ssh-agent, one per line.
 std::string KeysOfAgent() {
   const auto listed = MemoryFile::Make();
   if (std::getenv("SSH_AUTH_SOCK") == nullptr || !listed) return "";
@@ -83,7 +83,7 @@ Result<SshKey> ReadSshKey(const std::string& file) {
     return Fail(Code::kInvalid, "{} is a private key: name the public one, which ends with .pub",
                 file);
   }
-  // With a public key, ssh asks the agent.
+  // If ssh gets only a public key, it asks the ssh-agent for the private one.
   const std::string secret = fs::path(file).replace_extension();
   return SshKey{Exists(secret) ? secret : file, text};
 }

@@ -9,34 +9,34 @@
 
 namespace sf::cli {
 
-/// A key of the user.
+/// Describes one of the user's SSH keys.
 struct SshKey {
-  std::string identity;  ///< The file for ssh -i.
-  std::string text;      ///< The public key.
+  std::string identity;  ///< ssh -i takes this file.
+  std::string text;      ///< This is the public key.
 
-  /// Whether this key is among `authorized_keys`, which has one a line.
+  /// Returns whether this key is in `authorized_keys`, which has one key per line.
   bool IsIn(std::string_view authorized_keys) const;
-  /// Whether ssh can use it without a passphrase, a touch or an ssh-agent.
+  /// Returns whether ssh can use it without a passphrase, a touch or an ssh-agent.
   bool IsUnprotected() const;
 };
 
-/// `file` has the public key, or the private one if the public one lies beside it. kInvalid if
-/// there is no key.
+/// `file` has the public key, or the private one if the public one lies beside it. Returns kInvalid
+/// if there is no key.
 Result<SshKey> ReadSshKey(const std::string& file);
 
-/// The keys in $HOME/.ssh whose private half is there, or in the ssh-agent. Those that ssh uses by
-/// default come first. New instances get the first one, and a login offers those that an instance
-/// has.
+/// Returns the keys in $HOME/.ssh whose private half is there, or in the ssh-agent. Those that ssh
+/// uses by default come first. New instances get the first one, and a login offers those that an
+/// instance has.
 std::vector<SshKey> OwnKeys();
-/// The first of them. Makes one if there is none.
+/// Returns the first of OwnKeys(), and makes a key if there is none.
 Result<SshKey> EnsureOwnKey();
-/// Those of them that are in `authorized_keys`.
+/// Returns those of OwnKeys() that are in `authorized_keys`.
 std::vector<SshKey> OwnKeysIn(std::string_view authorized_keys);
 
-/// A new Ed25519 key, in the formats of OpenSSH.
+/// Holds a new Ed25519 key, in the formats of OpenSSH.
 struct KeyPair {
   std::string secret;
-  std::string text;  ///< The public key.
+  std::string text;  ///< This is the public key.
 };
 KeyPair MakeKeyPair(std::string_view comment);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf status and sf events: is it healthy, and who did that?
+// sf status shows whether the cluster is healthy, and sf events shows who did what.
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace {
 using nlohmann::json;
 using namespace std::chrono_literals;
 
-/// 0 if the node has not reported it.
+/// Returns 0 if the node has not reported the figure.
 double FigureOf(const json& node, const char* name) {
   const json value = node.at("figures").value(name, json());
   return value.is_number() ? value.get<double>() : 0;
@@ -86,7 +86,7 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
   return outcome;
 }
 
-/// "2h" is so long ago.
+/// Reads a date, or a duration such as "2h", which means that long ago.
 Result<std::int64_t> ReadSince(const std::string& text) {
   if (const auto moment = ReadMoment(text, std::time(nullptr))) {
     if (moment->may_be_utc)
@@ -102,7 +102,7 @@ Result<std::int64_t> ReadSince(const std::string& text) {
               text);
 }
 
-/// Up to `most` events, the oldest first.
+/// Returns up to `most` events, the oldest first.
 Result<json> ReadEvents(ApiClient& client, json request, std::int64_t most) {
   constexpr std::int64_t kPage = 1000;
   json all = json::array();
@@ -124,7 +124,7 @@ const View kEvents = Table({{"TIME", "/timestamp", Format::kTime},
                             {"BY", "/by", Format::kActor},
                             {"MESSAGE", "/message"}});
 
-// An event may be committed after one with a higher id, so each question overlaps the last one.
+// An event may be committed after one with a higher id, so each query overlaps the last one.
 Result<Outcome> Follow(ApiClient& client, json request, json events, std::int64_t since,
                        Style style) {
   constexpr std::int64_t kOverlap = 30, kMost = 100'000;

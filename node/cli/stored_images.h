@@ -11,13 +11,14 @@
 // `sf image`, `sf build` and the verbs with disks use artifacts and labels through these calls.
 namespace sf::cli {
 
-/// The image that `name` means, as the API shows it. kNotFound lists near names.
+/// Returns the image that `name` means, as the API shows it. kNotFound lists near names.
 Result<nlohmann::json> AskImage(ApiClient& client, const std::string& name);
 
-/// Whether `word` is a number with at most three letters. As a disk, it is a size, or a wrong one.
+/// Returns whether `word` is a number with at most three letters after it. Where a disk is
+/// expected, such a word is a size, valid or not.
 bool LooksLikeSize(std::string_view word);
 
-/// kInvalid if `name` would mean something else than an image of one's own where it is typed.
+/// Returns kInvalid if commands would take `name` for something other than the user's own image.
 Result<void> CheckImageName(ApiClient& client, const std::string& name);
 
 /// Has the cluster fetch or check the file at a URL or short name. Returns its artifact.

@@ -20,7 +20,7 @@ namespace {
 using nlohmann::json;
 using namespace std::chrono_literals;
 
-/// An agent that has not answered so long after the boot is not there.
+/// If an agent has not answered this long after the boot, the guest has none.
 constexpr auto kAgentDelay = 10s;
 
 Result<void> CheckFlags(const Job& job) {
@@ -34,7 +34,8 @@ Result<void> CheckFlags(const Job& job) {
   return {};
 }
 
-/// A key of the user that the members of `group` have; if possible one without a passphrase.
+/// Returns a key of the user that the members of `group` have, if possible one without a
+/// passphrase.
 Result<std::optional<SshKey>> FindGroupKey(const json& group, const Job& job) {
   const std::string known = TextAt(group.at("instance"), "ssh_key");
   if (Has(job.given, "sshkey")) {
@@ -47,7 +48,7 @@ Result<std::optional<SshKey>> FindGroupKey(const json& group, const Job& job) {
   return unprotected == keys.end() ? keys.front() : *unprotected;
 }
 
-/// Whether a member has booted, and its agent has never answered.
+/// Returns whether a member has booted although its agent has never answered.
 bool LacksAgent(ApiClient& client, const json& group) {
   if (group.at("ready") == "agent") return false;
   return std::ranges::any_of(group.at("members"), [&](const json& member) {
@@ -62,7 +63,7 @@ bool CanAskForPassphrase() {
          FileDescriptor(::open("/dev/tty", O_RDONLY | O_CLOEXEC)).get() >= 0;
 }
 
-/// An error unless `key` opens members that have no agent.
+/// Returns an error unless sf can log in with `key` to members that have no agent.
 Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& group) {
   if (!key) {
     return Fail(Code::kConflict,

@@ -10,10 +10,11 @@
 
 namespace sf::cli {
 
-/// A member that a job has taken out of its group.
+/// Holds a member that a job has taken out of its group.
 struct TakenMember {
   nlohmann::json instance;
-  std::optional<SshKey> own_key;  ///< The user's key that it has. Unset: its agent adds the keys.
+  /// The member has this key of the user. If it is unset, the member's agent adds the keys.
+  std::optional<SshKey> own_key;
 };
 
 /// Waits for a member of the group of --from. A key of the user that the group has is used if it

@@ -47,7 +47,7 @@ std::string MemoryInWords(std::int64_t megabytes) {
   return fmt::format("{} GiB", static_cast<double>(megabytes) / kStep);
 }
 
-/// A list of null allows everything.
+/// Null instead of a list allows everything.
 std::string ReachInWords(const json& list) {
   if (!list.is_array()) return "everything";
   if (list.empty()) return "nothing";

@@ -3,7 +3,7 @@
 
 #include "node/cli/output.h"
 
-// How objects are shown on a terminal: with the words of the web page, and with units.
+// These views show objects on a terminal, with the words of the web page and with units.
 namespace sf::cli {
 
 TerminalView InstancesOnTerminal();

@@ -32,7 +32,7 @@ Result<void> SendFolder(SshSession& ssh, const std::filesystem::path& folder,
                                    {.input = pipe.from.get(), .output = STDERR_FILENO}));
   pipe.from = FileDescriptor();
   TRY(CheckHasTar(unpacked));
-  // With 1, tar says that a file has changed while it was read.
+  // tar exits with 1 if a file changed while it was read.
   if (unpacked == 0 && TRY(tar->Wait()) <= 1) return {};
   return Fail(Code::kConflict, "it could not be copied");
 }
@@ -40,7 +40,7 @@ Result<void> SendFolder(SshSession& ssh, const std::filesystem::path& folder,
 Result<void> Receive(SshSession& ssh, const std::string& pack, const Arrival& arrival) {
   Pipe pipe = TRY(MakePipe());
   auto unpacked = std::async(std::launch::async, [&arrival, from = std::move(pipe.from)]() mutable {
-    const FileDescriptor archive = std::move(from);  // Its end stops ssh after a failure.
+    const FileDescriptor archive = std::move(from);  // Closing it stops ssh after a failure.
     auto done = Unpack(archive.get(), arrival);
     std::array<char, 4096> padding{};
     for (int left = 256; left > 0 && ::read(archive.get(), padding.data(), padding.size()) > 0;)

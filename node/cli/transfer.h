@@ -14,7 +14,7 @@ namespace sf::cli {
 Result<void> SendFolder(SshSession& ssh, const std::filesystem::path& folder,
                         const std::string& enter);
 
-/// Unpacks the archive that the script `pack` writes. kNotFound: it has written nothing.
+/// Unpacks the archive that the script `pack` writes. Returns kNotFound if it writes nothing.
 Result<void> Receive(SshSession& ssh, const std::string& pack, const Arrival& arrival);
 
 }  // namespace sf::cli

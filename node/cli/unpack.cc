@@ -25,7 +25,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kBlock = 256 << 10;
 
-/// `name` relative to `top`, without "." and a slash at its end; unset if it lies elsewhere.
+/// Returns `name` relative to `top`, without "." and a final slash, or nothing if it lies
+/// elsewhere.
 std::optional<fs::path> Below(const fs::path& top, const char* name) {
   const fs::path path(name == nullptr ? "/" : name);
   if (path.is_absolute() || std::ranges::count(path, "..") > 0) return std::nullopt;
@@ -105,8 +106,8 @@ class Extractor {
                                                                      : FileFacts();
   }
 
-  /// Whether `folder` or one above it is a local file that the guest never had. libarchive would
-  /// delete that file to make the folder.
+  /// Returns whether `folder` or one above it is a local file that the guest never had. libarchive
+  /// would delete that file to make the folder.
   bool HasOwnFileOnTheWay(const fs::path& folder) const {
     fs::path path;
     for (const fs::path& part : folder) {
@@ -119,13 +120,13 @@ class Extractor {
     return false;
   }
 
-  /// The local path of the file of which `entry` is another name.
+  /// Returns the local path of the file of which `entry` is another name.
   std::optional<fs::path> HardLinkOf(archive_entry* entry) const {
     const auto below = Below(arrival_.packed, archive_entry_hardlink(entry));
     return below ? std::optional(Joined(arrival_.destination, *below)) : std::nullopt;
   }
 
-  /// Whether its header alone shows that the guest has not changed the entry.
+  /// Returns whether the header alone shows that the guest has not changed the entry.
   bool IsAsSent(archive_entry* entry, const fs::path& path) const {
     const FileFacts sent = Sent(path);
     if (const auto other = HardLinkOf(entry))
@@ -147,7 +148,7 @@ class Extractor {
            std::cmp_equal(sent.size, archive_entry_size(entry));
   }
 
-  /// Why the entry is left out; null if it is not. Gives a hard link its local target.
+  /// Returns why the entry is left out, or null if it is not. Gives a hard link its local target.
   const char* Objection(archive_entry* entry, std::ptrdiff_t depth) const {
     if (archive_entry_hardlink(entry) != nullptr) {
       // A symbolic link would mean something else in another folder.
@@ -168,7 +169,8 @@ class Extractor {
     return type == AE_IFREG || type == AE_IFDIR ? nullptr : "is a device or a pipe";
   }
 
-  /// Only the content can tell, so it waits in a temporary file until all of it is compared.
+  /// Only the content can show a change, so it is kept in a temporary file until all of it is
+  /// compared.
   Result<void> ExtractIfChanged(archive_entry* entry, const fs::path& path) {
     const std::unique_ptr<std::FILE, int (*)(std::FILE*)> waiting(std::tmpfile(), &std::fclose);
     if (!waiting) return FailErrno("make", "a temporary file");

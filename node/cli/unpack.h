@@ -8,19 +8,20 @@
 
 namespace sf::cli {
 
-/// A file or folder that comes from a guest. Both paths are relative and normal.
+/// Describes a file or folder that comes from a guest. Both paths are relative and normalized.
 struct Arrival {
-  std::filesystem::path packed;       ///< Its path in the archive.
-  std::filesystem::path destination;  ///< Its path below the working folder.
-  /// The files that sf sent to the guest. Unpack() skips entries that still match them, so that
-  /// they do not overwrite newer changes.
+  std::filesystem::path packed;       ///< This is its path in the archive.
+  std::filesystem::path destination;  ///< This is its path below the working folder.
+  /// sf sent these files to the guest. Unpack() skips entries that still match them, so that they
+  /// do not overwrite newer changes.
   const FileTree* sent = nullptr;
 };
 
-/// kInvalid if Unpack() could not write `destination`, or would have to follow or replace a link.
+/// Returns kInvalid if Unpack() could not write `destination`, or would have to follow or replace a
+/// link.
 Result<void> CheckDestination(const std::filesystem::path& destination);
 
-/// Whether a local file is compressed, or is a tar or zip archive.
+/// Returns whether a local file is compressed, or is a tar or zip archive.
 bool IsPacked(const std::filesystem::path& file);
 
 /// Unpacks an untrusted tar archive.
@@ -28,7 +29,7 @@ bool IsPacked(const std::filesystem::path& file);
 /// Files, folders and links arrive with their times, and with their modes less the umask. Owners
 /// and setuid bits are dropped, and folders stay writable. No link is followed. Devices, entries
 /// and links that leave the path, and folders in the place of a local file are left out; the error
-/// names the first of them. kNotFound: the archive is empty.
+/// names the first of them. Returns kNotFound if the archive is empty.
 Result<void> Unpack(int archive, const Arrival& arrival);
 
 }  // namespace sf::cli

@@ -20,7 +20,7 @@ namespace {
 
 using nlohmann::json;
 
-// The interface of libyaml has unions, and texts of unsigned characters.
+// The interface of libyaml uses unions, and strings of unsigned characters.
 // NOLINTBEGIN(cppcoreguidelines-pro-type-union-access,cppcoreguidelines-pro-type-reinterpret-cast)
 
 std::string TextOf(const yaml_char_t* text) {
@@ -101,7 +101,7 @@ bool IsIndentedByTab(std::string_view line) {
 /// does not check that. So a quote that is not closed could swallow all entries up to the next one.
 class QuoteCheck {
  public:
-  /// False if `event` is such a text.
+  /// Returns false if `event` is such a text.
   bool Accepts(const yaml_event_t& event, const Lines& lines) {
     const std::size_t column = event.end_mark.column;
     if (event.type == YAML_MAPPING_START_EVENT) {

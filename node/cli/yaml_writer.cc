@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-/// Whether some version of YAML reads `text` as something else than a text.
+/// Returns whether some version of YAML reads `text` as something other than a string.
 bool NeedsQuotes(const std::string& text) {
   static const std::set<std::string> words = {"",  "~",   "null", "<<", "=",  "true", "false",
                                               "y", "yes", "n",    "no", "on", "off"};
@@ -38,14 +38,14 @@ yaml_scalar_style_t StyleOf(const std::string& text) {
   return NeedsQuotes(text) ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE;
 }
 
-/// Whether it is a list or a mapping that reads well in one line.
+/// Returns whether the list or mapping reads well in one line.
 bool IsFlat(const json& value) {
   constexpr std::size_t kLongestLine = 70;
   return std::ranges::none_of(value, &json::is_structured) && value.dump().size() <= kLongestLine &&
          value.dump().find("\\n") == std::string::npos;
 }
 
-// The interface of libyaml has texts of unsigned characters.
+// The interface of libyaml uses strings of unsigned characters.
 // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast)
 class Writer {
  public:

@@ -6,7 +6,8 @@
 
 namespace sf::cli {
 
-/// YAML that readers of versions 1.1 and 1.2 take for `value`. The field `name` comes first.
+/// Returns YAML that readers of versions 1.1 and 1.2 both read as `value`. The field `name` comes
+/// first.
 std::string ToYaml(const nlohmann::json& value);
 
 }  // namespace sf::cli
