@@ -20,11 +20,12 @@ namespace sf::api {
 Answer EventsOf(const store::EventStore& events, const Call& call, std::string_view object_type,
                 const std::string& object);
 
-/// The namespace in which a DELETE removes everything. It must be confirmed, and administrators
-/// must name the namespace, so that no mistake empties the cluster.
+/// Returns the namespace in which a DELETE removes everything. The call must have `confirm`, and
+/// administrators must name the namespace, so that no mistake empties the cluster.
 Result<NamespaceId> ConfirmedNamespace(const Call& call);
 
-/// The namespace whose objects a list shows; none: all of them, for administrators.
+/// Returns the namespace whose objects a list shows. Nothing means all namespaces, which only
+/// administrators get.
 Result<std::optional<NamespaceId>> ListedNamespace(const Call& call);
 
 /// Calls `body`. If the call has `dry_run`, all changes of `body` are rolled back.
@@ -39,13 +40,13 @@ Result<T> RunOrTry(Context& api, const Call& call,
 Answer AnswerWithChange(Context& api, const Call& call,
                         const std::function<Result<ChangeView>(control::Context&)>& change);
 
-/// An object with metadata.
+/// Describes an object that has metadata.
 struct Annotated {
-  std::string key;  ///< in its table
+  std::string key;  ///< This is the object's key in its table.
   nlohmann::json metadata;
-  NamespaceId holder = {};  ///< of a blob: whose metadata this is
+  NamespaceId holder = {};  ///< For a blob, this namespace owns the metadata.
 };
-/// The four routes below `path`/metadata. `find` checks the caller's rights.
+/// Adds the four routes below `path`/metadata. `find` checks the caller's rights.
 void AddMetadataRoutes(RouteTable& table, const std::string& path, store::MetadataTable where,
                        Result<Annotated> (*find)(Context&, const Call&),
                        Access access = Access::kUser,
@@ -81,10 +82,10 @@ void AddRoutes(RouteTable& table);
 }  // namespace groups
 namespace instances {
 void AddRoutes(RouteTable& table);
-/// The caller's instance {ref}, a UUID or a name. Also kNotFound for an instance of others, so
-/// that nobody learns of it. kInvalid: the name is not unique.
+/// Finds the caller's instance {ref}, which is a UUID or a name. Returns kNotFound also for an
+/// instance of others, to hide that it exists. Returns kInvalid if the name is not unique.
 Result<Instance> Resolve(Context& api, const Call& call);
-Result<NodeId> Host(Context& api, const Call& call);  ///< of that instance
+Result<NodeId> Host(Context& api, const Call& call);  ///< Returns the node of that instance.
 }  // namespace instances
 namespace interfaces {
 void AddRoutes(RouteTable& table);
@@ -103,23 +104,24 @@ void AddRoutes(RouteTable& table);
 }
 namespace networks {
 void AddRoutes(RouteTable& table);
-/// The field `reach` of a call. kConflict for a list while a node would ignore it.
+/// Reads the field `reach` of a call. Returns kConflict for a list while a node would ignore it.
 Result<Reach> ReadReach(Context& api, const Call& call);
 }  // namespace networks
 namespace nodes {
 void AddRoutes(RouteTable& table);
-/// The node {name}.
+/// Returns the node {name}.
 Result<NodeId> Named(Context& api, const Call& call);
 }  // namespace nodes
 namespace pages {
 void AddRoutes(RouteTable& table);
 }
 namespace ports {
-/// The addresses at which the nodes answer public ports.
+/// Returns the addresses at which the nodes answer public ports.
 std::vector<PublicAddress> PublicAddresses(Context& api);
-/// The port that a call to …/ports or …/public-ports asks for.
+/// Reads the port that a call to …/ports or …/public-ports asks for.
 Result<PublishedPort> ReadPort(const Call& call, bool is_public);
-/// The answer for a port. Unless it is public, it is reached at PUBLISH_ADDRESS or at `gateway`.
+/// Returns the answer for a port. A port that is not public is reached at PUBLISH_ADDRESS or at
+/// `gateway`.
 nlohmann::json PortView(Context& api, const PublishedPort& port, const std::string& gateway);
 void AddRoutes(RouteTable& table);
 }  // namespace ports

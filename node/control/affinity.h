@@ -13,14 +13,14 @@
 
 namespace sf {
 
-/// Whether `affinity`, a value of metadata.affinity, has lists of tags instead of weights. A tag
-/// that is called like one of the lists may still have a weight.
+/// Returns whether `affinity`, a value of metadata.affinity, has lists of tags instead of weights.
+/// A tag that is called like one of the lists may still have a weight.
 bool HasTagLists(const nlohmann::json& affinity);
 
-/// kInvalid unless `affinity` has only the known lists, and they have only tags.
+/// Returns kInvalid unless `affinity` has only the known lists, and they have only tags.
 Result<void> CheckTagLists(const nlohmann::json& affinity);
 
-/// Which instances a new instance wants on its node, by their tags. Pure.
+/// Judges nodes for a new instance by the tags of the instances that they run. It is pure.
 class Affinity {
  public:
   /// `metadata` is that of the new instance, and has been checked.
@@ -28,10 +28,11 @@ class Affinity {
 
   bool has_requirements() const { return !require_with_.empty() || !require_without_.empty(); }
 
-  /// Why the instance must not run on `node`; empty if it may.
+  /// Returns why the instance must not run on `node`, or an empty text if it may.
   std::string Objection(const NodeId& node, const std::vector<Neighbour>& neighbours) const;
 
-  /// How much the instance prefers each node. A node without neighbours is left out, and has 0.
+  /// Returns how much the instance prefers each node. A node without neighbours is left out, and
+  /// has 0.
   std::map<NodeId, std::int64_t> Scores(const std::vector<Neighbour>& neighbours) const;
 
  private:

@@ -16,13 +16,13 @@
 
 namespace sf::control {
 
-/// Hints to the reconciler of that node that its rows have changed. Does not wait.
+/// Hints to the reconciler of the node that its rows have changed. It does not wait.
 using Wake = std::function<void(const NodeId&)>;
 
 /// Has this node fetch the image at a URL for a namespace.
 using FetchImage = std::function<Result<void>(const NamespaceId&, const std::string& url)>;
 
-/// All that the functions of this folder use.
+/// Holds all that the functions of this folder use.
 ///
 /// Thread: HTTP or worker (blocks).
 struct Context {
@@ -33,21 +33,21 @@ struct Context {
   Wake wake = {};
   FetchImage fetch_image = {};
   bool shares_ports = false;  ///< All networks publish their ports at one address.
-  bool gives_agent = true;    ///< GUEST_AGENT
+  bool gives_agent = true;    ///< This is the option GUEST_AGENT.
 };
 
-/// A caller's wish.
+/// Holds a request and its caller.
 struct Request {
   const Caller& caller;
   const nlohmann::json& body;
-  std::vector<std::string>& warnings;  ///< about parts of it that have no effect
+  std::vector<std::string>& warnings;  ///< They name parts of the request that have no effect.
 };
 
-/// `body`, a whole request for an object of `owner`, with that namespace. kInvalid if it names
-/// another one.
+/// Returns `body`, a whole request for an object of `owner`, with that namespace. Returns kInvalid
+/// if it names another one.
 Result<nlohmann::json> InNamespace(nlohmann::json body, const NamespaceId& owner);
 
-/// The FetchImage of the node `self`.
+/// Implements FetchImage for the node `self`.
 Result<void> RequestImage(store::Store& store, const NodeId& self, const Wake& wake,
                           const NamespaceId& owner, const std::string& url);
 
@@ -58,7 +58,7 @@ Result<void> RequestImage(store::Store& store, const NodeId& self, const Wake& w
 Result<void> Together(Context& context, store::Finish finish,
                       const std::function<Result<void>(Context&)>& body);
 
-/// The same for a `body` with a result.
+/// Does the same for a `body` with a result.
 template <class T>
 Result<T> Together(Context& context, store::Finish finish,
                    const std::function<Result<T>(Context&)>& body) {
@@ -70,12 +70,12 @@ Result<T> Together(Context& context, store::Finish finish,
   return *std::move(result);
 }
 
-/// Whether gossip has no proof that the node is away.
+/// Returns true unless gossip has proof that the node is away.
 bool Answers(const ClusterView& cluster, const NodeId& node);
 
 /// Wakes the node that serves the networks and keeps the groups.
 void WakeHolder(const Context& context);
-/// Wakes that one first, and then all others.
+/// Wakes the holder first, and then all other nodes.
 void WakeAll(const Context& context);
 
 }  // namespace sf::control

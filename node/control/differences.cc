@@ -19,7 +19,7 @@ namespace {
 
 using nlohmann::json;
 
-/// The settings as the guest gets them.
+/// Returns the settings as the guest gets them.
 json MeaningOf(const Instance& instance) {
   InstanceSettings settings = instance.spec;
   const std::string given_keys = settings.ssh_key.value_or("");
@@ -74,9 +74,10 @@ json Shown(const std::vector<InterfaceSpec>& interfaces) {
   return list;
 }
 
-/// The parts of an instance's interfaces that others reach from outside.
+/// Holds the parts of an instance's interfaces that others reach from outside.
 struct Exposure {
-  std::vector<std::size_t> floating;  ///< the positions of the interfaces
+  /// These are the positions of the interfaces with a floating address.
+  std::vector<std::size_t> floating;
   json ports = json::array();
 };
 
@@ -157,7 +158,8 @@ std::vector<Difference> Compare(const Instance& is, const Instance& wanted, Imag
   NoteDifference(differences,
                  {"placed_on", name_of(is.spec.placed_on), name_of(wanted.spec.placed_on), stays});
 
-  // An older release did not store the time that was asked for, so any deadline of its will do.
+  // An older release did not store the time that was asked for, so any deadline that it has set
+  // matches.
   const std::int64_t lifetime = LifetimeOf(wanted);
   if (is.spec.lifetime_s || is.delete_at == 0 || lifetime == 0) {
     NoteDifference(differences, {"delete_after", LifetimeOf(is), lifetime, true});

@@ -11,30 +11,30 @@
 
 namespace sf::control {
 
-// Compares instances with requests by meaning, not by spelling. Pure.
+// These functions compare instances with requests by meaning, not by spelling. They are pure.
 
-/// Whether a name that now leads to another image counts as a change.
+/// Decides whether a name that now leads to another image counts as a change.
 enum class ImageNames : std::uint8_t { kSameWordsSameImage, kFollowed };
 
-/// `instance` with the interfaces and ports that it has now in its spec.
+/// Returns `instance` with its present interfaces and ports in its spec.
 Instance AsRequested(Instance instance);
 
-/// The fields in which `is`, as from AsRequested(), differs from `wanted`, whose networks were
-/// looked up. An address, a MAC address or a list of open ports that `wanted` does not name is no
-/// difference. Names and states are not compared.
+/// Returns the fields in which `is` differs from `wanted`. `is` comes from AsRequested(), and the
+/// networks of `wanted` were looked up. An address, a MAC address or a list of open ports that
+/// `wanted` does not name is no difference. Names and states are not compared.
 std::vector<Difference> Compare(const Instance& is, const Instance& wanted, ImageNames names);
 
-/// Whether some of them cannot be changed in place.
+/// Returns whether any of the fields cannot be changed in place.
 bool NeedsReplacement(const std::vector<Difference>& differences);
 
 /// Adds a difference if `from` is not `to`.
 void NoteDifference(std::vector<Difference>& differences, Difference difference);
 
-/// The answer for the object `uuid`, before anything is changed.
+/// Returns the answer for the object `uuid`, before anything is changed.
 ChangeView VerdictOn(std::string uuid, std::vector<Difference> differences);
 
-/// kConflict, with Reason::kMustReplace, if `change` destroys something and the field `replace` of
-/// `body` does not allow that.
+/// Returns kConflict, with Reason::kMustReplace, if `change` destroys something and the field
+/// `replace` of `body` does not allow that.
 Result<void> CheckMayReplace(const ChangeView& change, const nlohmann::json& body);
 
 }  // namespace sf::control

@@ -16,18 +16,18 @@ namespace sf::control {
 Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted,
                           const Instance* predecessor = nullptr);
 
-/// The error that the build of `wanted` would have because of its images, as far as it can be
-/// known. Has this node fetch new images, and is kNotReady until then.
+/// Returns the error that the build of `wanted` would have because of its images, as far as it can
+/// be known. Has this node fetch new images, and returns kNotReady until they are fetched.
 Result<void> CheckImages(Context& context, const Instance& wanted);
 
-/// The artifact of `type` and `source_url` in `name_space`, if `caller` may see it.
+/// Returns the artifact of `type` and `source_url` in `name_space`, if `caller` may see it.
 Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& caller,
                               const NamespaceId& name_space, const std::string& type,
                               const std::string& source_url);
 
 /// Selects the blobs of the namespaces that `caller` manages and, with `or_shared`, shared ones.
 store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared);
-/// The blob with this UUID, if it is among those.
+/// Returns the blob with this UUID, if VisibleBlobs() selects it.
 Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
                             bool or_shared = true);
 

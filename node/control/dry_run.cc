@@ -26,7 +26,7 @@ using nlohmann::json;
 
 constexpr std::chrono::seconds kLongestDryRun{4};
 
-/// Also kNotFound for an object of others, so that nobody learns of it.
+/// Returns kNotFound also for an object of others, to hide that it exists.
 template <class Record>
 Result<Record> Owned(const Caller& caller, const DryRunStep& step, Result<Record> found) {
   if (!found && found.error().code != Code::kNotFound) return found;
@@ -131,13 +131,13 @@ Result<ChangeView> TryGroupStep(Context& context, const Request& request, const 
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid, .loses_disks = true};
 }
 
-/// A step that may be put off changes all or nothing.
+/// A step that may be postponed changes all or nothing.
 Result<ChangeView> TryStep(Context& context, const Caller& caller, const DryRunStep& step) {
   if (!step.request.is_object() && !(step.request.is_null() && step.uuid))
     return Fail(Code::kInvalid, "request is not an object");
   json body = step.request;
   body["replace"] = true;
-  std::vector<std::string> warnings;  // The real calls will give them.
+  std::vector<std::string> warnings;  // They are dropped, because the real calls will report them.
   const Request request{caller, body, warnings};
   if (step.kind == ObjectKind::kNetwork) return TryNetworkStep(context, request, step);
   if (step.kind == ObjectKind::kInstance) return TryInstanceStep(context, request, step);

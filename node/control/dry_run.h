@@ -12,9 +12,9 @@ namespace sf::control {
 /// room, the quota, the addresses and the ports as the earlier ones leave them. A deletion counts
 /// as finished at once, and each change may replace its object.
 ///
-/// A step for an instance or a group that lacks something is put off until another step has freed
-/// it. The result has the order that works. The field of an error begins with "steps[N]". kTooLarge
-/// if the steps take too long, because they hold locks that other calls need.
+/// A step for an instance or a group that lacks something is postponed until another step has freed
+/// it. The result has the order that works. The field of an error begins with "steps[N]". Returns
+/// kTooLarge if the steps take too long, because they hold locks that other calls need.
 Result<std::vector<StepOutcome>> TrySteps(Context& context, const Caller& caller,
                                           const std::vector<DryRunStep>& steps);
 

@@ -15,7 +15,8 @@ namespace {
 
 using nlohmann::json;
 
-/// The parts of a request that a member itself does not show, because its owner may change them.
+/// Returns the parts of a request that a member itself does not show, because its owner may change
+/// them.
 json HiddenPartsOf(const Instance& parsed, const json& request) {
   json floats = json::array();
   for (const InterfaceSpec& nic : parsed.spec.interfaces) floats.push_back(nic.floating);
@@ -32,7 +33,7 @@ tl::unexpected<Error> InMember(const json& body, Error error) {
 
 Result<Instance> ParseMember(const Group& group, const json& request) {
   json body = request;
-  body["name"] = MemberName(group, kMaxMembers);  // the longest one
+  body["name"] = MemberName(group, kMaxMembers);  // This is the longest name of a member.
   return ParseInstanceRequest(body, {group.name_space});
 }
 
@@ -95,7 +96,8 @@ store::RequestEffects CompareRequests(const Group& before, const Group& group,
   if (!described) return effects;
   effects.interfaces = described->spec.interfaces;
 
-  std::map<std::string, json> metadata_by_mark;  // of the requests whose members may stay
+  // Holds the metadata of the requests whose members may stay.
+  std::map<std::string, json> metadata_by_mark;
   for (const json* const request : {&before.previous, &before.wanted, &group.wanted}) {
     const auto parsed = ParseMember(group, *request);
     if (parsed && HiddenPartsOf(*parsed, *request) == HiddenPartsOf(*described, group.wanted)) {

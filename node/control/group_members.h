@@ -11,30 +11,31 @@
 
 namespace sf::control {
 
-// Turns the request of a group into members, and compares members with it.
+// These functions turn the request of a group into members, and compare members with it.
 
-/// A member without its images and networks looked up. Pure.
+/// Returns a member whose images and networks are not looked up. It is pure.
 Result<Instance> ParseMember(const Group& group, const nlohmann::json& request);
 
-/// Member `number` as the group's owner would ask for it now.
+/// Returns member `number` as the group's owner would ask for it now.
 Result<Instance> DescribeMember(Context& context, const Group& group, std::int64_t number = 1);
 
 /// Creates member `number`, in the place of one that is gone.
 Result<void> MakeMember(Context& context, const Group& group, std::int64_t number,
                         const Tenure& tenure);
 
-/// The error that MakeMember() or the build would have if `member` were deleted first, as far as it
-/// can be known. Has this node fetch new images, and is kNotReady until then.
+/// Returns the error that MakeMember() or the build would have if `member` were deleted first, as
+/// far as it can be known. Has this node fetch new images, and returns kNotReady until they are
+/// fetched.
 Result<void> RehearseMember(Context& context, const Group& group, const Instance& member,
                             const Tenure& tenure);
 
-/// The differences that only a replacement of `member` can remove. Its owner may have added
-/// further interfaces. Pure.
+/// Returns the differences that only a replacement of `member` can remove. Its owner may have added
+/// further interfaces. The function is pure.
 std::vector<Difference> CompareMember(const Instance& member, const Instance& described,
                                       ImageNames names);
 
 /// Finds the members that can stay. `group` has the new request, and `described` is its member, if
-/// that could be looked up. Pure.
+/// that could be looked up. The function is pure.
 store::RequestEffects CompareRequests(const Group& before, const Group& group,
                                       const Result<Instance>& described,
                                       const std::vector<Instance>& members, ImageNames names);

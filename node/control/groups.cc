@@ -53,7 +53,8 @@ Result<void> MergeMemberFields(const json& given, json& wanted) {
   return {};
 }
 
-/// kInvalid if the request does not fit the group. Looks nothing up, so a group can always shrink.
+/// Returns kInvalid if the request does not fit the group. It looks nothing up, so a group can
+/// always shrink.
 Result<Instance> CheckGroup(const Group& group, const json& body) {
   auto member = ParseMember(group, group.wanted);
   if (!member) return InMember(body, member.error());
@@ -156,10 +157,11 @@ Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
   return {};
 }
 
-/// A change of a group's row.
+/// Describes a change of a group's row.
 struct RowChange {
   std::function<Result<void>(Group&)> edit;
-  /// The member of the new request, which was looked up before. Unset: the request stays.
+  /// This is the member of the new request, which was looked up before. If it is unset, the request
+  /// stays.
   std::optional<Result<Instance>> described = {};
   ImageNames names = ImageNames::kFollowed;
   bool renews_stale_members = false;  ///< The same words may mean another image or network now.
@@ -205,8 +207,8 @@ Result<void> PublishAll(Context& context, const Group& group,
   return {};
 }
 
-/// The differences between the two requests for members, and between the new request and the
-/// members that were made from the old one. The second kind finds a network that was replaced.
+/// Returns the differences between the two requests for members, and between the new request and
+/// the members that were made from the old one. The second kind finds a network that was replaced.
 std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
                                               const Instance& wanted,
                                               const std::vector<Instance>& members) {
@@ -292,7 +294,7 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
 
 Result<Group> CreateGroup(Context& context, const Request& request) {
   auto asked = TRY(ReadRequest<GroupCreate>(request.body));
-  TRY(CheckInstanceName(asked.name, "name"));  // Its members are called after it.
+  TRY(CheckInstanceName(asked.name, "name"));  // The members are named after the group.
   Group group;
   group.uuid = GroupId(MakeUuid());
   group.name = asked.name;

@@ -12,28 +12,28 @@
 
 namespace sf::control {
 
-// Calls only write what should be. The node that serves the networks makes and replaces the
-// members: see node/reconcile/group_keeper.h.
+// These functions only store the wanted state. The node that serves the networks makes and replaces
+// the members: see node/reconcile/group_keeper.h.
 
 Result<Group> CreateGroup(Context& context, const Request& request);
 
 enum class GroupEdit : std::uint8_t {
-  kSet,   ///< changes the fields that the request names
-  kRoll,  ///< replaces all members
-  kUndo,  ///< returns to the last request that was complete
+  kSet,   ///< Changes the fields that the request names.
+  kRoll,  ///< Replaces all members.
+  kUndo,  ///< Returns to the last request that was complete.
 };
 
-/// The names of images in a new request mean what they mean now.
+/// Image names in a new request are looked up at the time of this call.
 Result<Group> EditGroup(Context& context, const Request& request, const Group& group,
                         GroupEdit edit);
 
-/// Makes `group` as the whole request says.
+/// Makes `group` match a whole request.
 Result<ChangeView> ChangeGroup(Context& context, const Request& request, const Group& group);
 
 /// Returns the network in which others reach the port.
 Result<Network> PublishGroupPort(Context& context, const Group& group, const PublishedPort& port);
 
-/// Returns its members, which are deleted with it.
+/// Returns the group's members, which are deleted with it.
 Result<std::vector<Instance>> DeleteGroup(Context& context, const Group& group);
 
 }  // namespace sf::control

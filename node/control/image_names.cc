@@ -23,7 +23,7 @@ using nlohmann::json;
 
 constexpr std::string_view kLabelPrefix = "label:";
 
-/// An image, and the blobs of all its versions.
+/// Holds an image, and the blobs of all its versions.
 struct NamedImage {
   ImageView view;
   std::set<BlobId> blobs = {};
@@ -60,7 +60,7 @@ void AddArtifact(NamedImage& image, const Artifact& artifact) {
   for (const ArtifactVersion& version : artifact.versions) image.blobs.insert(version.blob.uuid);
 }
 
-/// The artifacts that `name_space` may use, in the order in which they get bare names.
+/// Returns the artifacts that `name_space` may use, in the order in which they get bare names.
 Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceId& name_space) {
   auto artifacts =
       TRY(context.store.artifacts.List({.visible_to = {name_space, kSystemNamespace}}));
@@ -117,7 +117,7 @@ Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& 
   return named;
 }
 
-/// Whether `base`, as the request of a group in `owner` has it, means `image`.
+/// Returns whether `base` means `image` when it stands in the request of a group in `owner`.
 bool Means(const std::string& base, const NamespaceId& owner, const ImageView& image) {
   if (image.kind == ImageKind::kShortName && Lowered(base) == image.name) return true;
   if (base == image.url || base == "sf://artifact/" + image.artifact_uuid.value_or("")) return true;
@@ -126,7 +126,7 @@ bool Means(const std::string& base, const NamespaceId& owner, const ImageView& i
          (image.name_space == owner.value || image.shared);
 }
 
-/// Administrators also see who uses their shared images in other namespaces.
+/// Administrators also see which instances and groups use their shared images in other namespaces.
 void AddUsers(NamedImage& image, const store::Picture& rows, const NamespaceId& reader) {
   ImageView& view = image.view;
   const auto add = [&](std::vector<std::string>& users, const NamespaceId& owner,
@@ -153,7 +153,7 @@ void AddUsers(NamedImage& image, const store::Picture& rows, const NamespaceId& 
   std::ranges::sort(view.groups);
 }
 
-/// The bare names that are most like `text`, or the first ones if none is.
+/// Lists the bare names that are most like `text`, or the first names if none is similar.
 std::string NearNames(const std::vector<ImageView>& images, const std::string& text) {
   constexpr std::size_t kMostMistakes = 2;
   constexpr std::size_t kMostNames = 10;

@@ -13,13 +13,13 @@
 // always means what the list says.
 namespace sf::control {
 
-/// The images that `name_space` can use: the short names, its own, and shared ones.
+/// Returns the images that `name_space` can use: the short names, its own, and shared ones.
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space);
 
-/// The one of `images` that `text` means. kNotFound names the near ones.
+/// Returns the entry of `images` that `text` means. kNotFound lists similar names.
 Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::string& text);
 
-/// The same for the images of `name_space`, without origin, age and users.
+/// Does the same for the images of `name_space`, but leaves out origin, age and users.
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
                                   const std::string& text);
 

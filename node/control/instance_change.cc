@@ -46,7 +46,7 @@ void KeepOpenPorts(const Instance& old, Instance& wanted) {
   }
 }
 
-/// Whether its guest runs, or may do so without anybody's knowledge.
+/// Returns whether the guest of `old` runs, or may run unnoticed.
 bool MayRun(const Instance& old) {
   if (old.lost_from) return old.power_wanted;
   return IsUnderConstruction(old.state) ||
@@ -173,7 +173,8 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
                             Instance wanted) {
   TRY(FindNetworks(context, wanted.spec));
   TRY(CheckNetworksStay(context, wanted.spec));
-  // The images are not looked up while their words are the same, because a name may be gone by now.
+  // The images are not looked up if the request names them as before, because a name may be gone by
+  // now.
   const Instance is = AsRequested(instance);
   auto differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
   if (std::ranges::count(differences, "disk", &Difference::field) > 0) {
@@ -209,7 +210,8 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   return change;
 }
 
-/// The request of `old` with the changes that a rebuild asks for, but without its interfaces.
+/// Returns the request of `old` with the changes that a rebuild asks for, but without its
+/// interfaces.
 Result<json> RebuildRequest(const json& body, const Instance& old) {
   InstanceCreate whole;
   static_cast<InstanceSettings&>(whole) = static_cast<const InstanceSettings&>(old.spec);

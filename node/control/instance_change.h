@@ -11,7 +11,7 @@ namespace sf::control {
 // others a successor takes its name and its interfaces, in one transaction. The successor is built
 // when the old guest has stopped, and the old disks are deleted when the successor has started.
 
-/// Makes `instance` as the whole request says, by the first way that can do it.
+/// Makes `instance` match a whole request, in place if that is possible.
 Result<ChangeView> ChangeInstance(Context& context, const Request& request,
                                   const Instance& instance);
 

@@ -29,8 +29,8 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   return FindNetworks(context, wanted.spec);
 }
 
-/// The instances that have devices, if `wanted` needs one. A namespace that may have none learns
-/// that here, so that nobody waits for a busy device in vain.
+/// Returns the instances that have devices, if `wanted` needs one. A namespace that may have no
+/// devices is refused here, so that no client waits for a busy device in vain.
 Result<std::vector<DeviceHolder>> HoldersBesides(Context& context, const Instance& wanted,
                                                  const Instance* leaving) {
   if (wanted.spec.devices.empty()) return std::vector<DeviceHolder>();
@@ -138,7 +138,7 @@ Result<void> CheckNodesKnow(Context& context, const Instance& wanted) {
   return CheckNodesUnderstand(nodes, wanted);
 }
 
-// All that is given up comes first, so that another interface can take it.
+// Addresses and ports are released first, so that another interface can take them.
 Result<void> Expose(Context& context, const InstanceId& id,
                     const std::vector<InterfaceSpec>& wanted) {
   store::InterfaceStore& interfaces = context.store.interfaces;

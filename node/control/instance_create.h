@@ -11,27 +11,27 @@
 
 namespace sf::control {
 
-/// Decides for a new instance what its request has left open.
+/// Chooses the settings that the request for a new instance has left open.
 Result<void> ChooseDefaults(const Context& context, InstanceSpec& spec);
 
-/// The instance for the body of a POST /instances, with its images and networks looked up.
+/// Returns the instance for the body of a POST /instances, with its images and networks looked up.
 Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
                                   const Caller& caller);
 
-/// Chooses the nodes for it, as if `leaving` were gone.
+/// Chooses the nodes for `wanted`, as if `leaving` were gone.
 Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving = nullptr);
 
-/// kConflict if a node has an older release, which would ignore a part of `wanted`.
+/// Returns kConflict if a node has an older release, which would ignore a part of `wanted`.
 Result<void> CheckNodesKnow(Context& context, const Instance& wanted);
 
 /// Gives the interfaces of the instance `id` the floating addresses and the ports of `wanted`.
 Result<void> Expose(Context& context, const InstanceId& id,
                     const std::vector<InterfaceSpec>& wanted);
 
-/// Wakes the nodes that must build or remove it.
+/// Wakes the nodes that must build or remove `instance`.
 void WakeFor(const Context& context, const Instance& instance);
 
-/// kNotReady: the instance has no domain that could be read or changed.
+/// Returns kNotReady if the instance has no domain that could be read or changed.
 Result<void> CheckIsCreated(const Instance& instance);
 
 /// These digests identify a call that may be repeated: see InstanceStore::FindRepeated().
@@ -43,7 +43,7 @@ struct Repeatable {
 struct PlacedInstance {
   Instance instance;
   Placement placement;
-  std::string password;  ///< The request has asked for it. Nobody can read it again.
+  std::string password;  ///< It is set if the request asked for one. Nobody can read it again.
 };
 
 /// Stores the instance and its place, and returns. The reconciler of the chosen node creates it, so
@@ -51,10 +51,11 @@ struct PlacedInstance {
 Result<PlacedInstance> CreateInstance(Context& context, const Request& request,
                                       const Repeatable& repeatable = {});
 
-/// Has its node remove it.
+/// Asks the instance's node to remove it.
 Result<void> DeleteInstance(Context& context, const Instance& instance);
 
-/// Deletes `instance` as if its node had finished. Only for a transaction that is rolled back.
+/// Deletes `instance` as if its node had finished. Use it only in a transaction that is rolled
+/// back.
 Result<void> PretendDeleted(Context& context, const Instance& instance);
 
 }  // namespace sf::control

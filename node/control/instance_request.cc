@@ -22,8 +22,8 @@ namespace {
 
 using nlohmann::json;
 
-/// The disk for `spec`. `url` is empty for a blank disk, and for an image in the cloud, which
-/// ResolveBases() finds later.
+/// Returns the disk for `spec`. `url` is empty for a blank disk, and for an image in the cloud,
+/// which ResolveBases() finds later.
 Result<InstanceDisk> ResolveDisk(const DiskSpec& spec, const std::string& where) {
   InstanceDisk disk;
   disk.type = spec.type.value_or("");
@@ -102,7 +102,7 @@ Result<void> CheckSettings(const MemberCreate& request) {
   return CheckFirmware(request);
 }
 
-/// Equal requests get equal lists.
+/// Sorts the models, so that equal requests get equal lists.
 Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>& typed) {
   std::vector<std::string> models;
   for (const std::string& text : typed) {
@@ -119,7 +119,7 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
   return models;
 }
 
-/// Only the short form has defaults for these.
+/// Only the short form has defaults for these fields.
 Result<void> CheckHasSize(const json& long_form) {
   for (const char* const field : {"cpus", "memory", "disk"}) {
     if (Fields(long_form).Any(field) == nullptr) return WrongField(field, "is missing");

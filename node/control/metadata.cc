@@ -15,7 +15,7 @@ using nlohmann::json;
 constexpr std::size_t kMaxMetadataKey = 255;
 constexpr int kMaxAffinityWeight = 1'000'000;
 
-/// Whether `value` means "nothing": clients send different values for that.
+/// Returns whether `value` means "nothing". Clients send different values for that.
 bool IsFalsy(const json& value) {
   return value.is_null() || value == false || value == json("") || value == 0 ||
          (value.is_structured() && value.empty());

@@ -17,11 +17,11 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kMaxNetworkName = 255;
-// Network, gateway, broadcast, and a few for guests.
+// A netblock needs addresses for the network, the gateway, broadcast, and a few guests.
 constexpr int kLongestPrefix = 29;
 constexpr int kShortestPrefix = 8;
 
-/// Any text that is valid in a path and does not look like a UUID.
+/// Accepts any text that is valid in a path and does not look like a UUID.
 bool IsNetworkName(std::string_view name) {
   return !name.empty() && name.size() <= kMaxNetworkName && !IsUuid(name) &&
          std::none_of(name.begin(), name.end(),
@@ -40,7 +40,7 @@ Result<Netblock> ParseNetblock(const std::string& text) {
   return *block;
 }
 
-/// Returns the records by name.
+/// Returns the records sorted by name.
 Result<std::vector<DnsRecord>> ParseDnsRecords(const std::vector<DnsEntry>& entries) {
   std::vector<DnsRecord> records;
   for (const DnsEntry& entry : entries) {

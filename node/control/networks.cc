@@ -26,7 +26,7 @@ void Prefer(std::vector<Network>& found, const Fits& fits) {
   if (std::ranges::any_of(found, fits)) std::erase_if(found, std::not_fn(fits));
 }
 
-/// The words of a name as people see them, without odd spaces and invisible characters.
+/// Returns the words of a name as people see them, without odd spaces and invisible characters.
 std::vector<std::string> Appearance(std::string name) {
   static const std::regex invisible("\u00ad|\u200b|\u200c|\u200d|\u200e|\u200f|\u2060|\ufeff");
   static const std::regex odd_space("\u00a0|\u2002|\u2003|\u2007|\u2009|\u202f|\u3000");

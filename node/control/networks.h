@@ -12,18 +12,19 @@
 
 namespace sf::control {
 
-/// The network in `found` for `ref`. Of several with one name, those in state `preferred` count.
+/// Returns the network in `found` for `ref`. If several have one name, those in state `preferred`
+/// count.
 Result<Network> ChooseNetwork(std::vector<Network> found, const std::string& ref,
                               NetworkState preferred = NetworkState::kCreated);
 
-/// The network `ref`, a UUID or a name, in `name_space`. A network in delete-wait only counts if
-/// no other has the name. kInvalid: the name is not unique.
+/// Finds the network `ref`, a UUID or a name, in `name_space`. A network in delete-wait only counts
+/// if no other has the name. Returns kInvalid if the name is not unique.
 Result<Network> FindNetwork(Context& context, const NamespaceId& name_space,
                             const std::string& ref);
 
-/// Looks up the networks of its interfaces, and gives each of its ports to an interface.
+/// Looks up the networks of the interfaces in `spec`, and gives each of its ports to an interface.
 Result<void> FindNetworks(Context& context, InstanceSpec& spec);
-/// kConflict if one of them is being deleted.
+/// Returns kConflict if one of the networks in `spec` is being deleted.
 Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec);
 
 /// Runs `body`. If `spec` names the network kDefaultNetwork and there is none, it is made in the
@@ -33,8 +34,8 @@ Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const In
 
 Result<Network> CreateNetwork(Context& context, const Request& request);
 
-/// Makes `network` as the whole request says. A network that is replaced is deleted with the last
-/// of its interfaces.
+/// Makes `network` match a whole request. A network that is replaced is deleted with the last of
+/// its interfaces.
 Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const Network& network);
 
 }  // namespace sf::control

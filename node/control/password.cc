@@ -13,7 +13,8 @@
 namespace sf::control {
 
 Result<Password> MakePassword() {
-  // These look alike in no font, and y and z change places on some keyboards.
+  // No font makes these characters look alike. y and z are left out, because some keyboards swap
+  // them.
   constexpr std::string_view kLetters = "abcdefghjkmnpqrstuvwx23456789";
   constexpr int kLength = 16;
   constexpr int kGroup = 4;

@@ -7,10 +7,12 @@
 
 namespace sf::control {
 
-/// A password for the login user of a guest. Its text is shown once, and only its hash is stored.
+/// Holds a password for the login user of a guest. Its text is shown once, and only its hash is
+/// stored.
 struct Password {
   std::string text;
-  std::string hash;  ///< SHA-512 crypt, which the C libraries of all Linux guests can check.
+  /// It uses SHA-512 crypt, which the C libraries of all Linux guests can check.
+  std::string hash;
 };
 
 /// Makes a random password of 77 bits, which people can read and type: "k7mp-x3td-9hvb-q2nw".

@@ -11,8 +11,8 @@
 
 namespace sf::control {
 
-/// The only one of `found`, which are all records for `ref`. kNotFound if there is none. kInvalid:
-/// the name is not unique.
+/// Returns the only one of `found`, which are all records for `ref`. Returns kNotFound if there is
+/// none, and kInvalid if the name is not unique.
 template <class Record>
 Result<Record> OnlyOne(std::vector<Record> found, std::string_view kind, std::string_view ref) {
   if (found.empty()) return Fail(Code::kNotFound, "{} {:.255} not found", kind, ref);
@@ -25,7 +25,7 @@ Result<Record> OnlyOne(std::vector<Record> found, std::string_view kind, std::st
   return std::move(found.front());
 }
 
-/// A filter for the records with the UUID or name `ref`.
+/// Returns a filter for the records with the UUID or name `ref`.
 template <class Filter>
 Filter ByReference(const std::string& ref) {
   Filter filter;

@@ -19,7 +19,7 @@ bool IsFromArtifactUuid(const DiskSpec& disk) {
   return image != nullptr && image->kind == images::StoredImage::Kind::kArtifact;
 }
 
-/// The first field of the request that an older node does not understand; empty if there is none.
+/// Returns the first field of the request that an older node does not understand, or an empty text.
 std::string FieldForNewerNodes(const Instance& wanted) {
   const auto affinity = wanted.metadata.find("affinity");
   if (affinity != wanted.metadata.end() && HasTagLists(*affinity)) return "metadata.affinity";
@@ -39,7 +39,7 @@ Result<void> CheckAllKnow(const store::NodeStore& nodes, int step, const std::st
 }  // namespace
 
 Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted) {
-  // An older node gives no instance the agent, and every instance the enlightenments.
+  // An older node gives no instance the agent, and every instance Hyper-V's enlightenments.
   if (wanted.spec.agent == true) TRY(CheckAllKnow(nodes, store::kLoginSchema, "agent"));
   if (wanted.spec.hyperv == false) TRY(CheckAllKnow(nodes, store::kLoginSchema, "hyperv"));
   if (!wanted.spec.devices.empty()) TRY(CheckAllKnow(nodes, store::kDeviceSchema, "devices"));

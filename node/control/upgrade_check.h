@@ -7,8 +7,8 @@
 
 namespace sf {
 
-/// kConflict if the request of `wanted` uses something of store::kChangeSchema, and a node has an
-/// older release. That node may have to run the instance, rebuild it, or keep its group.
+/// Returns kConflict if the request of `wanted` uses something of store::kChangeSchema, and a node
+/// has an older release. That node may have to run the instance, rebuild it, or keep its group.
 Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted);
 
 }  // namespace sf

@@ -8,11 +8,11 @@
 
 namespace sf::http {
 
-/// A streamed body that has run up to its first piece. An error before that piece can still become
-/// the answer, although cpp-httplib sends the head before it asks for the body. The stream runs on
-/// a thread of its own, where it waits for its sink.
+/// Runs a streamed body up to its first piece. An error before that piece can still become the
+/// answer, although cpp-httplib sends the head before it asks for the body. The stream runs on a
+/// thread of its own, where it waits for its sink.
 ///
-/// Thread: any one.
+/// Thread: any, one at a time.
 class BegunStream {
  public:
   explicit BegunStream(BodyStream stream);
@@ -33,7 +33,7 @@ class BegunStream {
   std::future<Result<void>> first_piece_seen_ = first_piece_.get_future();
   std::promise<ByteSink> sink_;
   std::future<ByteSink> sink_given_ = sink_.get_future();
-  Result<void> outcome_;  // valid when the thread has ended
+  Result<void> outcome_;  // It is valid once the thread has ended.
   std::thread thread_;
 };
 

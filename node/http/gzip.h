@@ -8,10 +8,10 @@
 
 namespace sf::http {
 
-/// Whether the value of an Accept-Encoding header names gzip, with a weight above 0.
+/// Returns whether the value of an Accept-Encoding header names gzip, with a weight above 0.
 bool AcceptsGzip(std::string_view accept_encoding);
 
-/// `bytes` in the format of gzip.
+/// Returns `bytes` in the format of gzip.
 Result<std::string> Gzip(std::string_view bytes);
 
 }  // namespace sf::http

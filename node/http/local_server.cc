@@ -28,7 +28,7 @@ bool AnnouncesBody(const httplib::Request& in) {
   return in.has_header("Transfer-Encoding") || (!length.empty() && length != "0");
 }
 
-/// The request for the handler, without its body.
+/// Returns the request for the handler, without its body.
 Request ToLocalRequest(const httplib::Request& in) {
   RequestHead head;
   head.method = in.method;

@@ -9,14 +9,15 @@
 
 namespace sf::http {
 
-/// A part of a body.
+/// Describes a part of a body.
 struct ByteRange {
   std::uint64_t offset = 0;
-  std::uint64_t bytes = 0;  ///< 0: the range is outside of the body
+  std::uint64_t bytes = 0;  ///< It is 0 if the range is outside of the body.
 };
 
-/// The part that Range asks for, of a body with `size` and the ETag `tag`. None if the whole body
-/// has to be sent: If-Range has another tag, or the header has several ranges or no valid one.
+/// Returns the part that Range asks for, of a body with `size` and the ETag `tag`. Returns nothing
+/// if the whole body has to be sent: If-Range has another tag, or the header has several ranges or
+/// no valid one.
 std::optional<ByteRange> RangeOf(const Request& request, std::uint64_t size, std::string_view tag);
 
 }  // namespace sf::http

@@ -7,8 +7,9 @@
 
 namespace sf::http {
 
-/// The status line, the headers in their order, and the empty line. A header with a line end or a
-/// null byte is left out, so that no value can add headers or begin the body. Pure.
+/// Returns the status line, the headers in their order, and the empty line. A header with a line
+/// end or a null byte is left out, so that no value can add headers or begin the body. The function
+/// is pure.
 std::string FormatResponseHead(int status, const Headers& headers);
 
 }  // namespace sf::http

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The requests, answers and errors of the HTTP API. The daemon and sf use them.
+# Defines the requests, answers and errors of the HTTP API. The daemon and sf use them.
 sf_library(sf_types
   console_signs.cc
   error.cc

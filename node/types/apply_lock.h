@@ -10,7 +10,7 @@
 
 namespace sf {
 
-/// After so long without a renewal, another run may take the lock.
+/// After this long without a renewal, another run may take the lock.
 inline constexpr std::chrono::seconds kApplyLockTime{15};
 
 struct ApplyLockRequest {

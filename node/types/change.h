@@ -33,7 +33,7 @@ constexpr auto NamesOf(ChangeVerdict /*any*/) {
                                               {ChangeVerdict::kDelete, "delete"}});
 }
 
-/// A field in which an object differs from a request.
+/// Describes a field in which an object differs from a request.
 struct Difference {
   static constexpr std::string_view kSchema = "Difference";
 
@@ -51,7 +51,7 @@ void ListApiFields(Difference& difference, auto field) {
         {.about = "Whether it can change without the loss of a disk"});
 }
 
-/// The answer to a whole request for an object that exists.
+/// This is the answer to a whole request for an object that exists.
 struct ChangeView {
   static constexpr std::string_view kSchema = "Change";
 
@@ -74,7 +74,7 @@ void ListApiFields(ChangeView& change, auto field) {
          .omitted_if_unset = true});
 }
 
-/// Whether the change of a group gives all of its members a successor.
+/// Returns whether the change of a group gives all of its members a successor.
 inline bool ReplacesMembers(const ChangeView& change) {
   return std::ranges::any_of(change.differences, [](const Difference& difference) {
     return !difference.in_place && difference.field.starts_with("instance.");

@@ -19,8 +19,8 @@
 #include "node/types/field.h"
 #include "node/types/json_fields.h"
 
-// Converts between JSON and the types of the API, by their lists of fields. Unknown fields are
-// ignored, because the other side may have another release.
+// These functions convert between JSON and the types of the API, by their lists of fields. Unknown
+// fields are ignored, because the other side may have another release.
 namespace sf {
 
 template <class T>

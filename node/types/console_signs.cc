@@ -14,7 +14,7 @@ bool Mentions(std::string_view line, std::string_view words) {
   return line.find(words) != std::string_view::npos;
 }
 
-/// The user that `line` names, or nothing.
+/// Returns the user that `line` names, or an empty text.
 std::string_view UserIn(std::string_view line) {
   const bool is_cloud_init = Mentions(line, "Authorized keys from ") ||
                              Mentions(line, "no authorized SSH keys fingerprints");

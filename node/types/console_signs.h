@@ -15,7 +15,7 @@ class ConsoleSigns {
  public:
   void Read(std::string_view text);
 
-  /// Never kStopping.
+  /// It never returns kStopping.
   BootState boot() const;
   const std::string& user() const { return user_; }
   const std::vector<std::string>& host_keys() const { return host_keys_; }
@@ -23,8 +23,8 @@ class ConsoleSigns {
  private:
   void ReadLine(std::string_view line);
 
-  std::string line_;       ///< The last line, until it ends.
-  std::string key_lines_;  ///< The list of host keys, until it ends.
+  std::string line_;       ///< Collects the last line until it ends.
+  std::string key_lines_;  ///< Collects the list of host keys until it ends.
   bool is_in_keys_ = false;
   std::string user_;
   std::vector<std::string> host_keys_;

@@ -22,7 +22,7 @@ constexpr auto NamesOf(DeviceState /*any*/) {
                                             {DeviceState::kGone, "gone"}});
 }
 
-/// A PCI device of a node: all functions of one IOMMU group.
+/// Describes a PCI device of a node, which consists of all functions of one IOMMU group.
 struct DeviceView {
   static constexpr std::string_view kSchema = "Device";
 

@@ -8,8 +8,9 @@ namespace sf {
 
 // An enum that appears in the API or in the database lists its names once, beside its type:
 //
-//     constexpr auto NamesOf(Colour) { return std::array<Named<Colour>, 1>{{{Colour::kRed,
-//     "red"}}}; }
+//     constexpr auto NamesOf(Colour) {
+//       return std::array<Named<Colour>, 1>{{{Colour::kRed, "red"}}};
+//     }
 
 template <class Enum>
 struct Named {

@@ -12,8 +12,8 @@
 
 namespace sf {
 
-/// The `reason` of an error in the API. Programs branch on these names, so a released name never
-/// changes. docs/api.md explains each.
+/// This is the `reason` of an error in the API. Programs branch on these names, so a released name
+/// never changes. docs/api.md explains each.
 enum class Reason : std::uint8_t {
   kUnset,
 
@@ -71,25 +71,25 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kDeviceBusy, "device_busy"}});
 }
 
-/// The general reason of an HTTP status.
+/// Returns the general reason of an HTTP status.
 Reason ReasonOfStatus(int status);
 
-/// The body of an answer with this status. An error without a reason gets the general one.
+/// Returns the body of an answer with this status. An error without a reason gets the general one.
 nlohmann::json ErrorBody(int status, const Error& error);
 
-/// `failure` with a reason that says more than its code: Because(kInError, Fail(…)).
+/// Gives `failure` a reason that says more than its code: Because(kInError, Fail(…)).
 inline tl::unexpected<Error> Because(Reason reason, tl::unexpected<Error> failure) {
   failure.value().reason = reason;
   return failure;
 }
 
-/// `failure` with the field of the request that is at fault.
+/// Marks in `failure` the field of the request that is at fault.
 inline tl::unexpected<Error> InField(std::string field, tl::unexpected<Error> failure) {
   failure.value().field = std::move(field);
   return failure;
 }
 
-/// kInvalid because of `field`. The message is the field's name, followed by the text.
+/// Returns kInvalid because of `field`. The message is the field's name, followed by the text.
 template <class... Args>
 tl::unexpected<Error> WrongField(const std::string& field, fmt::format_string<Args...> format,
                                  Args&&... args) {
@@ -97,7 +97,7 @@ tl::unexpected<Error> WrongField(const std::string& field, fmt::format_string<Ar
                              fmt::format(format, std::forward<Args>(args)...)));
 }
 
-/// `cause` as the fault of `field`. Its message becomes "field: message".
+/// Returns `cause` as the fault of `field`. Its message becomes "field: message".
 tl::unexpected<Error> Blame(const std::string& field, Error cause);
 
 }  // namespace sf

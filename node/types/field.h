@@ -19,14 +19,16 @@ namespace sf {
 
 struct FieldRules {
   std::string_view about = {};
-  bool required = false;                                          ///< A request must have it.
-  std::int64_t least = std::numeric_limits<std::int64_t>::min();  ///< also of the numbers in a list
+  bool required = false;  ///< A request must have it.
+  /// The limits also hold for the numbers in a list.
+  std::int64_t least = std::numeric_limits<std::int64_t>::min();
   std::int64_t most = std::numeric_limits<std::int64_t>::max();
   std::size_t most_entries = std::numeric_limits<std::size_t>::max();
   bool omitted_if_unset = false;     ///< Otherwise an unset value is written as null.
   bool keeps_empty_text = false;     ///< Otherwise "" counts as absent, as some clients mean it.
   std::string_view null_means = {};  ///< Otherwise null counts as absent.
-  std::string_view shape = {};  ///< of a member that is plain JSON, in the words of openapi.json
+  /// This is the type of a member that is plain JSON, in the notation of openapi.json.
+  std::string_view shape = {};
 };
 
 template <class T>

@@ -15,7 +15,7 @@
 
 namespace sf {
 
-/// The largest number of instances in a group.
+/// A group has at most this many instances.
 inline constexpr std::int64_t kMaxMembers = 500;
 /// With this health check, a member counts as soon as its guest runs.
 inline constexpr const char* kReadyWhenCreated = "created";
@@ -51,7 +51,7 @@ struct GroupSettings {
   std::string name;
   std::int64_t keep = 1;
   bool surge = false;
-  /// A MemberCreate as its owner wrote it, because older releases compare its spelling.
+  /// This is a MemberCreate as its owner wrote it, because older releases compare its spelling.
   nlohmann::json instance = nlohmann::json::object();
   nlohmann::json metadata = nlohmann::json::object();
 };

@@ -13,7 +13,7 @@
 
 namespace sf {
 
-/// The key in a blob's metadata that says where the image came from.
+/// This key of a blob's metadata says where the image came from.
 inline constexpr const char* kOriginKey = "origin";
 
 enum class ImageKind : std::uint8_t { kShortName, kLabel, kUpload, kSnapshot, kUrl };
@@ -26,8 +26,8 @@ constexpr auto NamesOf(ImageKind /*any*/) {
                                           {ImageKind::kUrl, "url"}});
 }
 
-/// Something that a disk can be made from. It is no object of its own, but a short name or an
-/// artifact.
+/// An image is anything that a disk can be made from. It is not an object of its own, but a short
+/// name or an artifact.
 struct ImageView {
   static constexpr std::string_view kSchema = "Image";
 

@@ -18,14 +18,15 @@ namespace sf {
 
 inline constexpr std::int64_t kMaxDiskGb = std::int64_t{64} << 10;
 inline constexpr std::int64_t kLongestLifetimeS = std::int64_t{10} * 366 * 24 * 3600;
-/// A new deadline that is nearer counts as the loss of the disks, because nobody could undo it.
+/// A new deadline that is nearer than this counts as the loss of the disks, because nobody could
+/// undo it in time.
 inline constexpr std::int64_t kShortestNoticeS = 60;
 /// A request for less memory needs `force`, because its author has probably mistaken the unit.
 inline constexpr std::int64_t kLeastMemoryMb = 16;
-/// The first disk of a request with `image` is so much larger than the image.
+/// The first disk of a request with `image` is this much larger than the image.
 inline constexpr std::int64_t kSpareDiskGb = 8;
 
-/// node/store/instance_states.cc has the table of all changes between these.
+/// node/store/instance_states.cc has the table of all transitions between these states.
 enum class InstanceState : std::uint8_t {
   kInitial,
   kCreating,
@@ -62,7 +63,7 @@ constexpr auto NamesOf(PowerState /*any*/) {
                                            {PowerState::kCrashed, "crashed"}});
 }
 
-/// One word for people, in place of the state and the power state.
+/// Combines the state and the power state into one word for people.
 enum class InstanceStatus : std::uint8_t {
   kStarting,
   kRunning,
@@ -83,7 +84,7 @@ constexpr auto NamesOf(InstanceStatus /*any*/) {
                                                {InstanceStatus::kDeleted, "deleted"}});
 }
 
-/// `has_error`: whether the instance has an error message.
+/// `has_error` is true if the instance has an error message.
 InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error);
 
 enum class ConfigDrive : std::uint8_t { kOpenstackDisk, kNone };
@@ -102,8 +103,8 @@ constexpr auto NamesOf(ScreenProtocol /*any*/) {
        {ScreenProtocol::kSpiceconcurrent, "spiceconcurrent"}});
 }
 
-/// A disk as its owner requested it. An unset field was null in the request, and is null in the
-/// answer: clients compare the two to decide whether an instance has changed.
+/// Describes a disk as its owner requested it. An unset field was null in the request, and is null
+/// in the answer: clients compare the two to decide whether an instance has changed.
 struct DiskSpec {
   static constexpr std::string_view kSchema = "DiskCreate";
 
@@ -160,7 +161,7 @@ struct InstanceSettings {
   std::optional<bool> hyperv;
 
   bool has_config_drive() const { return config_drive != ConfigDrive::kNone; }
-  /// Whether its machine is a q35, which has PCI Express, and not a pc.
+  /// Returns whether its machine is a q35, which has PCI Express, and not a pc.
   bool needs_pci_express() const { return secure_boot || windows || !devices.empty(); }
 };
 
@@ -196,7 +197,7 @@ void ListApiFields(InstanceSettings& settings, auto field) {
                   "instance has none, and an existing one stays as it is"});
 }
 
-/// The part of a request that all members of a group have in common.
+/// Holds the part of a request that all members of a group have in common.
 struct MemberCreate : InstanceSettings {
   static constexpr std::string_view kSchema = "MemberCreate";
 

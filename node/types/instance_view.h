@@ -16,7 +16,7 @@
 
 namespace sf {
 
-/// A disk as the guest sees it.
+/// Describes a disk as the guest sees it.
 struct DiskView {
   static constexpr std::string_view kSchema = "Disk";
 
@@ -37,7 +37,7 @@ void ListApiFields(DiskView& disk, auto field) {
   field("snapshot_ignores", disk.snapshot_ignores, {});
 }
 
-/// An instance as the API shows it.
+/// Describes an instance as the API shows it.
 struct InstanceView : InstanceSettings {
   static constexpr std::string_view kSchema = "Instance";
 
@@ -119,7 +119,7 @@ void ListApiFields(InstanceView& view, auto field) {
          .omitted_if_unset = true});
 }
 
-/// Only the state in such an answer. A state of a newer release counts as initial.
+/// Reads only the state from an instance's answer. A state of a newer release counts as initial.
 inline InstanceState InstanceStateIn(const nlohmann::json& instance) {
   return FromName<InstanceState>(TextAt(instance, "state")).value_or(InstanceState::kInitial);
 }

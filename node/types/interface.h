@@ -14,9 +14,9 @@
 
 namespace sf {
 
-/// The maximum for one instance.
+/// An instance has at most this many interfaces.
 inline constexpr std::size_t kMaxInterfaces = 16;
-/// The maximum for one interface, of published ports and of those that are open at its floating
+/// An interface has at most this many published ports, and this many open ports at its floating
 /// address.
 inline constexpr std::size_t kMaxPorts = 32;
 inline constexpr std::int64_t kLastPort = 65535;
@@ -62,7 +62,8 @@ void ListApiFields(InterfaceCreate& nic, auto field) {
          .most_entries = kMaxPorts});
 }
 
-/// A port of the network's gateway outside, which leads to a port of the guest, for TCP and UDP.
+/// A published port is a port on the outside of the network's gateway. It leads to a port of the
+/// guest, for TCP and UDP.
 struct PublishedPort {
   static constexpr std::string_view kSchema = "PublishedPort";
 
@@ -80,7 +81,7 @@ void ListApiFields(PublishedPort& port, auto field) {
         {.about = "Each node answers it at its own address", .omitted_if_unset = true});
 }
 
-/// Where a node answers public ports.
+/// Tells where a node answers public ports.
 struct PublicAddress {
   static constexpr std::string_view kSchema = "PublicAddress";
 

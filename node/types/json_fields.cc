@@ -15,7 +15,7 @@ namespace sf {
 using nlohmann::json;
 
 std::optional<std::int64_t> ToWholeNumber(const json& value) {
-  constexpr double kPastLargest = 9223372036854775808.0;  // 2^63
+  constexpr double kPastLargest = 9223372036854775808.0;  // This is 2^63.
   if (value.is_number_float()) {
     const auto number = value.get<double>();
     if (number != std::trunc(number) || std::abs(number) >= kPastLargest) return std::nullopt;

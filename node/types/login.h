@@ -13,7 +13,7 @@
 
 namespace sf {
 
-/// How far the present boot of a guest is.
+/// Tells how far the present boot of a guest is.
 enum class BootState : std::uint8_t {
   kUnknown,      ///< The guest has given no sign since it was started, or it is off.
   kConfiguring,  ///< cloud-init, or a program in its place, is at work.
@@ -28,7 +28,7 @@ constexpr auto NamesOf(BootState /*any*/) {
                                           {BootState::kStopping, "stopping"}});
 }
 
-/// How to log in to an instance.
+/// Tells how to log in to an instance.
 struct LoginView {
   static constexpr std::string_view kSchema = "Login";
 
@@ -47,20 +47,20 @@ void ListApiFields(LoginView& login, auto field) {
         {.about = "Whether the agent of the config drive has reported this, and not the console"});
 }
 
-// Guests are not trusted, and their words end up in commands and in files of ssh.
+// Guests are not trusted, and what they report ends up in commands and in files of ssh.
 
-/// Whether `text` can be the name of an account, and is harmless as an argument.
+/// Returns whether `text` can be the name of an account, and is harmless as an argument.
 bool IsLoginUser(std::string_view text);
 
-/// The public keys in `text`, each as its type and its base64, without comments.
+/// Returns the public keys in `text`, each as its type and its base64, without comments.
 std::vector<std::string> FindHostKeys(std::string_view text);
 
-// These are commands for the shell of a guest, run by root. They change the user in the variable
-// SF_LOGIN_USER, which the agent of the config drive sets. Without it, that is the image's first
-// user, or root.
+// These functions return commands that root runs in a guest's shell. The commands change the user
+// in the variable SF_LOGIN_USER, which the agent of the config drive sets. Without it, that is the
+// image's first user, or root.
 
 std::string CommandToAddKeys(const std::vector<std::string>& keys);
-/// `hash` is as in /etc/shadow.
+/// `hash` has the format of /etc/shadow.
 std::string CommandToSetPassword(std::string_view hash);
 
 }  // namespace sf

@@ -119,7 +119,7 @@ void ListApiFields(NetworkView& view, auto field) {
          .omitted_if_unset = true});
 }
 
-/// The request for the network kDefaultNetwork.
+/// Returns the request for the network kDefaultNetwork.
 inline NetworkCreate DefaultNetworkIn(const std::string& name_space) {
   NetworkCreate request;
   request.name = kDefaultNetwork;

@@ -19,7 +19,7 @@ bool Covers(const std::string& wide, const std::string& narrow) {
   return outer && inner && outer->Overlaps(*inner) && outer->size() >= inner->size();
 }
 
-/// Without the entries that others include.
+/// Leaves out the entries that others include.
 Reach Shortest(const std::set<std::string>& entries) {
   Reach reach;
   for (const std::string& entry : entries) {

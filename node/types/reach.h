@@ -17,7 +17,7 @@ inline constexpr const char* kNoReach = "-";
 /// Reads null or a list of texts, and puts it in order. kInvalid names the entry.
 Result<Reach> ParseReach(const nlohmann::json& list);
 
-/// Null for everything.
+/// Returns null if everything is allowed.
 nlohmann::json ReachView(const Reach& reach);
 
 /// Returns the destinations that both lists allow. A netblock never includes a name.

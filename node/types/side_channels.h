@@ -7,20 +7,20 @@
 
 namespace sf {
 
-/// The virtio-serial port on which the agent in a guest listens.
+/// The agent in a guest listens on this virtio-serial port.
 inline constexpr char kAgentChannel[] = "sf-agent";
-/// The name by which the Python client asks for the agent since its version 0.8.
+/// The Python client asks for the agent by this name since its version 0.8.
 inline constexpr char kAgentChannelAlias[] = "sf-agent2";
 
-/// Whether an instance with these side channels has the port of the agent.
+/// Returns whether an instance with these side channels has the port of the agent.
 inline bool HasAgentChannel(const std::vector<std::string>& side_channels) {
   return std::ranges::any_of(side_channels, [](const std::string& name) {
     return name == kAgentChannel || name == kAgentChannelAlias;
   });
 }
 
-/// The virtio-serial ports of an instance with these side channels: one for each name, and that of
-/// the agent if only its alias is named.
+/// Returns the virtio-serial ports of an instance with these side channels: one for each name, and
+/// that of the agent if only its alias is named.
 inline std::vector<std::string> SerialPorts(std::vector<std::string> side_channels) {
   if (HasAgentChannel(side_channels) && std::ranges::count(side_channels, kAgentChannel) == 0)
     side_channels.emplace_back(kAgentChannel);

@@ -11,8 +11,8 @@ namespace sf::api {
 /// The names of real keys have no spaces, so none of them can begin like this.
 inline constexpr std::string_view kRootKeyPrefix = "root on ";
 
-/// The caller on the local socket of `node`: an administrator whose key is named "root on NODE".
-/// A forwarded call carries that name, so the other node knows the caller as well.
+/// Returns the caller on the local socket of `node`: an administrator whose key is named "root on
+/// NODE". A forwarded call carries that name, so the other node knows the caller as well.
 inline Caller RootOn(const NodeId& node) {
   return {kSystemNamespace, std::string(kRootKeyPrefix) + node.value};
 }

@@ -22,7 +22,7 @@ using nlohmann::ordered_json;
 
 enum class Direction : std::uint8_t { kRequest, kAnswer };
 
-/// The type of a member, in the words that the first field of openapi.json explains.
+/// Returns the type of a member, in the notation that the first field of openapi.json explains.
 template <class T>
 std::string TypeOf(const FieldRules& rules) {
   if constexpr (ApiType<T>) {

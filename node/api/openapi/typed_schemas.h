@@ -5,7 +5,7 @@
 
 namespace sf::api {
 
-/// Gives the schemas of openapi.json that have a type in node/types their fields, and completes
+/// Adds the fields to the schemas of openapi.json that have a type in node/types, and completes
 /// their examples with the defaults.
 void AddTypedSchemas(nlohmann::ordered_json& schemas);
 

@@ -15,7 +15,7 @@ using nlohmann::json;
 constexpr std::size_t kMostWarnings = 10;
 constexpr std::size_t kLongestName = 40;
 
-/// "Dry-Run" is "dryrun".
+/// Turns "Dry-Run" into "dryrun".
 std::string LettersOf(std::string_view name) {
   std::string letters = Lowered(name);
   std::erase_if(letters, [](char c) { return c == '-' || c == '_' || c == ' '; });
@@ -33,7 +33,7 @@ void Respell(const char* field, json& body) {
   }
 }
 
-// The depth is limited by that of a body.
+// The limit on the depth of a body also limits this recursion.
 void WarnOfUnknown(const json& known, const json& given, const std::string& where,
                    const Call& call) {  // NOLINT(misc-no-recursion)
   if (!known.is_object() || !given.is_structured()) return;

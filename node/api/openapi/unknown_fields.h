@@ -10,11 +10,11 @@
 namespace sf::api {
 
 /// Renames other spellings of read_only and dry_run, because ignoring those would do harm. Adds a
-/// warning for all other fields of the call that are not `known`: see FieldsOf(). kInvalid if a
-/// change asks for a dry run that it would not get.
+/// warning for all other fields of the call that are not `known`: see FieldsOf(). Returns kInvalid
+/// if a change asks for a dry run that it would not get.
 Result<void> CheckFieldNames(const nlohmann::json& known, Call& call);
 
-/// The value of a Warning header (RFC 7234, section 5.5).
+/// Returns the value of a Warning header (RFC 7234, section 5.5).
 std::string ToWarningHeader(const std::vector<std::string>& warnings);
 
 }  // namespace sf::api

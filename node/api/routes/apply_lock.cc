@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /apply-lock: lets clients that change a whole namespace take turns.
+// /apply-lock lets clients that change a whole namespace take turns.
 #include "node/types/apply_lock.h"
 
 #include "node/api/resources.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /devices: the PCI devices that nodes offer, and who has them.
+// /devices lists the PCI devices that nodes offer, and the instances that have them.
 #include <algorithm>
 #include <vector>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /dry-run: tries several changes together, and makes none.
+// /dry-run tries several changes together, and makes none.
 #include "node/control/dry_run.h"
 
 #include "node/api/resources.h"

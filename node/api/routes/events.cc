@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /events, and the events of single objects.
+// These routes serve /events, and the events of single objects.
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -26,7 +26,7 @@ Answer AnswerEvents(const store::EventStore& events, const Call& call, store::Ev
   }
   auto found = TRY(events.List(filter));
   for (Event& event : found) {
-    // The keys and addresses of others are their own business.
+    // The caller must not see the keys and addresses of other namespaces.
     if (event.actor.contains("key") &&
         !call.caller.Owns(NamespaceId(event.actor.value("namespace", ""))))
       event.actor = {{"namespace", event.actor["namespace"]}};

@@ -66,7 +66,7 @@ constexpr Condition kConditions[] = {
     {"ApiSlow", "Look at the load of the node, and at that of the database."},
 };
 
-/// Transfers take as long as their bytes do.
+/// Transfers and pings are slow by nature, so their duration shows no problem.
 bool IsQuickRoute(const Labels& labels) {
   const std::string& route = labels.at("route");
   return !route.starts_with("/upload/") && !route.starts_with("/blobs/") &&
@@ -82,7 +82,7 @@ bool IsOften(std::uint64_t bad_calls, std::uint64_t calls) {
          static_cast<double>(bad_calls) > thresholds::kBadCallShare * static_cast<double>(calls);
 }
 
-/// The problems that show in the present values.
+/// Returns the problems that show in the present values.
 json ProblemsOf(const HealthValues& is) {
   constexpr double kGib = 1 << 30;
   json problems = json::object();
@@ -165,7 +165,7 @@ json FiguresOf(const HealthValues& is) {
           {"timed_calls", number(is.calls.timed)}};
 }
 
-/// By how much a total has grown. Another thread may have taken `then` just after `now` was read.
+/// Returns the growth of a total. Another thread may have taken `then` just after `now` was read.
 std::uint64_t Growth(std::uint64_t then, std::uint64_t now) { return now - std::min(then, now); }
 
 }  // namespace
@@ -211,7 +211,7 @@ HealthValues Health::StartOf(Clock::time_point now, std::chrono::seconds window)
 
 void Health::AddTrends(const HealthValues& is, Clock::time_point now, json& problems) const {
   const std::lock_guard lock(mutex_);
-  // A node that has just started knows too little for these two.
+  // A node that has just started knows too little for these two checks.
   if (const HealthValues* const then = Before(now, 30s)) {
     if (!is.networks.capable) problems["CannotServeNetworks"] = "it cannot serve the networks";
     if (is.database.up && is.passes == then->passes)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /images: all that a disk can be made from, by the names that people type.
+// /images lists everything that a disk can be made from, by the names that people type.
 #include <string>
 #include <vector>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /status for people, and /livez, /readyz and /healthz for load balancers.
+// /status serves people. /livez, /readyz and /healthz serve load balancers.
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace {
 
 using nlohmann::json;
 
-/// Collects the causes of problems by their condition. Nodes with the same one share a line.
+/// Collects the causes of problems by their condition. Nodes with the same cause share a line.
 class Problems {
  public:
   void Add(const std::string& condition, const std::string& cause, const std::string& node = "") {
@@ -46,7 +46,7 @@ class Problems {
   std::map<std::string, std::map<std::string, std::vector<std::string>>> causes_;
 };
 
-/// The report of a node; an empty one if its release has none.
+/// Returns the report of a node. It is empty if the node's release makes no reports.
 Result<json> AskHealth(Context& api, const NodeId& node) {
   constexpr std::chrono::milliseconds kDeadline{800};
   if (node == api.self) return api.health.Report();
