@@ -26,7 +26,7 @@ namespace sf {
 inline constexpr struct Required {
 } kRequired;
 
-/// Stands for any `field`.
+/// Stands for any `field` argument.
 struct AnyField {
   void operator()(auto&&...) const {}
 };
@@ -58,7 +58,7 @@ template <class T>
 nlohmann::json Encoded(const T& value) {
   if constexpr (HasFields<T>) {
     auto object = nlohmann::json::object();
-    // One list serves both directions. This one only reads.
+    // One list serves both directions. The cast is safe, because this call only reads.
     ListFields(const_cast<T&>(value), [&](const char* name, const auto& member, auto...) {
       if (*name != 0) object[name] = Encoded(member);
     });
@@ -96,7 +96,7 @@ bool IsKind(const nlohmann::json& from) {
   }
 }
 
-/// kInvalid names the wrong field. `what`: the name of `value`.
+/// Returns kInvalid with the name of the wrong field. `what` is the name of `value`.
 template <class T>
 Result<void> DecodeInto(const nlohmann::json& from, T& value, std::string_view what) {
   if (from.is_discarded()) return Fail(Code::kInvalid, "{}: not JSON", what);

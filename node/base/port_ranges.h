@@ -10,7 +10,7 @@
 
 namespace sf {
 
-/// A set of ports, as people write it: "80,443,20000-29999".
+/// Holds a set of ports, which people write as "80,443,20000-29999".
 class PortRanges {
  public:
   /// Commas or spaces separate the entries. "none" and the empty text have no port.
@@ -18,9 +18,9 @@ class PortRanges {
 
   bool empty() const { return ranges_.empty(); }
   bool Contains(int port) const { return FirstIn(port, port).has_value(); }
-  /// The lowest port of the set from `first` to `last`.
+  /// Returns the lowest port of the set from `first` to `last`.
   std::optional<int> FirstIn(int first, int last) const;
-  /// The shortest text for the set. It is empty for an empty set.
+  /// Returns the shortest text for the set. It is empty for an empty set.
   std::string Text() const;
 
  private:

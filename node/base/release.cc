@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The only file that is compiled again after each commit.
+// This is the only file that is compiled again after each commit.
 #include "node/base/release.h"
 
 namespace sf {

@@ -5,10 +5,10 @@
 
 namespace sf {
 
-/// The version and the commit of this program: "0.2.0+g1a2b3c4".
+/// Returns the version and the commit of this program, such as "0.2.0+g1a2b3c4".
 std::string ThisRelease();
 
-/// Only the version: "0.2.0".
+/// Returns only the version, such as "0.2.0".
 std::string ThisVersion();
 
 }  // namespace sf

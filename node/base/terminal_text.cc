@@ -10,7 +10,7 @@ namespace {
 constexpr char kEscape = '\x1b';
 constexpr char kEnquiry = '\x05';
 
-/// The length of the escape sequence (ECMA-48) with which `text` begins.
+/// Returns the length of the escape sequence (ECMA-48) with which `text` begins.
 std::size_t SequenceLength(std::string_view text) {
   if (text.size() < 2) return text.size();
   if (std::string_view("]P^_X").find(text[1]) != std::string_view::npos) {

@@ -7,14 +7,14 @@
 
 namespace sf {
 
-/// Old output of a terminal, for showing it again. Of its escape sequences, only those stay that
-/// draw: colours, erasing, and moves of the cursor. A terminal would answer the others by typing,
-/// or change its mode.
+/// Prepares old output of a terminal to be shown again. It keeps only the escape sequences that
+/// draw: colours, erasing, and moves of the cursor. Other sequences would make a terminal type an
+/// answer or change its mode.
 std::string WithoutTerminalQueries(std::string_view text);
 
-/// The number of bytes of the character with which `text` begins, if a terminal would obey it
-/// instead of showing it: a control character of the set C1, or one that changes the direction or
-/// the line of what follows. Otherwise 0. It does not know the control characters of ASCII.
+/// Returns the length in bytes of the first character of `text` if a terminal would obey it instead
+/// of showing it, and otherwise 0. These are the control characters of the set C1, and those that
+/// change the direction or the line of what follows. The control characters of ASCII do not count.
 std::size_t UnicodeControlLength(std::string_view text);
 
 }  // namespace sf

@@ -8,17 +8,18 @@
 
 namespace sf {
 
-// The backups in STORAGE_PATH/backups. Each host with a copy of the database that `setup` made
-// keeps its own. Their names begin with the cluster's id and the date in UTC.
+// These functions manage the backups in STORAGE_PATH/backups. Each host with a copy of the database
+// that `setup` made keeps its own. Their names begin with the cluster's id and the date in UTC.
 
-/// Whether this host should have today's backup, and has not.
+/// Returns whether this host should have today's backup, and lacks it.
 bool IsBackupDue(const Config& config, const std::string& cluster_id);
 
 /// Makes today's backup if it is due. Then deletes all backups before the last seven daily ones,
 /// so a host that was off for a month still has them. Thread: worker.
 Result<void> KeepDailyBackups(const Config& config, const std::string& cluster_id);
 
-/// store::Migrate(), after a backup if `setup` made the database. Migrates nothing without it.
+/// Calls store::Migrate(). If `setup` made the database, it takes a backup first, and migrates
+/// nothing if that fails.
 Result<store::Migration> BackUpAndMigrate(const Config& config, store::Database& database);
 
 }  // namespace sf

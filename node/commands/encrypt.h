@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `sf-node encrypt`: what crosses the line between nodes.
+// `sf-node encrypt` encrypts the traffic between nodes.
 #pragma once
 
 #include "node/base/result.h"
@@ -9,10 +9,11 @@
 namespace sf {
 
 /// Switches a running cluster. The mesh goes through the stages of net::Encryption, and all nodes
-/// reach each stage before the next begins. May be repeated.
+/// reach each stage before the next begins. It is safe to repeat.
 Result<void> Encrypt(const Invocation& invocation);
 
-/// For a cluster without nodes: encrypts its mesh if this host can, and prints why not.
+/// Encrypts the mesh of a cluster without nodes if this host can, and otherwise prints why it
+/// cannot.
 Result<void> EncryptNewMesh(const Config& config, store::Store& store);
 
 }  // namespace sf

@@ -13,7 +13,7 @@ namespace {
 
 using images::LostEntry;
 
-/// By its id, the beginning of that, or its name.
+/// Finds an entry by its id, the beginning of its id, or its name.
 Result<LostEntry> FindEntry(const std::vector<LostEntry>& entries, const std::string& typed) {
   std::vector<LostEntry> found;
   for (const LostEntry& entry : entries) {

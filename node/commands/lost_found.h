@@ -5,7 +5,7 @@
 
 namespace sf {
 
-/// `sf-node lost-found`, with its verbs. Needs neither the daemon nor the database.
+/// Runs `sf-node lost-found` and its verbs. It needs neither the daemon nor the database.
 Result<void> UseLostFound(const Invocation& invocation);
 
 }  // namespace sf

@@ -15,7 +15,7 @@ Result<PortRanges> ReadPublicPorts(const Config& config, const std::string& type
 /// Makes these the ports that the nodes offer, and names the public ports that close or open.
 Result<void> OfferPublicPorts(store::Store& store, const PortRanges& ports);
 
-/// Lines that say what strangers reach on this host.
+/// Returns lines that list the ports of this host that strangers can reach.
 std::string DescribeOpenPorts(const Config& config, store::Store& store);
 
 }  // namespace sf

@@ -76,8 +76,8 @@ Result<Ground> PrepareGround(const Config& config) {
                 first};
 }
 
-/// Null if the socket cannot be made, as on some file systems. The node works without it. The lock
-/// on STORAGE_PATH ensures that the socket of a running daemon is never replaced.
+/// Returns null if the socket cannot be made, as on some file systems. The node works without it.
+/// The lock on STORAGE_PATH ensures that the socket of a running daemon is never replaced.
 std::unique_ptr<http::LocalServer> ServeLocally(const Config& config, const api::Router& router) {
   auto server =
       http::LocalServer::Start({.socket = LocalSocketPath(config.storage_path),
@@ -166,11 +166,11 @@ void Daemon::RememberRows() {
   remembered_ = picture->changes;
 }
 
-// Asks for the members of the cluster: the seeds of the operator, and the nodes that the database
-// knows or knew, the most likely ones first.
+// Joins the cluster through the operator's seeds, and through the nodes that the database knows or
+// knew. The most likely ones come first.
 Result<void> Daemon::JoinCluster() {
   const auto address = [this](const std::string& ip, int port) -> gossip::Address {
-    // It was checked when it was read.
+    // The address was checked when it was read.
     return {IpAddress::Parse(ip).value_or(IpAddress()).value,
             static_cast<std::uint16_t>(port == 0 ? core_.config.gossip_port : port)};
   };
@@ -236,7 +236,8 @@ Result<void> Daemon::Run() {
   Wake();
   core_.loop.Run();
 
-  // Stops in the reverse order: no new requests, no new jobs, then waits for the running ones.
+  // The daemon stops in the reverse order: it refuses new requests, then new jobs, and then waits
+  // for the running jobs.
   sd_notify(0, "STOPPING=1");
   log::Info("stopping node={}", core_.config.node_name);
   front_.server.Stop();
@@ -255,8 +256,8 @@ Result<void> Daemon::Run() {
 
 void Daemon::Stop() {
   if (std::exchange(stopping_, true)) return;
-  // After a running heartbeat, and before the row becomes "stopped". It is only informative, and
-  // may fail.
+  // This job runs after a running heartbeat, and before the row becomes "stopped". The state is
+  // only informative, so the write may fail.
   (void)core_.workers.Submit("heartbeat", [this] {
     networks_.voice.OnStop();
     (void)core_.store->nodes.SetState(core_.self, "stopping");
@@ -298,7 +299,6 @@ void Daemon::Tick() {
   }
 }
 
-// Sets up all timers and signals.
 void Daemon::Schedule() {
   for (const int signal : {SIGTERM, SIGINT}) {
     core_.loop.OnSignal(signal, [this] { Stop(); });
@@ -310,7 +310,8 @@ void Daemon::Schedule() {
   core_.loop.Every(kCertificatePeriod, refresh);
   core_.loop.Every(1s, [this] { Tick(); });
   core_.loop.Every(500ms, [this] {
-    core_.cluster->WakeRole();  // It notices if this process has been stopped for a while.
+    // The role keeper notices if this process has been stopped for a while.
+    core_.cluster->WakeRole();
     networks_.services.Prolong();
   });
   core_.loop.Every(kDatabaseHostPeriod, [this] {

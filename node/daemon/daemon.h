@@ -13,7 +13,7 @@
 
 namespace sf {
 
-/// The daemon. Creates all parts in the order of their dependencies, connects them, and stops them
+/// The daemon creates all parts in the order of their dependencies, connects them, and stops them
 /// in reverse. It has four kinds of thread: the loop (the caller of Run()), the HTTP threads, the
 /// workers, and one for the agents in guests (Agents).
 class Daemon {
@@ -37,13 +37,13 @@ class Daemon {
   Result<void> RecoverFiles();
   Result<void> AwaitRegistration();
   Result<void> Register();
-  void RegisterLate();  // worker
-  void RememberRows();  // worker
+  void RegisterLate();  // It runs on a worker.
+  void RememberRows();  // It runs on a worker.
   Result<void> JoinCluster();
   void Schedule();
-  void Tick();  ///< every second
+  void Tick();  ///< It is called every second.
   void Stop();
-  /// Rows have changed that may concern this node.
+  /// Call this when rows have changed that may concern this node.
   void Wake() {
     core_.rows.NoteChange();
     guests_.reconciler.Wake();
@@ -55,18 +55,18 @@ class Daemon {
   void WakeNode(const NodeId& node);
   void Report(const reconcile::Desired& desired, const reconcile::Actual& actual);
   void TellServices();
-  void DeclareLost(std::uint64_t term);          // worker
-  NodeRecord Describe();                         // worker
-  void Heartbeat();                              // worker
-  void LookAtRows();                             // worker
-  void FollowDatabase();                         // worker
-  void FollowKeys(const std::string& key_ring);  // worker
-  void RefreshCertificates();                    // worker
+  void DeclareLost(std::uint64_t term);          // It runs on a worker.
+  NodeRecord Describe();                         // It runs on a worker.
+  void Heartbeat();                              // It runs on a worker.
+  void LookAtRows();                             // It runs on a worker.
+  void FollowDatabase();                         // It runs on a worker.
+  void FollowKeys(const std::string& key_ring);  // It runs on a worker.
+  void RefreshCertificates();                    // It runs on a worker.
   Result<void> TellLocalCommands();
-  void ReadUsage();           // worker
-  void Maintain();            // worker
-  void TendFiles();           // worker
-  void BringBooksUpToDate();  // worker
+  void ReadUsage();           // It runs on a worker.
+  void Maintain();            // It runs on a worker.
+  void TendFiles();           // It runs on a worker.
+  void BringBooksUpToDate();  // It runs on a worker.
 
   Core core_;
   const api::Wake wake_ = [this](const NodeId& node) { WakeNode(node); };
@@ -75,18 +75,21 @@ class Daemon {
   GuestParts guests_{core_, files_, networks_, std::bind_front(&Daemon::Report, this)};
   ApiParts front_{core_, files_, networks_, guests_, wake_};
 
-  std::atomic<double> ram_ratio_ = 0;  ///< see RamRatio()
+  std::atomic<double> ram_ratio_ = 0;  ///< See RamRatio().
   std::atomic<std::int64_t> overhead_mb_ = 0;
-  reconcile::LeaseWatch leases_;                ///< of the job that writes heartbeats
-  std::map<InstanceId, std::int64_t> members_;  ///< of groups, with their versions; of the loop
-  bool registered_ = !core_.first.remembered;   ///< the database knows this node; of the loop
-  bool registering_ = false;                    ///< the registration is running; of the loop
-  bool following_ = false;                      ///< the same for FollowDatabase()
-  std::uint64_t remembered_ = 0;  ///< the picture that is on the disk; of the job that writes it
+  reconcile::LeaseWatch leases_;  ///< Only the job that writes heartbeats uses it.
+  /// Maps the members of groups to their versions. Only the loop uses it.
+  std::map<InstanceId, std::int64_t> members_;
+  /// It is true once the database knows this node. Only the loop uses it.
+  bool registered_ = !core_.first.remembered;
+  bool registering_ = false;  ///< It is true while the registration runs. Only the loop uses it.
+  bool following_ = false;    ///< It is true while FollowDatabase() runs. Only the loop uses it.
+  /// Identifies the cached rows that are on the disk. Only the job that writes them uses it.
+  std::uint64_t remembered_ = 0;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  int maintained_ = 0;  ///< so often; of the job that does it
+  int maintained_ = 0;  ///< Counts the runs of Maintain(). Only that job uses it.
   bool stopping_ = false;
-  std::string fatal_;  ///< why it had to stop, if not by a signal
+  std::string fatal_;  ///< It says why the daemon had to stop, unless a signal stopped it.
 };
 
 }  // namespace sf

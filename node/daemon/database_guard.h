@@ -14,15 +14,15 @@
 // list on its disk, so that the rules hold from the start of the database, before any daemon runs.
 namespace sf {
 
-/// The file with the list. A host without it has no rules.
+/// Returns the path of the file with the list. A host without that file has no rules.
 std::filesystem::path DatabaseClientsPath(const Config& config);
 
-/// The netblocks in the setting store::kDatabaseClients, or in that file.
+/// Parses the netblocks in the setting store::kDatabaseClients, or in that file.
 std::set<Netblock> ParseDatabaseClients(std::string list);
 
-/// Those of the setting, all nodes, and the living members. Gossip is sealed, so a member has
-/// proved that it is a node. That lets a node back in whose address has changed, or which a backup
-/// lacks.
+/// Returns the netblocks of the setting, all nodes, and the living members. Gossip is sealed, so a
+/// member has proved that it is a node. That lets a node back in whose address has changed, or
+/// which a backup lacks.
 std::set<Netblock> AdmittedClients(const store::Picture& rows, const ClusterView& view);
 
 /// Writes the list, and loads the rules.
@@ -34,7 +34,7 @@ Result<void> RemoveDatabaseGuard(const Config& config);
 
 /// Keeps the list and the rules of this host up to date. It never waits for the database.
 ///
-/// Thread: loop, but for Wake().
+/// Thread: loop, except for Wake().
 class DatabaseGuard {
  public:
   DatabaseGuard(const Config& config, EventLoop& loop, WorkerPool& workers,
@@ -45,12 +45,12 @@ class DatabaseGuard {
   void Stop() { job_.Stop(); }
 
  private:
-  Result<void> Keep();  // worker
+  Result<void> Keep();  // It runs on a worker.
 
   const Config& config_;
   const store::CurrentPicture& rows_;
   const ReadCluster cluster_;
-  std::set<Netblock> loaded_;  // of the worker
+  std::set<Netblock> loaded_;  // Only the worker uses it.
   LastError error_;
   PeriodicJob job_;
 };

@@ -14,7 +14,7 @@ class HostHardware {
  public:
   explicit HostHardware(const Templates& templates);
 
-  /// `ram_ratio` is that of RamRatio().
+  /// `ram_ratio` is the result of RamRatio().
   Hardware Describe(double ram_ratio) const;
 
  private:

@@ -29,7 +29,7 @@ constexpr int kMaintenancesPerBooks = 10;
 void Daemon::DeclareLost(std::uint64_t term) {
   const auto now = std::chrono::steady_clock::now();
   const auto rows = core_.rows.Known(now - kHeartbeatPeriod / 2);
-  if (!rows) return;  // The heartbeat logs that.
+  if (!rows) return;  // The heartbeat logs that failure.
   const bool lost =
       reconcile::DeclareLost(*core_.store, (*rows)->nodes, *core_.view(),
                              {core_.self, term, core_.config.node_lost_grace,
@@ -68,12 +68,12 @@ void Daemon::Heartbeat() {
   }
 }
 
-// An idle node reads only this. Other nodes announce changes that concern it, but a nudge can be
-// lost.
+// An idle node makes only this read. Other nodes announce changes that concern it, but a hint can
+// be lost.
 void Daemon::LookAtRows() {
   const auto before = core_.rows.Last()->changes;
   const auto rows = core_.rows.Since(std::chrono::steady_clock::now());
-  if (!rows) return;  // The jobs that need the rows log that.
+  if (!rows) return;  // The jobs that need the rows log that failure.
   if ((*rows)->changes != before) Wake();
   (void)core_.workers.Submit("maintenance", [this] { TendFiles(); });
   FollowKeys((*rows)->cluster.key_ring);
@@ -131,7 +131,7 @@ void Daemon::FollowKeys(const std::string& key_ring) {
   });
 }
 
-// Does not wait for an answer: a lost nudge delays that node by one period.
+// Does not wait for an answer: a lost hint delays that node by one period.
 void Daemon::WakeNode(const NodeId& node) {
   if (node == core_.self) return Wake();
   core_.loop.Post([this, node] { core_.cluster->Nudge(node); });
@@ -182,7 +182,7 @@ void Daemon::Maintain() {
   log::IfFailed("making room", files_.shelf.MakeRoom());
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
-  // Only in the database of this cluster.
+  // These steps run only if the database is that of this cluster.
   if (core_.rows.Since(std::chrono::steady_clock::now() - kMaintenancePeriod)) {
     if (housekeeper != nullptr && housekeeper->self)
       store::Reap(*core_.store, core_.config.event_days);

@@ -177,7 +177,7 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
                    const api::Wake& wake)
     : control{.store = *core.store,
               .rows = core.rows,
-              .short_names = *images::ReadShortNames(core.templates),  // checked at the start
+              .short_names = *images::ReadShortNames(core.templates),  // The start has checked it.
               .cluster = core.view,
               .wake = wake,
               .fetch_image =

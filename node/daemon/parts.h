@@ -30,10 +30,10 @@ struct Ground {
   std::unique_ptr<Certificates> certificates;
   std::unique_ptr<compute::Accelerator> accelerator;
   std::unique_ptr<store::Store> store;
-  FirstSecrets first;  ///< as of the start; keys may be rotated
+  FirstSecrets first;  ///< These are the secrets at the start. Keys may be rotated later.
 };
 
-/// Threads, rows and the cluster: all other parts use them.
+/// Holds the threads, the rows and the cluster, which all other parts use.
 struct Core : Ground {
   explicit Core(Ground ground) : Ground(std::move(ground)) { keys.Write(first.secrets.keys); }
 
@@ -44,9 +44,9 @@ struct Core : Ground {
   store::CurrentPicture rows{*store, self, cluster_id, store::RecallPicture(config.storage_path)};
   const reconcile::JobLimits limits{.builds = config.builds_in_flight};
   WorkerPool workers{limits.threads(), /*waiting jobs*/ 10'000};
-  Published<KeyRing> keys;           ///< in use; written by the job that writes heartbeats
-  Count database_writable = 1;       ///< whether the last heartbeat could be written
-  std::unique_ptr<Cluster> cluster;  ///< null until the node joins, which is the last step
+  Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
+  Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.
+  std::unique_ptr<Cluster> cluster;  ///< It is null until the node joins, which is the last step.
 
   const ReadCluster view = [this] {
     return cluster ? cluster->view() : std::make_shared<const ClusterView>();
@@ -55,7 +55,7 @@ struct Core : Ground {
   const api::ReadAuthorities authorities = [this] { return certificates->authorities(); };
 };
 
-/// Images, uploads and snapshots on this host, and their copies on others.
+/// These parts manage the images, uploads and snapshots on this host, and their copies on others.
 struct FileParts {
   FileParts(Core& core, const api::Wake& wake);
 
@@ -81,7 +81,7 @@ struct NetworkParts {
   reconcile::NetworkServices services;
 };
 
-/// The instances on this host.
+/// These parts manage the instances on this host.
 struct GuestParts {
   GuestParts(Core& core, FileParts& files, NetworkParts& networks,
              reconcile::Reconciler::Report report);
@@ -97,7 +97,7 @@ struct GuestParts {
   api::LocalInstances local;
 };
 
-/// The HTTP server, and the keeper of groups, which both change rows through `control`.
+/// Holds the HTTP server and the keeper of groups, which both change rows through `control`.
 struct ApiParts {
   ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
            const api::Wake& wake);

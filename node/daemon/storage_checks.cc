@@ -21,8 +21,8 @@ namespace sf {
 
 namespace {
 
-/// The node of an instance that is here, as the last picture of the rows has it; empty if there is
-/// none. Releases without the file left only that.
+/// Returns the node that the cached rows name for an instance on this disk, or an empty text.
+/// Releases without the file node_name left only this record of the name.
 std::string NameInPicture(const Config& config) {
   const store::Picture rows = store::RecallPicture(config.storage_path);
   for (const auto& [id, instance] : rows.instances) {
@@ -46,7 +46,7 @@ std::set<std::filesystem::path> MountPointsIn(const char* table) {
   return points;
 }
 
-/// Without symbolic links, and with a slash at its end.
+/// Returns `folder` without symbolic links, and with a slash at its end.
 std::string Resolved(const std::filesystem::path& folder) {
   std::error_code error;
   const auto resolved = std::filesystem::weakly_canonical(folder, error);
@@ -60,7 +60,8 @@ Result<void> CheckStorage(const Config& config) {
   TRY(BackUpAndMigrate(config, store->database));
   const auto instances = TRY(store->instances.List({.node = NodeId(config.node_name)}));
   if (std::ranges::none_of(instances, &Instance::was_built)) return {};
-  // They may belong to another daemon with this name. Later steps of the start report that.
+  // The instances may belong to another daemon with this name. Later steps of the start report
+  // that.
   const auto row = store->nodes.Find(NodeId(config.node_name));
   if ((row && row->ip != config.node_ip) || !IsPortFree(config.node_ip, config.api_port)) return {};
   return Fail(Code::kNotReady,

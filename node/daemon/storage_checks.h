@@ -6,15 +6,16 @@
 
 namespace sf {
 
-/// Remembers the node's name below STORAGE_PATH. kConflict if it had another name and has
-/// instances: the rows of those are rows of the old name, so the node would remove them as unknown.
+/// Stores the node's name below STORAGE_PATH. Returns kConflict if the node had another name and
+/// has instances: their rows have the old name, so the node would remove them as unknown.
 Result<void> KeepNodeName(const Config& config);
 
-/// kNotReady if `fstab` names a file system at, above or below `storage` that is not in `mounts`.
+/// Returns kNotReady if `fstab` names a file system at, above or below `storage` that is not in
+/// `mounts`.
 Result<void> CheckIsMounted(const std::filesystem::path& storage, const char* fstab = "/etc/fstab",
                             const char* mounts = "/proc/self/mounts");
 
-/// Waits until that check passes.
+/// Waits until CheckIsMounted() passes.
 void AwaitMount(const std::filesystem::path& storage);
 
 /// Waits while STORAGE_PATH lacks the folder for instances, although the rows have some here. Not

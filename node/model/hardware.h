@@ -12,35 +12,38 @@
 
 namespace sf {
 
-/// What a node can give to guests besides room. A node of an older release reports nothing.
+/// Describes what a node can give to guests besides room. A node of an older release reports
+/// nothing.
 struct Hardware {
   std::vector<PciDevice> devices = {};
-  std::string windows_problem = "it has an older release";  ///< It is empty if there is none.
-  /// The memory that it offers, as a percentage of what it has.
+  /// It is empty if the node can run Windows.
+  std::string windows_problem = "it has an older release";
+  /// The node offers this percentage of the memory that it has.
   std::int64_t memory_percent = 100;
 
-  /// A guest with a device has all its memory locked. It takes so much more of the node's room that
-  /// no other guest can be promised the same memory.
+  /// A guest with a device has all its memory locked. Returns the extra room that it takes on the
+  /// node, so that no other guest can be promised the same memory.
   std::int64_t SurchargeFor(std::int64_t memory_mb) const;
 };
 
-/// The devices of an instance, as they were when it got them.
+/// Holds the devices of an instance, as they were when it got them.
 struct HeldDevices {
   std::vector<PciDevice> list = {};
 };
 
-/// An instance that has devices, even if it is off.
+/// Describes an instance that has devices, even if it is off.
 struct DeviceHolder {
   InstanceId instance;
   NodeId node;
   HeldDevices devices;
 };
 
-/// The devices of `node` that none of the `holders` has.
+/// Returns the devices of `node` that none of the `holders` has.
 std::vector<PciDevice> FreeDevices(const NodeId& node, const Hardware& hardware,
                                    const std::vector<DeviceHolder>& holders);
 
-// Both are stored as JSON in one column, which is empty for rows of older releases.
+// Hardware and HeldDevices are each stored as JSON in one column, which is empty for rows of older
+// releases.
 std::string ToString(const Hardware& hardware);
 Result<void> FromText(std::string_view text, Hardware& hardware);
 std::string ToString(const HeldDevices& devices);

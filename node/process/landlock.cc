@@ -14,11 +14,12 @@ namespace sf {
 Result<void> ConfineThread(const std::vector<int>& files) {
   constexpr auto kRead = LANDLOCK_ACCESS_FS_READ_FILE;
   landlock_ruleset_attr rights{};
-  rights.handled_access_fs = (LANDLOCK_ACCESS_FS_MAKE_SYM << 1) - 1;  // all of its first version
+  // These are all rights of Landlock's first version.
+  rights.handled_access_fs = (LANDLOCK_ACCESS_FS_MAKE_SYM << 1) - 1;
   const FileDescriptor rules(
       static_cast<int>(::syscall(SYS_landlock_create_ruleset, &rights, sizeof rights, 0)));
   if (rules.get() < 0 && (errno == ENOSYS || errno == EOPNOTSUPP || errno == EPERM)) return {};
-  // A rule that fails, as for a missing path, only leaves the child less.
+  // A rule that fails, as for a missing path, only leaves the child fewer rights.
   const auto allow = [&](int descriptor, std::uint64_t access) {
     const landlock_path_beneath_attr rule{access, descriptor};
     ::syscall(SYS_landlock_add_rule, rules.get(), LANDLOCK_RULE_PATH_BENEATH, &rule, 0);

@@ -11,9 +11,9 @@
 namespace sf::reconcile {
 
 /// Follows the boots of one guest, and learns its user and its host keys. The agent of the config
-/// drive is believed before the console. The user and the keys stay known across boots.
+/// drive takes precedence over the console. The user and the keys stay known across boots.
 ///
-/// Pure. All input comes from guests and is not trusted.
+/// The class is pure. All input comes from guests and is not trusted.
 class BootWatch {
  public:
   using Time = std::chrono::steady_clock::time_point;
@@ -28,9 +28,9 @@ class BootWatch {
   void ReadConsole(std::string_view text, Time now);
   /// Takes any packet of any agent.
   void Hear(const nlohmann::json& packet, Time now);
-  /// The machine was switched off or reset.
+  /// Call this when the machine was switched off or reset.
   void Reset();
-  /// The guest was asked to shut down or to reboot.
+  /// Call this when the guest was asked to shut down or to reboot.
   void ExpectStop(Time now);
   /// Call this every second.
   void Tick(Time now);
@@ -42,7 +42,8 @@ class BootWatch {
 
   LoginFacts facts_;
   ConsoleSigns signs_;
-  bool has_own_agent_ = false;  ///< It has answered in this boot.
+  /// It is true once the config drive's agent has answered in this boot.
+  bool has_own_agent_ = false;
   Time last_text_;
   Time stop_expected_;
   BootState if_not_stopped_ = BootState::kUnknown;

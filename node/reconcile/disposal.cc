@@ -15,9 +15,9 @@ namespace {
 namespace fs = std::filesystem;
 using images::LostEntry;
 
-/// Time for a new file to get its row.
+/// A new file has this long to get its row.
 constexpr std::chrono::hours kRowGrace{1};
-/// Time for a new blob to get its artifact.
+/// A new blob has this long to get its artifact.
 constexpr std::chrono::minutes kNameGrace{1};
 constexpr const char* kNoRowReason = "the database does not have it";
 
@@ -30,7 +30,7 @@ std::chrono::duration<double> AgeOf(const fs::path& file) {
 using namespace std::chrono_literals;
 
 constexpr auto kAbandoned = 24h;
-/// Row and file are made one after the other.
+/// The row and the file of an upload are made one after the other.
 constexpr auto kHalfMade = 1h;
 
 std::chrono::duration<double> AgeOf(const Upload& upload) {
@@ -141,7 +141,8 @@ Result<void> Disposal::NoteName(const Instance& instance) const {
   const std::string name = fmt::format("{}/{}", instance.spec.name_space, instance.spec.name);
   const auto noted = lost_found_.FindNameplate(uuid);
   if ((noted && noted->name == name) || !Exists(storage_ / "instances" / uuid)) return {};
-  // Only a take renames an instance. So the rows are from before it, and the disks have an owner.
+  // Only a take renames an instance. So the rows are older than that take, and the disks have an
+  // owner.
   if (noted && !instance.member.group.empty())
     return store_.groups.TakeAgain(instance.uuid, noted->name.substr(noted->name.find('/') + 1));
   return lost_found_.PutNameplate(uuid, {name});

@@ -16,16 +16,16 @@
 
 namespace sf::reconcile {
 
-/// Why the files of an instance or a stored blob leave their place.
+/// Tells why the files of an instance or a stored blob leave their place.
 enum class Ending {
-  kOwnersWish,        ///< deleted, rebuilt, replaced in its group, or its time is over
-  kFirstBuildFailed,  ///< no guest has used them
+  kOwnersWish,        ///< It was deleted, rebuilt or replaced in its group, or it has expired.
+  kFirstBuildFailed,  ///< No guest has used the files.
   kNoRow,
-  kSuccessorFailed,  ///< it was replaced by an instance that has not started
-  kBuiltAnew,        ///< a guest has used them, but the row asks for a first build
+  kSuccessorFailed,  ///< It was replaced by an instance that has not started.
+  kBuiltAnew,        ///< A guest has used the files, but the row asks for a first build.
 };
 
-/// The only way by which disks, uploads and snapshots leave the cluster. They are deleted only at
+/// Only this class removes disks, uploads and snapshots from the cluster. They are deleted only at
 /// their owner's wish, or if their first build failed. In all other cases they are set aside in
 /// lost-found, and return if their row does.
 ///
@@ -35,30 +35,31 @@ class Disposal {
   Disposal(NodeId self, const std::filesystem::path& storage, store::Store& store,
            images::BlobFiles& blobs, Metrics& metrics);
 
-  /// Whether the instance has a folder that a guest has used.
+  /// Returns whether the instance has a folder that a guest has used.
   bool IsUsed(const InstanceId& id) const;
   /// Deletes the folder of an instance whose guest is off, or sets it aside.
   Result<void> Dispose(const InstanceId& id, Ending ending);
-  /// The same for all stored blobs without a row. The database must be that of this cluster.
+  /// Deletes or sets aside all stored blobs without a row. The database must be that of this
+  /// cluster.
   Result<void> DisposeOfBlobs();
 
-  /// The instances that have disks in lost-found.
+  /// Returns the instances that have disks in lost-found.
   std::set<InstanceId> SetAside();
   /// Puts back the disks that were set aside last.
   Result<void> PutBack(const InstanceId& id);
   /// Puts back the blobs that have a row again, and returns whether there were any.
   Result<bool> PutBackBlobs();
 
-  /// Notes the name on the disk, because the row may be gone when somebody looks for it. A member
-  /// that has another name there was taken, and leaves its group again.
+  /// Notes the name on the disk, because the row may be gone when somebody looks for the files. If
+  /// a member has another name there, it was taken out of its group, and leaves the group again.
   Result<void> NoteName(const Instance& instance) const;
-  /// The same for all built instances and stored blobs of this node.
+  /// Notes the names of all built instances and stored blobs of this node.
   Result<void> NoteNames(const store::Picture& rows) const;
 
   Result<void> Age(std::chrono::seconds elapsed) const { return lost_found_.Age(elapsed); }
 
-  /// The number of entries in lost-found.
-  std::uint64_t entries() const { return entries_; }  // any
+  /// Returns the number of entries in lost-found. Any thread may call it.
+  std::uint64_t entries() const { return entries_; }
 
  private:
   void Announce(const images::LostEntry& entry, const std::string& message) const;
@@ -68,7 +69,7 @@ class Disposal {
   store::Store& store_;
   images::BlobFiles& blobs_;
   const images::LostFound lost_found_;
-  Count entries_ = 0;  ///< as of the last SetAside(), like the next
+  Count entries_ = 0;  ///< SetAside() updates this and bytes_.
   Count bytes_ = 0;
 };
 

@@ -11,7 +11,8 @@
 namespace sf::reconcile {
 
 /// Keeps this node at the cluster's stage of encryption, with all other nodes as its peers. Only a
-/// row that says so lowers the stage: not a database that is away, nor a backup from before.
+/// row can lower the stage. A database that is away cannot, and neither can a backup from before
+/// the encryption.
 ///
 /// Thread: worker.
 class MeshEncryption {
@@ -22,13 +23,14 @@ class MeshEncryption {
   struct State {
     net::Encryption stage = net::Encryption::kOff;
     std::string problem = {};
-    bool broken = false;  ///< the problem is on this node
+    bool broken = false;  ///< It is true if the problem is on this node.
   };
 
-  /// `current`: whether the rows are from the database. `fails`: frames are known to be lost.
+  /// `current` is true if the rows are from the database. `fails` is true if frames are known to be
+  /// lost.
   State Keep(const store::Picture& rows, bool current, const ClusterView& view, bool fails = false);
 
-  /// The stage that Keep() would aim at.
+  /// Returns the stage that Keep() would aim at.
   net::Encryption Stage(const store::Picture& rows, bool current) const;
 
   std::string link() const { return wireguard_.link(); }
@@ -40,8 +42,8 @@ class MeshEncryption {
 
  private:
   const NodeId self_;
-  const std::uint16_t port_;  ///< of the meshes
-  std::mutex mutex_;          // guards the files of wireguard_
+  const std::uint16_t port_;  ///< The meshes use this port.
+  std::mutex mutex_;          // It guards the files of wireguard_.
   net::WireGuard wireguard_;
 };
 

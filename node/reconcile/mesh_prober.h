@@ -17,14 +17,14 @@ namespace sf::reconcile {
 /// Proves that frames as large as those of guests cross the mesh to each peer, and back. Handshakes
 /// and gossip do not show that, because their packets are small and use other ports.
 ///
-/// Thread: loop, but for problem().
+/// Thread: loop, except for problem().
 class MeshProber {
  public:
   MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metrics& metrics);
 
-  /// The node link, as the last pass has left it.
+  /// Describes the node link, as the last pass has left it.
   struct Line {
-    int mtu = 0;  ///< 0: there is no link
+    int mtu = 0;  ///< It is 0 if there is no link.
     bool encrypted = false;
     bool operator==(const Line&) const = default;
   };

@@ -12,8 +12,9 @@
 
 namespace sf::reconcile {
 
-/// Decides whom this node probes through the mesh, and judges the answers. One peer is asked every
-/// two seconds, in turn. A peer that is new, has changed or owes an answer is asked every second.
+/// Decides which peers this node probes through the mesh, and judges the answers. One peer is asked
+/// every two seconds, in turn. A peer that is new, has changed or owes an answer is asked every
+/// second.
 ///
 /// Only peers that gossip calls alive are asked, because others have a problem of their own. A peer
 /// of another release may not know probes, so it is judged only after one of its frames has come.
@@ -23,16 +24,16 @@ class ProbeRounds {
  public:
   enum class Fault : std::uint8_t { kNoFrames, kNoLargeFrames };
 
-  /// A peer fails after so many probes in a row without a full answer.
+  /// A peer fails after this many probes in a row without a full answer.
   static constexpr int kMisses = 3;
-  /// A peer that has not answered yet may still be making its links, and gets more.
+  /// A peer that has not answered yet may still be making its links, and gets more probes.
   static constexpr int kMissesOfNewPeer = 10;
 
   explicit ProbeRounds(std::string release) : release_(std::move(release)) {}
 
   /// Call every second. Returns the peers to probe now.
   std::vector<IpAddress> Tick(const ClusterView& view);
-  /// The links of this node have changed, so all peers count as new.
+  /// Call this when the links of this node have changed. All peers then count as new.
   void Restart();
 
   void OnQuestion(IpAddress peer);
@@ -46,8 +47,8 @@ class ProbeRounds {
     std::string release;
     bool knows_probes = false;
     bool has_answered = false;
-    int asked = 0;              ///< since its last full answer
-    int asked_since_small = 0;  ///< since its last answer of any size
+    int asked = 0;              ///< Counts the probes since its last full answer.
+    int asked_since_small = 0;  ///< Counts the probes since its last answer of any size.
   };
 
   void Follow(const ClusterView& view);

@@ -14,13 +14,14 @@
 
 namespace sf::reconcile {
 
-/// The public ports in `rows` that the cluster still offers, and the nodes that share in them.
+/// Returns the public ports in `rows` that the cluster still offers, and the nodes that answer
+/// them.
 net::WantedPublicPorts DescribePublicPorts(const store::Picture& rows, const ClusterView& view);
 
 /// Makes this node answer the public ports. It uses the last rows and never waits for the database,
-/// so it follows a take-over even while that is away.
+/// so it follows a take-over even while the database is away.
 ///
-/// Thread: loop, but for problem().
+/// Thread: loop, except for problem().
 class PublicPortKeeper {
  public:
   struct Options {
@@ -41,18 +42,19 @@ class PublicPortKeeper {
   void Tick();
   void Stop() { job_.Stop(); }
 
-  /// Why this node does not answer a public port. It is empty if it answers all. Thread: any.
+  /// Returns why this node does not answer a public port, or an empty text if it answers all.
+  /// Thread: any.
   std::string problem() const { return *problem_.Read(); }
 
  private:
-  void Keep();  // worker
+  void Keep();  // It runs on a worker.
 
   const NodeId self_;
   const store::CurrentPicture& rows_;
   const ReadCluster cluster_;
   const std::function<void(const NodeId&)> wake_;
-  net::PublicPorts ports_;                       // of the worker
-  std::map<std::uint16_t, IpAddress> gateways_;  // of the worker
+  net::PublicPorts ports_;                       // Only the worker uses it.
+  std::map<std::uint16_t, IpAddress> gateways_;  // Only the worker uses it.
   NodeId holder_;
   Published<std::string> problem_;
   PeriodicJob job_;

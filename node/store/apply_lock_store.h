@@ -8,20 +8,20 @@
 
 namespace sf::store {
 
-/// One advisory lock for each namespace, by which runs of `sf apply` take turns. It stops no other
-/// call. `holder` is a UUID that the run has chosen.
+/// Stores one advisory lock for each namespace, by which runs of `sf apply` take turns. It stops no
+/// other call. `holder` is a UUID that the run has chosen.
 ///
 /// Thread: HTTP or worker (blocks).
 class ApplyLockStore {
  public:
   explicit ApplyLockStore(Database& database) : database_(database) {}
 
-  /// Reason::kLocked while another holder has it, and its time is not over.
+  /// Returns Reason::kLocked while another holder has the lock, and it has not expired.
   Result<void> Take(const NamespaceId& name_space, const std::string& holder);
-  /// Succeeds also after its time, unless another holder has had it since. So a success proves that
-  /// no other run has acted in between.
+  /// Also succeeds after the lock has expired, unless another holder has had it since. So a success
+  /// proves that no other run has acted in between.
   Result<void> Renew(const NamespaceId& name_space, const std::string& holder);
-  /// Does nothing if `holder` does not have it.
+  /// Does nothing if `holder` does not have the lock.
   Result<void> Release(const NamespaceId& name_space, const std::string& holder);
 
  private:

@@ -10,16 +10,16 @@
 
 namespace sf::store {
 
-/// All instances that have devices.
+/// Returns all instances that have devices.
 Result<std::vector<DeviceHolder>> SelectDeviceHolders(Session& session);
 
-/// kNoCapacity if a namespace with these `limits` could never have `count` devices.
+/// Returns kNoCapacity if a namespace with these `limits` could never have `count` devices.
 Result<void> CheckMayHaveDevices(const NamespaceId& name_space, const Limits& limits,
                                  std::size_t count);
 
 /// Chooses the devices of `made` among the free ones of its node, and sets the surcharge for its
-/// memory. The node's row is locked from then on, so nobody else can choose the same ones.
-/// kNoCapacity with the reason kDeviceBusy: they are taken.
+/// memory. The node's row is locked from then on, so nobody else can choose the same ones. Returns
+/// kNoCapacity with the reason kDeviceBusy if they are taken.
 Result<void> ClaimDevices(Session& session, Instance& made, bool locks);
 
 /// Checks the devices that `made` has got against the limit of its namespace. The reason is

@@ -15,8 +15,10 @@ namespace {
 
 struct TransitionRule {
   std::vector<InstanceState> from;
-  std::optional<InstanceState> to;  ///< unset: the state that it had before its node was lost
-  std::string_view also_sets = {};  ///< SQL, with a `?` for the argument; it sees the old state
+  /// If it is unset, the instance returns to the state that it had before its node was lost.
+  std::optional<InstanceState> to;
+  /// This SQL may have a `?` for the argument. It sees the old state.
+  std::string_view also_sets = {};
   std::string_view only_if = "TRUE";
 };
 

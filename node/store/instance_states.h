@@ -9,7 +9,7 @@
 
 namespace sf::store {
 
-/// The ways in which an instance gets from one state to another.
+/// An instance gets from one state to another by these transitions.
 ///
 ///     initial -> creating -> created -> delete-wait -> deleted
 ///
@@ -18,17 +18,17 @@ namespace sf::store {
 enum class Transition : std::uint8_t {
   kClaim,            ///< Its node begins to build it, or begins again after a crash.
   kBuilt,            ///< Its guest runs for the first time.
-  kFail,             ///< The argument is the message.
-  kGuestPoweredOff,  ///< The guest of a group's member has done that unasked.
+  kFail,             ///< It has failed. The argument is the message.
+  kGuestPoweredOff,  ///< The guest of a group's member has powered off by itself.
   kRevive,           ///< Its owner switches it on after a failure.
   kLose,             ///< Its node is lost. The argument is the message.
   kTakeBack,         ///< Its lost node is back.
-  kBeginDeletion,    ///< The argument is the id of the request.
+  kBeginDeletion,    ///< Its deletion begins. The argument is the id of the request.
   kEnd,              ///< Its node has removed it, or will do that later.
 };
 
-/// The only function that changes the state of an instance. Returns false, and changes nothing,
-/// if the transition is not possible from the present state.
+/// This is the only function that changes the state of an instance. Returns false, and changes
+/// nothing, if the transition is not possible from the present state.
 Result<bool> ChangeState(Session& session, const InstanceId& id, Transition transition,
                          const std::string& argument = "");
 

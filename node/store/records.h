@@ -15,10 +15,11 @@
 
 namespace sf {
 
-// The fields of the records in the database and in picture.json: see node/base/fields.h. A third
-// argument is the column, if that has another name, or an SQL expression.
+// These functions list the fields of the records in the database and in picture.json. See
+// node/base/fields.h. A third argument is the column, if that has another name, or an SQL
+// expression.
 
-/// The member comes from other tables.
+/// Marks a member that comes from other tables.
 inline constexpr struct NoColumn {
 } kNoColumn;
 
@@ -111,7 +112,7 @@ void ListFields(Membership& member, auto field) {
 
 void ListFields(Instance& instance, auto field) {
   field("uuid", instance.uuid);
-  field("spec", instance.spec);  // first, because it replaces the next two
+  field("spec", instance.spec);  // It comes first, because it overwrites the next two.
   field("name", instance.spec.name);
   field("namespace", instance.spec.name_space);
   field("metadata", instance.metadata);

@@ -25,7 +25,7 @@ void ForEachColumn(Record& record, const Visit& visit) {
   });
 }
 
-/// The list for a SELECT. `table`: its name in the statement.
+/// Returns the list of columns for a SELECT. `table` is the table's name in the statement.
 template <class Record>
 std::string ColumnsOf(std::string_view table) {
   std::string list;
@@ -72,7 +72,7 @@ Result<void> ReadColumn(const Row& row, std::size_t at, T& member) {
   return {};
 }
 
-/// The record whose ColumnsOf() begin at column `at`.
+/// Reads the record whose ColumnsOf() begin at column `at`.
 template <class Record>
 Result<Record> ReadRecord(const Row& row, std::size_t at = 0) {
   Record record;
@@ -84,7 +84,7 @@ Result<Record> ReadRecord(const Row& row, std::size_t at = 0) {
   return record;
 }
 
-/// The records of SELECT … FROM `from`, in which their table is called `table`.
+/// Returns the records of SELECT … FROM `from`, in which their table is called `table`.
 template <class Record>
 Result<std::vector<Record>> SelectRecords(Session& session, std::string_view table,
                                           std::string_view from,
@@ -104,7 +104,7 @@ Result<std::vector<Record>> SelectRecords(Database& database, std::string_view t
       [&](Session& session) { return SelectRecords<Record>(session, table, from, values); });
 }
 
-/// A condition, put together from a filter.
+/// Builds a WHERE condition from a filter.
 struct Where {
   std::string sql = "1";
   std::vector<Parameter> values;

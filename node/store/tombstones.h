@@ -7,19 +7,20 @@
 
 namespace sf::store {
 
-// A row can vanish without anybody's wish, as by a restore. So nodes need proof before they delete
-// the files of an object without a row: see node/reconcile/disposal.h.
+// A row can vanish although nobody asked for that, as in a restore. So nodes need proof before they
+// delete the files of an object without a row. See node/reconcile/disposal.h.
 
 /// Records that an instance or a stored blob, by UUID or SHA-256, has ended at its owner's wish.
 Result<void> AddTombstone(Session& session, const std::string& object);
-/// Whether that was recorded within the last `age_s` seconds.
+/// Returns whether a tombstone was recorded within the last `age_s` seconds.
 Result<bool> HasTombstone(Database& database, const std::string& object, double age_s = 1e10);
 Result<std::int64_t> PruneTombstones(Database& database, double age_s, int limit);
 
 /// Records that changes may have been lost just now. Owners may have moved the deadlines that the
-/// rows have, so these no longer prove a wish. Works with each schema that has deadlines.
+/// rows have, so these deadlines no longer prove that an owner wants a deletion. It works with each
+/// schema that has deadlines.
 Result<void> DistrustDeadlines(Database& database);
-/// SQL: whether the deadline in a row of `instances` is such a one.
+/// This SQL condition is true if the deadline in a row of `instances` is distrusted.
 inline constexpr const char* kDeadlineIsDistrusted =
     "created_at < COALESCE((SELECT value + 0 FROM cluster WHERE name = 'restored_at'), 0)";
 

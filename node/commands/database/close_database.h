@@ -7,25 +7,26 @@
 #include "node/options/config.h"
 #include "node/store/store.h"
 
-// The commands that decide who reaches the database: see node/daemon/database_guard.h.
+// These commands decide which hosts can reach the database. See node/daemon/database_guard.h.
 namespace sf {
 
-/// sf-node database close.
+/// Runs `sf-node database close`.
 Result<void> CloseDatabase(const Config& config);
-/// The same for `setup`, which has just made the database. It prints nothing.
+/// Closes the database that `setup` has just made. It prints nothing.
 Result<void> CloseNewDatabase(store::Store& store);
 
-/// sf-node database admit, and deny.
+/// Runs `sf-node database admit` and `sf-node database deny`.
 Result<void> ChangeDatabaseClients(const Invocation& invocation);
 
 /// Loads the rules before the copy on this host starts. It reads no options, so that a typo in them
 /// does not stop the database.
 Result<void> GuardLocalCopy();
 
-/// Returns when every copy admits this host, or after the time that a running one needs for it.
+/// Returns when every copy admits this host, or after the time that a running copy needs to admit
+/// it.
 void AwaitAdmission(const Config& config);
 
-/// A line that says who reaches the database.
+/// Returns a line that lists the hosts that can reach the database.
 std::string DescribeDatabaseClients(const Config& config);
 
 }  // namespace sf

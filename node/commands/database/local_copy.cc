@@ -22,13 +22,14 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kWatchPeriod = 4s;
-/// How long a server may be without the others.
+/// A server may be without the other copies for this long.
 constexpr auto kAloneFor = 15s;
 constexpr auto kEndsWithin = 30s;
 /// A server that is not ready refuses most other statements.
 constexpr const char* kStatus = "SHOW GLOBAL STATUS LIKE 'wsrep_cluster_status'";
 
-/// False if the copies that the server is to join have stopped. It would wait for them for ever.
+/// Returns false if the copies that the server is to join have stopped. It would wait for them for
+/// ever.
 bool AwaitServer(const LocalCopy& copy, bool joins) {
   for (auto seen = Clock::now(); !AskLocalCopy(kStatus); std::this_thread::sleep_for(500ms)) {
     if (!joins || std::ranges::any_of(copy.Others(), DatabaseRuns)) seen = Clock::now();
@@ -37,7 +38,7 @@ bool AwaitServer(const LocalCopy& copy, bool joins) {
   return true;
 }
 
-/// Does nothing unless MariaDB has a new series.
+/// Does nothing unless MariaDB was upgraded to a new release series.
 void UpgradeTables(const LocalCopy& copy) {
   // mariadb-upgrade must write the file with the version, which mariadb-install-db made as root.
   for (const auto& file : ListFolder(copy.folder)) {

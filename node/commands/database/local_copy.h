@@ -9,25 +9,29 @@
 
 namespace sf {
 
-/// Makes the copy begin a new history at its next start, although others may have later changes.
+/// This file makes the copy begin a new history at its next start, although others may have later
+/// changes.
 inline constexpr const char* kBeginAnyway = "/run/sf-database/begin";
-/// Has one byte for each attempt to join the others since the last success.
+/// This file has one byte for each attempt to join the others since the last success.
 inline constexpr const char* kJoinAttempts = "/run/sf-database/attempts";
 
-/// The value of "`name``separator`value" in the lines of `text`; empty if there is none.
+/// Returns the value of "`name``separator`value" in the lines of `text`, or an empty text if there
+/// is none.
 std::string ValueOf(const std::string& text, const std::string& name, char separator);
 
-/// The copy of the database on this host, as the user of its service sees it.
+/// Describes the copy of the database on this host, as the user of its service sees it.
 struct LocalCopy {
   static Result<LocalCopy> Read();
 
-  /// All hosts with a copy, in the order in which nodes use them. The daemon keeps that list.
+  /// Returns all hosts with a copy, in the order in which nodes use them. The daemon keeps that
+  /// list.
   std::vector<std::string> Hosts() const;
   std::vector<std::string> Others() const;
   bool IsListed() const;
-  /// Whether this host is no longer in the list, and the hosts in the list run.
+  /// Returns whether this host is no longer in the list, and the hosts in the list run.
   bool IsReplaced() const;
-  /// Its votes in Galera. The first host has more, so that of two hosts one can go on alone.
+  /// Returns the copy's votes in Galera. The first host has more, so that it can go on alone if
+  /// there are two hosts.
   int Weight() const;
   static constexpr int kWeightOfFirst = 3, kWeightOfOthers = 2;
 
@@ -45,7 +49,7 @@ Result<std::string> AskLocalCopy(const std::string& statement);
 
 /// Starts a process that looks after mariadbd, which this process is about to become. It upgrades
 /// the system tables and keeps the weight right. It ends a server that cannot come back by itself,
-/// so that the service decides anew. `ended`: the history that this start gives up, if any.
+/// so that the service decides anew. `ended` is the history that this start gives up, if any.
 void WatchServer(const LocalCopy& copy, bool joins, const std::string& ended);
 
 }  // namespace sf

@@ -17,7 +17,7 @@ namespace sf {
 namespace {
 
 constexpr std::chrono::seconds kAnswerWithin{2};
-/// Not in the body, which older releases parse strictly.
+/// The ended histories are sent in a header, because older releases parse the body strictly.
 constexpr const char* kEndedHeader = "x-ended-histories";
 
 }  // namespace
@@ -67,7 +67,7 @@ Result<std::vector<DatabasePeer>> AskDatabasePeers(const std::vector<std::string
       peer.stopped_at = *position;
       peer.stopped_at->ended = answer->head.Header(kEndedHeader);
     } else {
-      // Not the port of Galera, which is open as well while a copy still looks for others.
+      // Galera's port would prove nothing: it is also open while a copy still looks for others.
       peer.runs = DatabaseRuns(ip);
     }
   }

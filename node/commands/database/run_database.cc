@@ -83,7 +83,8 @@ std::string Describe(const std::vector<DatabasePeer>& peers) {
 }
 
 /// Each attempt to join costs the others a pause of their writes. So a copy that has failed waits
-/// longer each time, and until it has room for a whole copy. Empty: it need not wait.
+/// longer each time, and until it has room for a whole copy. Returns an empty text if the copy need
+/// not wait.
 std::string WhyNotJoin(const LocalCopy& copy, bool needs_all, Clock::duration waited) {
   const std::size_t failures = ReadWhole(kJoinAttempts).value_or("").size();
   if (failures == 0 && !needs_all) return {};
@@ -99,7 +100,8 @@ std::string WhyNotJoin(const LocalCopy& copy, bool needs_all, Clock::duration wa
   return fmt::format("it could not join the others, and tries again in {} s", pause.count());
 }
 
-/// Returns when this copy may start: to begin, or to join others. kWait: it was replaced.
+/// Returns when this copy may begin, or may join the others. Returns kWait if the copy was
+/// replaced.
 Result<DatabaseStart> AwaitOthers(const LocalCopy& copy, const DatabasePosition& position,
                                   const std::string& state) {
   PositionServer server;
@@ -153,7 +155,7 @@ Result<void> ForgetPartialMajority(const LocalCopy& copy) {
 /// All nodes write to the first host, so the last one should give whole copies.
 std::vector<std::string> GaleraOptions(const LocalCopy& copy) {
   std::string members = fmt::format("gcomm://{}:{}", copy.ip, kReplicationPort);
-  std::string donors;  // A comma at the end allows any other one.
+  std::string donors;  // A comma at the end allows any other donor.
   for (const std::string& ip : copy.Others()) {
     members += fmt::format(",{}:{}", ip, kReplicationPort);
     donors.insert(0, ip + ",");
@@ -177,7 +179,7 @@ Result<void> OfferTls(const LocalCopy& copy, std::vector<std::string>& command) 
   return {};
 }
 
-/// Returns only errors.
+/// Returns only if it fails.
 Result<void> BecomeServer(const LocalCopy& copy, const std::vector<std::string>& options,
                           const std::string& ended = {}) {
   std::vector<std::string> command = ServerCommand();
@@ -212,7 +214,8 @@ Result<void> RunDatabase() {
   if (!was_mounted)
     return Fail(Code::kNotReady, "its disk is there now, so the database starts again");
   if (!copy.has_galera) return BecomeServer(copy, {});
-  TRY(RemoveAll(copy.folder / ".new"));  // an unfinished whole copy
+  // An unfinished transfer of a whole copy leaves this folder.
+  TRY(RemoveAll(copy.folder / ".new"));
   const std::string state = ReadWhole(copy.StatePath()).value_or("");
   const DatabasePosition position = TRY(FindPosition(copy, state));
   const bool is_first = position.change < 0 && copy.Others().empty();

@@ -6,8 +6,8 @@
 namespace sf {
 
 /// Waits until this host's copy may start, and becomes mariadbd. Returns without an error if this
-/// host no longer has a copy. For sf-database.service, whose user can read neither SQL_URL nor the
-/// cluster's secrets.
+/// host no longer has a copy. sf-database.service runs this, and its user can read neither SQL_URL
+/// nor the cluster's secrets.
 Result<void> RunDatabase();
 
 }  // namespace sf

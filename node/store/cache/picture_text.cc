@@ -87,7 +87,8 @@ Result<Picture> Recall(const std::filesystem::path& path) {
 
 std::string ToText(const Picture& picture) {
   json keys = json::object();
-  json lesser_keys = json::array();  // apart, because older releases know only full keys
+  // Lesser keys are stored apart, because older releases know only full keys.
+  json lesser_keys = json::array();
   json trusted_by = json::object();
   json instances = json::array();
   json networks = json::array();
