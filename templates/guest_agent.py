@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The agent that an instance gets with its config drive. guest_agent.sh starts it at each boot.
+"""This agent comes with an instance's config drive. guest_agent.sh starts it at each boot.
 
-It runs commands and copies files for the node, over the virtio-serial port sf-agent. It also reports the login
-user, the SSH host keys, and when cloud-init is done. It needs only Python 3.6 and its standard library.
-"""
+It runs commands and copies files for the node, over the virtio-serial port sf-agent. It also reports the login user,
+the SSH host keys, and when cloud-init is done. It needs only Python 3.6 and its standard library."""
 
 import binascii
 import errno
@@ -45,7 +44,7 @@ def read_text(path: str) -> str:
 
 
 def read_cloud_init(name: str) -> dict:
-    """The content of one of cloud-init's reports, which is empty until cloud-init has written it."""
+    """Returns one of cloud-init's reports, which is empty until cloud-init has written it."""
     try:
         return json.loads(read_text(os.path.join(CLOUD_INIT, name))).get("v1") or {}
     except ValueError:
@@ -53,8 +52,8 @@ def read_cloud_init(name: str) -> dict:
 
 
 def login_user() -> str:
-    """The account that has the config drive's key, or else any key. cloud-init's own data names the image's default
-    user also if the user data has replaced it. A key with a forced command only refuses a login as root."""
+    """Returns the account that has the config drive's key, or else any key. cloud-init's own data names the image's
+    default user also if the user data has replaced it. A key with a forced command only refuses a login as root."""
     wanted = read_cloud_init("instance-data.json").get("public_ssh_keys") or []
     words = {word for key in wanted for word in key.split() if word.startswith("AAAA")}
 
@@ -83,8 +82,8 @@ def boot_time() -> int:
 
 
 def report() -> dict:
-    """The state of this boot. Until cloud-init's network stage has ended, the users and the host keys may still be
-    those of the instance that the disk was copied from."""
+    """Returns the state of this boot. Until cloud-init's network stage has ended, the users and the host keys may still
+    be those of the instance that the disk was copied from."""
     result = read_cloud_init("result.json")
     message = "starting" if not result else "degraded" if result.get("errors") else "running"
     facts = {"config_drive_agent": True, "result": message == "running", "message": message}
@@ -103,8 +102,8 @@ def is_other_agent_installed() -> bool:
 
 
 class Upload:
-    """A file that arrives. It is written beside its place, so that the old one stays whole until the end, and a
-    program that runs can be replaced. Devices and the files of the kernel are written directly."""
+    """Receives a file. It is written beside its target, so that the old one stays whole until the end, and a program
+    that runs can be replaced. Devices and the files of the kernel are written directly."""
 
     def __init__(self, request: dict) -> None:
         self.unique = request["unique"]

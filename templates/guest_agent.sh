@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# The vendor data of an instance with the agent. cloud-init runs it early in each boot, as a boothook. All files are
-# in /run, so that a snapshot has no agent that starts by itself.
+# This script is the vendor data of an instance with the agent. cloud-init runs it early in each boot, as a boothook.
+# All files are in /run, so that a snapshot has no agent that starts by itself.
 agent=/run/sf-guest-agent.py
 python=$(command -v python3 || readlink "/proc/$PPID/exe")
 [ ! -e "$agent" ] || exit 0

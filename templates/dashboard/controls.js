@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The controls that change something. A read-only key gets none of them.
+// These controls change something, so a read-only key gets none of them.
 
 import { button, h, svg } from "./dom.js";
 import { session } from "./session.js";
 
-/** A button that changes something. */
+/** Returns a button that changes something, or false for a read-only key. */
 export const action = (text, onclick, props) => session.mayChange && button(text, onclick, { key: text, ...props });
 
-/** A button that opens a menu of rare and dangerous `items`. With `about`, it is a small one for that row of a list. */
+/** Returns a button that opens a menu of rare and dangerous `items`. With `about`, it is a small button for that row of a list. */
 export function menu(items, about) {
   const offered = items.flat().filter(Boolean);
   const dots = svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: "M3 8h.01M8 8h.01M13 8h.01" }));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The images that disks can be made from, and the other files that the cluster keeps.
+// This view shows the images that disks can be made from, and the other files that the cluster keeps.
 
 import { call, get, path } from "./api.js";
 import { progressOf, sharingAction } from "./artifacts.js";
@@ -12,7 +12,7 @@ import { session } from "./session.js";
 import { labelBlob } from "./snapshots.js";
 import { uploadFile } from "./upload.js";
 
-const PERIOD = 3000; // The list of images reads the database.
+const PERIOD = 3000; // The period is long, because the list of images reads the database.
 
 const isOurs = (image) => image.artifact_uuid && image.namespace === session.namespace;
 // An image that nobody has described has its kind as its origin.

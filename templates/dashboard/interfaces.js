@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The network interfaces of an instance.
+// This card shows the network interfaces of an instance.
 
 import { call, path } from "./api.js";
 import { action } from "./controls.js";

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Invitations: each person gets a namespace, a quota, and a link that logs them in.
+// An invitation gives a person a namespace, a quota, and a link that logs them in.
 
 import { call, get, path } from "./api.js";
 import { ask, inform } from "./dialog.js";
@@ -8,10 +8,10 @@ import { limitFields, setLimits } from "./limits.js";
 import { named } from "./list.js";
 import { linkFor } from "./login.js";
 
-const DAY = 86400; // seconds
+const DAY = 86400; // A day has this many seconds.
 const LONGEST_NAME = 63;
 const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
-// These letters are no plain letter with an accent.
+// These letters cannot be split into a plain letter and an accent.
 const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i" };
 
 const randomHex = (bytes) =>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The list of a view, with a filter, sorting, and actions for several rows.
+// This module draws the list of a view, with a filter, sorting, and actions for several rows.
 
 import { action, menu } from "./controls.js";
 import { button, h, morph, plural, unseen } from "./dom.js";
 import { session } from "./session.js";
 
-const PAGE = 100; // rows
+const PAGE = 100; // A page has this many rows.
 const order = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /**
@@ -85,16 +85,16 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
   }
 }
 
-/** What an empty list shows: a title, a sentence, and the first step. */
+/** Returns what an empty list shows: a title, a sentence, and the first step. */
 export const firstStep = (title, text, step) => h("div", { class: "card empty" }, h("h2", null, title), h("p", null, text), step);
 
-/** The column that only administrators need. */
+/** Returns the column that only administrators need. */
 export const namespaceColumn = () => (session.isAdmin ? [["Namespace", (one) => one.namespace, (one) => one.namespace]] : []);
 
-/** In a class many machines have one name, so that of another namespace is "ann/web1". */
+/** In a class, many machines have the same name, so one in another namespace is shown as "ann/web1". */
 const fullName = ({ name, namespace }) => (namespace && namespace !== session.namespace ? `${namespace}/${name}` : name);
 
-/** "web1", "web1 and db", or "5 instances". */
+/** Returns "web1", "web1 and db", or "5 instances". */
 export function named(items, noun) {
   return items.length > 2 ? plural(items.length, noun) : items.map(fullName).join(" and ");
 }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The login form, and the invitations that fill it in.
+// This module shows the login form, and fills it in from an invitation.
 
 import { logIn, pageUrl } from "./api.js";
 import { decoded, field, h, morph } from "./dom.js";
 import { session } from "./session.js";
 
-/** The link that opens this page logged in. Browsers send no fragment, so the key reaches no log of a proxy. */
+/** Returns the link that opens this page logged in. Browsers send no fragment, so the key reaches no log of a proxy. */
 export function linkFor(namespace, key) {
   const isTunnel = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
   return `${pageUrl(isTunnel ? session.node : null)}#/login/${encodeURIComponent(namespace)}/${key}`;
 }
 
-/** The namespace and the key in an invitation, which is a link or a line with `sf login`. Otherwise null. */
+/** Returns the namespace and the key in an invitation, which is a link or a line with `sf login`. Returns null for any other text. */
 export function readInvitation(text) {
   const inLink = /#\/login\/([^/\s]+)\/([\w%~.-]*[\w%~-])/.exec(text);
   if (inLink) return { namespace: decoded(inLink[1]), key: decoded(inLink[2]) };
@@ -38,7 +38,7 @@ export function showLogIn(place, done, { why = "", invitation = null } = {}) {
   }
 
   function oninput({ target, data, inputType }) {
-    // A line that somebody types has its key only in part.
+    // Only pasted text counts, because a line that is still being typed has only a part of its key.
     const pasted = (data?.length !== 1 && !inputType?.startsWith("delete")) && readInvitation(target.value);
     if (pasted) [namespace.value, key.value] = [pasted.namespace, pasted.key];
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One namespace: its quota, its instances and its keys.
+// This view shows one namespace with its quota, its instances and its keys.
 
 import { call, get, path } from "./api.js";
 import { action, menu } from "./controls.js";
@@ -10,7 +10,7 @@ import { limitsOf } from "./limits.js";
 import { namespaceActions } from "./namespaces.js";
 import { session } from "./session.js";
 
-const DAY = 86400; // seconds
+const DAY = 86400; // A day has this many seconds.
 
 export function showNamespace(place, tools, name) {
   const { live, rename, offer } = tools;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a guest shows, without a connection to it: the end of its console's log, and screenshots.
+// These cards show a guest's output without a connection to it: the end of its console's log, and screenshots.
 
 import { ApiError, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { h, morph } from "./dom.js";
 
-const TAIL = 65536; // bytes of the console that are shown
-// What moves a terminal's cursor, colours its text or sets its title: of no use on a page.
+const TAIL = 65536; // The page shows this many bytes of the console.
+// These sequences move a terminal's cursor, colour its text or set its title. They are of no use on a page.
 // eslint-disable-next-line no-control-regex
 const TERMINAL = /\u001b(\[[0-9;?]*[ -/]*[@-~]|[\]P][^\u0007\u001b\n]*\u0007?|[()][A-Z0-9]|\\|[=>78])/g;
 

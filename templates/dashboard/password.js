@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A new password for the console. The agent in the guest sets it.
+// This dialog makes a new password for the console. The agent in the guest sets it.
 
 import { call, get, path } from "./api.js";
 import { ask, inform } from "./dialog.js";
 import { copyable, facts, h } from "./dom.js";
 import { session } from "./session.js";
 
-const PERIOD = 500; // milliseconds
+const PERIOD = 500; // It is in milliseconds.
 
 export const takesPassword = (instance) => instance.status === "running" && instance.agent_state.startsWith("ready");
 

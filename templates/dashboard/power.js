@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What can be done to instances: to one in its view or its row, and to several in a list.
+// These actions apply to one instance in its view or its row, or to several in a list.
 
 import { call, path } from "./api.js";
 import { action } from "./controls.js";
@@ -13,7 +13,7 @@ const UNSAVED = "Data that the guest has not written to its disks yet is lost.";
 const isBuilt = (one) => one.power_state !== "initial" && !["deleting", "deleted"].includes(one.status);
 const isOn = (one) => ["running", "paused"].includes(one.status);
 
-// `fits` says which instances can take it. An action with a `loss` asks first.
+// `fits` says which instances can take the action. An action with a `loss` asks first.
 const ACTIONS = {
   start: { text: "Start", verb: "poweron", done: "Starting", fits: (one) => isBuilt(one) && !isOn(one) },
   stop: { text: "Shut down", verb: "poweroffsoft", done: "Shutting down", fits: (one) => one.status === "running" },
@@ -55,11 +55,11 @@ function buttonsFor(names, instance, tools, props) {
     action(one.text, () => perform(one, [instance], tools), { class: one.loss && "danger", ...props }));
 }
 
-/** The button that starts or stops `instance`. It is the main one if the instance does not run. */
+/** Returns the button that starts or stops `instance`. It is the main one if the instance does not run. */
 export const powerButton = (instance, tools) =>
   buttonsFor(["start", "stop", "resume"], instance, tools, { class: instance.status !== "running" && "main" });
 
-/** The items of the menu of `instance`. In a list, they include its power button. */
+/** Returns the items of the menu of `instance`. In a list, they include its power button. */
 export function menuItems(instance, tools, inList = false) {
   return [
     ...buttonsFor([...inList ? ["start", "stop", "resume"] : [], "reboot", "pause"], instance, tools),
@@ -69,11 +69,11 @@ export function menuItems(instance, tools, inList = false) {
   ];
 }
 
-/** The actions for several rows of a list. */
+/** Returns the actions for several rows of a list. */
 export const actionsForSeveral = (tools) => ["start", "stop", "rebuild", "remove"].map((name) =>
   [ACTIONS[name].text, (instances) => perform(ACTIONS[name], instances, tools)]);
 
-/** A link to the `part` "console" or "screen", if the instance is on and the key may use it. */
+/** Returns a link to the `part` "console" or "screen", if the instance is on and the key may use it. */
 export function streamLink(text, part, instance, props) {
   return session.mayChange && isOn(instance) && h("a", { key: part, href: `#${path("instances", instance.uuid, part)}`, ...props }, text);
 }

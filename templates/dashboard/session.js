@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is logged in. The page stores a token, which ends after ten hours or with its key, and never the key itself.
-// Each tab has its own login, so that a teacher can try a student's link. A new tab begins with the newest login.
+// This module knows who is logged in. The page stores a token, which ends after ten hours or with its key, and never the key itself. Each
+// tab has its own login, so that a teacher can try a student's link. A new tab begins with the newest login.
 
 const ITEM = "shakenfist.session";
 
@@ -39,9 +39,9 @@ export const session = {
   get isAdmin() { return login.namespace === "system"; },
   get mayChange() { return !login.readOnly; },
   get managesKeys() { return Boolean(login.managesKeys); },
-  /** The URL of a node, as other machines reach it. */
+  /** Returns the URL of a node, as other machines reach it. */
   get node() { return login.node; },
-  /** The passwords that nodes have made for instances, by their UUID. A reload forgets them. */
+  /** Holds the passwords that nodes have made for instances, by their UUID. A reload forgets them. */
   passwords: new Map(),
 
   /** `welcome` is the answer of POST /auth. */
