@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Files of sf apply: read, written again, checked, and turned into steps.
+// Reads files of sf apply, writes them again, checks them, and turns them into steps.
 #include "node/api/api.h"
 #include "node/api/openapi/openapi.h"
 #include "node/base/check.h"

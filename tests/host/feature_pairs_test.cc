@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each pair of a network's features, in both orders, with TCP and UDP from a neighbour, from
+// Tests each pair of a network's features, in both orders, with TCP and UDP from a neighbour, from
 // another network and from outside.
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -19,9 +19,9 @@ using sf::FileDescriptor;
 
 constexpr auto kRouted = "192.168.20.90";
 constexpr auto kEverywhere = "10.99.0.50";
-constexpr auto kUnlisted = "198.51.100.1";  ///< outside, and not in the list of "reach"
+constexpr auto kUnlisted = "198.51.100.1";  ///< It is outside, and not in the list of "reach".
 
-/// A socket of `station`, after `use`, which is bind() or connect().
+/// Returns a socket of `station` after calling `use`, which is bind() or connect().
 FileDescriptor Socket(const Station& station, int type, const Endpoint& at,
                       decltype(&::connect) use) {
   FileDescriptor made;
@@ -70,7 +70,8 @@ class Server {
 
 using Features = std::set<std::string>;
 
-/// The letters of the servers that may answer at each address and port. Empty: it is closed.
+/// Returns the letters of the servers that may answer at each address and port. A closed port has
+/// no letters.
 std::map<Endpoint, std::string> Promised(const Features& on) {
   const auto with = [&](const char* feature, const char* letters) {
     return on.contains(feature) ? letters : "";
@@ -110,8 +111,8 @@ std::vector<WantedNetwork> NetworksWith(const Features& on) {
   return networks;
 }
 
-/// A caller's flows to one place. That of UDP goes on through all changes. An old TCP connection
-/// goes on for as long as the same servers are promised.
+/// Holds a caller's flows to one place. The UDP flow goes on through all changes. An old TCP
+/// connection goes on for as long as the same servers are promised.
 struct Caller {
   const char* name;
   const Station* station;
@@ -153,7 +154,7 @@ class PairBed {
     host_.Want();
     // A network has any_address from its start. Here it is made anew, as at a take-over.
     const bool taken_over = (added && feature == "take-over") || feature == "any address";
-    if (taken_over) {  // by a process with new namespaces, which know no flow
+    if (taken_over) {  // The new process has new namespaces, which know no flow.
       host_.Kill();
       host_.Start();
     }

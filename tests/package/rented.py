@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Machines as a provider rents them. Each has one address, a /32, behind a router that drops foreign source
+"""Imitates machines as a provider rents them. Each has one address, a /32, behind a router that drops foreign source
 addresses, foreign MAC addresses and fragments. The router and an outside client are network namespaces of the test."""
 
 import contextlib
@@ -51,7 +51,7 @@ class RentedMachine(Machine):
         in_namespace(self.netns, f"ip link set eth0 mtu {mtu}")
 
     def add_private_network(self, mtu):
-        """Gives it a second NIC, as a VLAN of the provider is, and returns its address there."""
+        """Gives the machine a second NIC, like one in a VLAN of the provider, and returns its address there."""
         address = f"10.98.0.{self.number}"
         in_namespace(self.lan, f"ip link add v{self.name} mtu {mtu} type veth peer eth1 mtu {mtu} netns {self.netns}; "
                                f"ip link set v{self.name} master lan up")

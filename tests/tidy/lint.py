@@ -40,7 +40,7 @@ def clang_tidy(source, checked, build):
 
 
 def linter_of(path, build):
-    """The command that checks a file; None if there is none for its kind."""
+    """Returns the command that checks a file, or None if its kind has no linter."""
     first_line = pathlib.Path(path).read_bytes().partition(b"\n")[0]
     if path.endswith((".cc", ".h")):
         return clang_tidy(path, [path], build)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Ranges, compression and conditional requests, as RFC 9110 has them."""
+"""Tests ranges, compression and conditional requests against RFC 9110."""
 
 import email.utils
 import gzip

@@ -36,7 +36,7 @@ ELSEWHERE = {
 
 
 class Recorder(http.server.BaseHTTPRequestHandler):
-    """Lets sf log in, and refuses each other request with its own text."""
+    """Lets sf log in, and refuses each other request with an error that repeats the request."""
 
     def answer(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
@@ -56,7 +56,7 @@ class Input(SfTest):
             yield from ((name, [one]) for name, one in self.spoiled(description, schema["items"], body and body[0]))
         for field, inner in schema.get("properties", {}).items():
             body = body or schema.get("examples", [{}])[0]
-            if inner.keys() - {"description"}:  # Otherwise it takes any value.
+            if inner.keys() - {"description"}:  # Otherwise the field takes any value.
                 for name, value in ((field, NONSENSE), *self.spoiled(description, inner, body.get(field))):
                     yield name, {**body, field: value}
 
@@ -67,7 +67,7 @@ class Input(SfTest):
         count = 0
         self.admin.call("POST", openapi.fill("/auth/namespaces/{name}/keys", objects),
                         {"key_name": "deploy", "key": "x"})
-        for route in (route for route in description.routes if route.path != "/join"):  # That needs HTTPS.
+        for route in (route for route in description.routes if route.path != "/join"):  # /join needs HTTPS.
             example = description.body(route)
             if isinstance(example, dict) and "confirm" in example:
                 example = {**example, "namespace": self.client.namespace}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The API on the Unix socket of a node: sf --local, and sf-node members. No guest runs: the nodes
-use libvirt's test driver."""
+"""Tests the API on the Unix socket of a node: sf --local, and sf-node members. No guest runs: the nodes use libvirt's
+test driver."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
 from support.sf_program import NOT_ALLOWED, UNREACHABLE, USAGE
 from support.three_nodes import ThreeNodes
 
-# Stands for the serial console of a guest, at the address and the port in its arguments.
+# This program stands in for the serial console of a guest, at the address and the port in its arguments.
 CONSOLE = """
 import socket, sys
 with socket.create_server((sys.argv[1], int(sys.argv[2]))) as server:
@@ -35,7 +35,7 @@ def run_on(node, *command):
 
 
 def local(node, *words):
-    """The output of sf --local, which must succeed."""
+    """Returns the output of sf --local, which must succeed."""
     done = run_on(node, SF, "--local", *words)
     if done.returncode != 0:
         raise AssertionError(f"{words}: {done.returncode}\n{done.stdout}{done.stderr}\n{node.tail()}")

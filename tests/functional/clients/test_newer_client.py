@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What version 0.8 of the Python client sends and expects, beyond version 0.7. No guest is started."""
+"""Tests what version 0.8 of the Python client sends and expects, beyond version 0.7. No guest is started."""
 
 import hashlib
 import time

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf apply, sf export and sf inventory, and the recipes that use them."""
+"""Tests sf apply, sf export and sf inventory, and the recipes that use them."""
 
 import copy
 import json

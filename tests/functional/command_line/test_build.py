@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf build, with the tiny guest, of which only /boot is on the disk. The slow case runs the manual's commands with
+"""Tests sf build with the tiny guest, of which only /boot is on the disk. The slow case runs the manual's commands with
 Debian."""
 import json
 import signal
@@ -31,7 +31,7 @@ class Build(RunTest):
         return json.loads(self.sf("--json", "image", "show", "ci"))
 
     def starts_a_machine(self, *words, **options):
-        """Ends the build as soon as that is known."""
+        """Returns whether the build starts a machine, and ends the build as soon as that is known."""
         process = self.build(BUILD[0], "--name", "probe", *(words or BUILD)[1:], **options)
         wait_for(lambda: process.poll() is not None or self.named("probe"), 60, "the build has decided")
         has_started = process.poll() is None

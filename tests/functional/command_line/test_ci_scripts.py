@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The scripts of templates/ci, with real machines. The CI services and their runners are stand-ins."""
+"""Tests the scripts of templates/ci with real machines. The CI services and their runners are stand-ins."""
 import http.server
 import json
 import pathlib

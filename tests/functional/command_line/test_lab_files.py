@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lab files as people write them, their plans, and their owners. The node has libvirt's test driver, because no case
-needs a guest."""
+"""Tests lab files as people write them, their plans, and their owners. The node has libvirt's test driver, because no
+case needs a guest."""
 
 import json
 import os
@@ -136,7 +136,7 @@ class LabFiles(LabFileTest):
         upload = self.client.call("POST", "/upload")["uuid"]
         self.client.request("POST", f"/upload/{upload}", b"too short", {"Content-Type": "application/octet-stream"})
         blob = self.client.call("POST", "/artifacts/upload/nvram", {"upload_uuid": upload})["blob_uuid"]
-        # Only the node that builds an instance finds out that this is no NVRAM.
+        # Only the node that builds an instance finds out that this file is not an NVRAM.
         lab["instances"] = [{**BLANK, "name": "one", "uefi": True, "nvram_template": f"sf://blob/{blob}"},
                             {**BLANK, "name": "two", "cpus": 2}]
         self.assertIn("stopped after 1 of 3 steps", self.refusal(lab, "--yes", "--async", "continue"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The short form of sf instance create, and sf instance rebuild."""
+"""Tests the short form of sf instance create, and sf instance rebuild."""
 import json
 
 from support import disk_images

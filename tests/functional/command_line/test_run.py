@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf run: a fresh machine for one command, with the tiny guest. test_cloud_init has the same with Debian."""
+"""Tests sf run, which gives one command a fresh machine, with the tiny guest. test_cloud_init does the same with
+Debian."""
 import os
 import pty
 import signal
@@ -147,7 +148,7 @@ class Outage(RunTest):
         jobs[0].kill()
         self.bed.hosts("db", "stop")
         try:
-            time.sleep(300)  # the outage
+            time.sleep(300)  # The outage lasts this long.
         finally:
             self.bed.hosts("db", "start")
         back = time.monotonic()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf ssh and sf cp, and how sf run treats keys, variables, pipes and files, with the tiny guest. test_run has the
-life of its machine."""
+"""Tests sf ssh and sf cp with the tiny guest, and how sf run treats keys, variables, pipes and files. test_run covers
+the life cycle of its machine."""
 import os
 import pathlib
 import signal
@@ -55,7 +55,7 @@ class LikeCirros(ShellTest):
         self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*/dev/pts/\d+\s*\Z")
 
         self.assertEqual((0, "y\n141\n"), self.shell("sf ssh box yes | head -1; echo ${PIPESTATUS[0]}"))
-        # ssh looks for its settings in the home of passwd, so a wrapper names the file.
+        # ssh looks for its settings in the home folder that /etc/passwd names, so a wrapper names the file.
         self.assertEqual((0, "cirros\n"), self.shell("""printf 'Host *\\n ProxyJump 127.0.0.1:1\\n' >config; mkdir bin
             printf '#!/bin/sh\\nexec /usr/bin/ssh -F config "$@"' >bin/ssh; chmod +x bin/ssh
             PATH=bin:$PATH sf ssh box id -un"""))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf status, sf events, logins and invitations. Tests of failures check what sf status says of them."""
+"""Tests sf status, sf events, logins and invitations. The tests of failures check what sf status says about those."""
 import json
 import pathlib
 import shlex
@@ -43,7 +43,8 @@ class Status(SfTest):
         self.as_admin("namespace", "limit", ann.namespace, "--cpus", "4")
         self.sf("namespace", "add-key", ann.namespace, "second", "x", client=ann)
         self.sf("instance", "delete", "box", client=ann, SHAKENFIST_KEY="x")
-        self.bed.sql(self.node.database, f"DELETE FROM instances WHERE uuid = '{uuid}'")  # as an hour later
+        # The cluster itself would delete the row an hour later.
+        self.bed.sql(self.node.database, f"DELETE FROM instances WHERE uuid = '{uuid}'")
         by = {event["message"].partition(":")[0]: event["by"] for event in self.events(client=ann)}
         address = self.bed.settings["BED_MACHINE"]
         self.assertEqual({"namespace": ann.namespace, "key": "second", "address": address},
@@ -148,7 +149,7 @@ class ManyEvents(SfTest):
 
         quiet, name = self.new_namespace(), self.client.namespace
         self.addCleanup(sql, "TRUNCATE events")
-        self.node.freeze()  # It would trim them.
+        self.node.freeze()  # A running node would trim the events.
         for part in range(10):
             sql("INSERT INTO events (object_type, object, timestamp, type, node, message, extra, namespace,"
                 " namespace_born, name) SELECT 'instance', UUID(), UNIX_TIMESTAMP() - 1000000 + seq, 'audit', 'h2',"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""SQL_TLS_CA: a node uses an operator's server only if that has the right certificate."""
+"""With SQL_TLS_CA, a node uses an operator's server only if that has the right certificate."""
 
 import contextlib
 import subprocess

@@ -35,7 +35,7 @@ class LostFound(ThreeNodes):
         self.node.start()
 
     def used_instance(self, name, **fields):
-        """An instance that is off, with data on its disk."""
+        """Returns an instance that is off, with data on its disk."""
         uuid = self.client.create(name, self.image, **fields)["uuid"]
         self.client.wait(uuid, "created")
         self.client.call("POST", f"/instances/{uuid}/poweroff")
@@ -85,7 +85,7 @@ class LostFound(ThreeNodes):
 
     def test_a_restored_row_neither_overwrites_nor_expires_a_disk(self):
         rebuilt, expired = self.used_instance("rebuilt"), self.used_instance("expired", delete_after=3600)
-        (self.node.folder(rebuilt) / "name.json").unlink(missing_ok=True)  # as of an older release
+        (self.node.folder(rebuilt) / "name.json").unlink(missing_ok=True)  # An older release wrote no such file.
         self.bed.sql(self.database, "UPDATE instances SET state = 'error', power_state = 'initial'"
                      f" WHERE uuid = '{rebuilt}'")
         self.tool("backup", "/srv/before")
@@ -131,7 +131,7 @@ class LostFound(ThreeNodes):
         for file in (self.node.storage / "blobs").glob("?" * 64):
             os.utime(file, (1e9, 1e9))
         self.restore("/srv/before", "UPDATE artifacts SET updated_at = 1; UPDATE blobs SET last_used = 1")
-        self.wait_entries(newer["source_url"], thin["source_url"], "", seconds=90)  # the base has no name
+        self.wait_entries(newer["source_url"], thin["source_url"], "", seconds=90)  # The base has no name.
         wait_for(lambda: not list((self.node.storage / "blobs").glob("?" * 64)), 10, "no other file is left")
         self.assertEqual(b"newer", self.exported(newer["source_url"]).read_bytes())
         self.assert_whole(thin["source_url"])

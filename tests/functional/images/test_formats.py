@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Images as vendors publish them: each is made from the tiny guest by the usual tool of its format."""
+"""Tests images as vendors publish them. Each is made from the tiny guest by the usual tool of its format."""
 
 import pathlib
 import struct

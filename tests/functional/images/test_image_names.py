@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf image, and what a bare name means. No case needs a guest that boots."""
+"""Tests sf image, and what a bare name means. No case needs a guest that boots."""
 
 import gzip
 import json
@@ -19,7 +19,7 @@ class ImageNames(SfTest):
         self.files = 0
 
     def file(self, name="disk.qcow2"):
-        """A disk image that no other test has."""
+        """Returns a disk image that no other test has."""
         self.files += 1
         path = self.here / name
         path.write_bytes(disk_images.qcow2() + f"{self.client.namespace} {self.files}".encode())
@@ -32,7 +32,7 @@ class ImageNames(SfTest):
         return self.sf(*words, client=self.admin)
 
     def blob_of_disk(self, name):
-        """The blob that the API makes a disk of this name from."""
+        """Returns the blob that the API makes a disk of this name from."""
         made = self.client.call("POST", "/instances", {"name": "box", "image": name, "memory": 64, "network": []})
         self.client.delete(made["uuid"])
         return made["disks"][0]["blob_uuid"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The short form of a request, whole requests for objects that exist, and dry runs. The nodes have libvirt's test
+"""Tests the short form of a request, whole requests for objects that exist, and dry runs. The nodes have libvirt's test
 driver, because no case needs a guest."""
 
 import concurrent.futures
@@ -178,7 +178,7 @@ class Changes(ThreeNodes):
         node = self.nodes[0]
         old = self.create({**BOX, "placed_on": node.name})
         self.set_label(b"too short")
-        # Only the node that builds an instance finds out that this is no NVRAM.
+        # Only the node that builds an instance finds out that this file is not an NVRAM.
         broken = {**BOX, "placed_on": node.name, "uefi": True, "nvram_template": "label:ci", "replace": True}
         change = self.put(broken).json
         self.assertTrue(change["keeps_old_disks"])
@@ -238,7 +238,7 @@ class Changes(ThreeNodes):
 
     def test_a_refusal_names_the_field(self):
         self.create(BOX)
-        # Only for an instance is tags a list.
+        # Only the tags of an instance must be a list.
         self.client.call("POST", "/networks", {**FRONT, "metadata": {"tags": "text"}})
         for method, path, body, expected in (
                 ("POST", "/instances", {**BOX, "metadata": {"tags": "text"}}, (400, "invalid", "metadata.tags")),

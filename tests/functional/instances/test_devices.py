@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PCI devices, with a made-up sysfs and libvirt's test driver."""
+"""Tests PCI devices with a made-up sysfs and libvirt's test driver."""
 
 import collections
 import concurrent.futures
@@ -126,7 +126,7 @@ class Devices(ThreeNodes):
         self.assertEqual("quota_exceeded", self.refusal(devices=[CARD, CARD])[1])
         self.assertIn("no node offers that device", self.refusal(devices=["1002:744c"])[2])
         self.assertIn("like 10de:2684", self.refusal(devices=["01:00.0"])[2])
-        # People name the sound, too, as other products require.
+        # People also name the card's sound function, because other products require that.
         first = self.create(devices=["[10DE:22BA]", CARD], uefi=True)
         self.assertEqual(([SOUND, CARD], ["01", "01"]), (first["devices"], self.buses(first)))
         self.assertNotIn("X-PciMmio64Mb", self.xml(first))

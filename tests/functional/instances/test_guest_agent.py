@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""templates/guest_agent.py without a guest: it runs in this process, and a pair of sockets is its port. test_cloud_init
-runs it in Debian."""
+"""Tests templates/guest_agent.py without a guest. It runs in this process, and a pair of sockets is its port.
+test_cloud_init runs it in Debian."""
 
 import base64
 import importlib.util
@@ -21,7 +21,7 @@ REFUSAL = f'no-port-forwarding,command="echo Log in as somebody else" {KEY}'
 
 
 class Accounts:
-    """Stands for the module pwd."""
+    """Stands in for the module pwd."""
     getpwuid = staticmethod(pwd.getpwuid)
     struct_passwd = pwd.struct_passwd
 

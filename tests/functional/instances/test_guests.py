@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What guests get of network, disk and memory, and what one of them can take from the others."""
+"""Tests which network, disk and memory guests get, and how much one guest can take from the others."""
 
 import contextlib
 import json
@@ -24,7 +24,7 @@ for each in sockets:
     each.sendto(b"flow", (sys.argv[1], 9))
 """
 
-# An ARP request in VXLAN, to a host and a VNI.
+# This program sends an ARP request in VXLAN to a host and a VNI.
 KNOCK = """
 import socket, sys
 frame = bytes.fromhex("ffffffffffff 02aaaaaaaaaa 0806 0001 0800 06 04 0001 02aaaaaaaaaa 0a080063 000000000000 0a080001")
@@ -101,10 +101,10 @@ class Guests(ThreeNodes):
         def tracked():
             return self.bed.run(self.serving.host, "cat", "/proc/net/nf_conntrack")
 
-        self.assertIn(tracked().count("dport=9 "), range(FLOWS - 5, FLOWS + 1))  # It has some flows already.
+        self.assertIn(tracked().count("dport=9 "), range(FLOWS - 5, FLOWS + 1))  # The guest has some flows already.
         self.assertLess(len(re.findall(r"dport=4789 ", tracked())), FLOWS / 2)
         self.assertIn("1 received", self.run_in("near", f"ping -c 1 -W 5 {self.infra}"))
-        # Other rules do not make it begin at zero.
+        # Loading other rules does not reset the count.
         self.client.call("POST", f"/interfaces/{self.near['uuid']}/float")
         self.addCleanup(self.client.call, "POST", f"/interfaces/{self.near['uuid']}/defloat")
         floating = self.client.call("GET", f"/interfaces/{self.near['uuid']}")["floating"]
@@ -130,7 +130,7 @@ class Guests(ThreeNodes):
 
     def test_check_finds_a_node_with_another_mtu(self):
         self.assertRegex(self.other.tool("check").stdout, r"MTU +ok +1500")
-        self.serving.freeze()  # It would correct its row.
+        self.serving.freeze()  # A running node would correct its row.
         self.addCleanup(self.serving.thaw)
         self.bed.sql(self.database, f"UPDATE nodes SET mtu = 9000 WHERE name = '{self.serving.name}'")
         self.assertRegex(self.other.tool("check").stdout, rf"MTU +note +1500 here, 9000 on {self.serving.name}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The machine that Windows needs, with real QEMU and swtpm. No Windows runs here."""
+"""Tests the machine that Windows needs, with real QEMU and swtpm. No Windows runs here."""
 
 import re
 
@@ -8,7 +8,8 @@ from support.cluster import wait_for
 from support.sf_program import SfTest
 
 BOOT = 120
-# The command TPM2_ReadClock. Its answer has the number of the TPM's starts, which is a part of its lasting state.
+# This script sends the command TPM2_ReadClock. Its answer has the number of the TPM's starts, which is a part of its
+# lasting state.
 COUNT_STARTS = r"""#!/bin/sh
 exec 3<>/dev/tpm0
 printf '\200\001\000\000\000\012\000\000\001\201' >&3

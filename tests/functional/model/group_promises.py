@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The promises of docs/groups.md."""
+"""Checks the promises of docs/groups.md."""
 
 from model.promises import promise
 from model.requests import cannot_work, differences, has_newest_image, is_hopeless
@@ -7,7 +7,7 @@ from model.world import is_ending, serves
 
 
 def essence(request):
-    """The part of a request that an instance does not show."""
+    """Returns the part of a request that an instance does not show."""
     return request.get("delete_after"), request["network"]
 
 
@@ -16,15 +16,16 @@ class GroupWatch:
 
     def __init__(self, group):
         self.key = group["uuid"]
-        self.may_end = set()   # members for whose end there was a reason
-        self.must_end = set()  # members with which the group is not complete
-        self.stopped = set()   # members that the owner or the guest has stopped
-        self.missing = 0       # healthy members that the cluster has ended, and not yet replaced
-        self.requests = []     # for undo: the last one that was seen complete, and later ones that may have been
+        self.may_end = set()  # There was a reason to end these members.
+        self.must_end = set()  # The group is not complete while it has these members.
+        self.stopped = set()  # The owner or the guest has stopped these members.
+        self.missing = 0  # The cluster has ended this many healthy members, and not yet replaced them.
+        # An undo may return to these requests: the last one that was seen complete, and later ones that may have been.
+        self.requests = []
         self.seen_complete = self.was_empty = False
 
     def note_request(self, before, after, rolled=False, undone=False):
-        """The owner has sent a request for the members, perhaps the same as before."""
+        """Records that the owner has sent a request for the members, perhaps the same as before."""
         old, group = before["groups"][self.key]["instance"], after["groups"][self.key]
         new = group["instance"]
         if undone:

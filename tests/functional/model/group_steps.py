@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steps with groups, and with all that their members depend on."""
+"""These steps change groups, and everything that their members depend on."""
 
 import functools
 import time
@@ -132,7 +132,7 @@ class GroupSteps(Machine):
             "name": name, **{field: made[field] for field in ("cpus", "memory", "disk_spec", "ssh_key", "node")}}}
 
     def published(self, made, digest):
-        """The effect of a new version."""
+        """Returns the effect of a new version."""
         versions = self.world["artifacts"].get(made["uuid"], {}).get("versions", [])
         versions = versions if versions[-1:] == [digest] else [*versions, digest][-made["max_versions"]:]
         return {("artifacts", made["uuid"]): {"versions": versions}}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A model of lab files: what one means, how people edit and spell it, and what the manual promises of it. It uses no
-code of the product."""
+"""This module models lab files: what a file means, how people edit and spell it, and what the manual promises of it. It
+uses no code of the product."""
 
 import copy
 import json
@@ -102,7 +102,8 @@ def edit(rng, lab):
 # ---- spellings -----------------------------------------------------------------------------------
 
 class Speller:
-    """Writes a lab in one of many ways that all mean the same. `released`: only as 11c2b25 can read it."""
+    """Writes a lab in one of many ways that all mean the same. With `released`, it writes only as 11c2b25 can read
+    it."""
 
     def __init__(self, rng, images, released=False):
         self.rng, self.images, self.released = rng, images, released
@@ -171,7 +172,7 @@ class Speller:
 # ---- predictions ---------------------------------------------------------------------------------
 
 def ends_network(applied, lab, name):
-    """Whether the network of that name is deleted or replaced."""
+    """Returns whether the network of that name is deleted or replaced."""
     old, new = applied["networks"].get(name), lab["networks"].get(name)
     return bool(old) and (not new or any(old[field] != new[field] for field in ("block", "nat")))
 
@@ -191,7 +192,7 @@ def obstacle_of_instance(lab, instance, strangers_network):
 
 
 def claims_of(lab):
-    """Each fixed address and each port, with its network."""
+    """Yields each fixed address and each port, with its network."""
     for instance in lab["instances"].values():
         yield from ((nic["network"], nic["host"]) for nic in instance["nics"] if nic["host"])
         with_nat = [nic["network"] for nic in instance["nics"] if lab["networks"][nic["network"]]["nat"]]
@@ -199,7 +200,7 @@ def claims_of(lab):
 
 
 def obstacle(applied, lab, strangers_network):
-    """Why `lab` must be refused, or None. An instance that was made by hand may be in `strangers_network`."""
+    """Returns why `lab` must be refused, or None. An instance that was made by hand may be in `strangers_network`."""
     for instance in lab["instances"].values():
         if why := obstacle_of_instance(lab, instance, strangers_network):
             return why
@@ -222,7 +223,7 @@ def may_lack_room(applied, lab):
 
 
 def needs_successor(applied, lab, name, addresses):
-    """Whether an instance that is in both files cannot change in place. It has `addresses` now."""
+    """Returns whether an instance that is in both files cannot change in place. It has `addresses` now."""
     old, new = applied["instances"][name], lab["instances"][name]
     if any(old[field] != new[field] for field in REPLACING if field != "size" or not new["image"]):
         return True
@@ -234,7 +235,7 @@ def needs_successor(applied, lab, name, addresses):
 
 
 def members_that_stay(applied, lab):
-    """The names of the members of the group that keep their disks."""
+    """Returns the names of the members of the group that keep their disks."""
     old, new = applied["groups"].get("web"), lab["groups"].get("web")
     if not old or not new or (old["cpus"], old["network"]) != (new["cpus"], new["network"]):
         return set()

@@ -61,7 +61,7 @@ class LabHistory:
         return "\n".join((self.log[0], *self.log[1:][-30:], *broken))
 
     def is_lost(self):
-        """Whether the namespace is no longer what the model takes it for."""
+        """Returns whether the namespace no longer matches the model."""
         return any(rule in self.broken
                    for rule in (NO_TWINS, REFUSAL_KEEPS_DISKS, REFUSAL_CHANGES_NOTHING, IS_APPLIED, SAME_VERDICT))
 
@@ -77,7 +77,7 @@ class LabHistory:
         return self.client.call("GET", "/instances")
 
     def look(self):
-        """The instances that are not being deleted, by name."""
+        """Returns the instances that are not being deleted, by name."""
         found = [one for one in self.instances() if one["state"] not in ("delete-wait", "deleted")]
         networks = [one["name"] for one in self.client.call("GET", "/networks") if one["state"] == "created"]
         by_name = {one["name"]: one for one in found}
@@ -151,7 +151,7 @@ class LabHistory:
     # ---- runs ------------------------------------------------------------------------------------
 
     def run_disturbed(self, text, lab, before, kills):
-        """The run is killed at one of its changes, or that change fails."""
+        """Starts a run, and kills it at one of its changes, or makes that change fail."""
         started = []
         with Saboteur(self.nodes[0].client(), self.rng.randrange(3), lambda: kills and started[0].kill()) as saboteur:
             started.append(self.start(text, "apply", "-", "--yes", url=saboteur.url))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The core of the state machine: it makes a call, reads the world, and checks all promises."""
+"""The core of the state machine makes a call, reads the world, and checks all promises."""
 
 import base64
 import collections
@@ -22,9 +22,9 @@ from model.world import World
 
 TENANTS = ("ann", "bob")
 PATIENCE = 60 * SLOW
-ROUTES = set()  # that have a step
+ROUTES = set()  # These routes have a step.
 COUNTS = collections.Counter()
-FAILURES = []   # (calls, error)
+FAILURES = []  # Each entry is (calls, error).
 
 # Choices must not depend on the state of the cluster, or a seed would not repeat them. So a step chooses an object
 # by its position in a list.
@@ -33,7 +33,8 @@ CIRCUMSTANCES = st.tuples(one_of("ann", "ann", "ann", "bob"), one_of(*["owner"] 
 
 
 class NotPossible(Exception):
-    """The step has no object, or its call was refused. Then it has the answer, the line and the body."""
+    """The step has no object, or its call was refused. After a refusal, the exception has the answer, the line and the
+    body."""
 
 
 def step(*routes, **arguments):
@@ -51,7 +52,7 @@ def step(*routes, **arguments):
 class Machine(RuleBasedStateMachine):
     """Collects the steps that Hypothesis chooses, and then plays them, with two new namespaces."""
 
-    nodes, images = [], ""  # the test sets these
+    nodes, images = [], ""  # The test sets these.
 
     def __init__(self, is_worth_playing):
         super().__init__()

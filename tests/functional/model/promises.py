@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The promises of the manual, as rules about two consecutive worlds. Those for groups have their own file."""
+"""States the promises of the manual as rules about two consecutive worlds. Those for groups have their own file."""
 
 import collections
 import re

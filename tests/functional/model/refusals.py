@@ -43,7 +43,7 @@ class Call:
         return {}
 
     def networks(self):
-        """Each network that the call needs; None for one that does not exist."""
+        """Returns each network that the call needs, with None for one that does not exist."""
         keys = [nic["network_uuid"] for nic in self.request.get("network") or []]
         if self.kind == "interfaces" and self.target:
             keys = [self.target["network_uuid"]]
@@ -65,7 +65,7 @@ class Call:
 
 
 def use_of(world, namespace=None, node=None):
-    """At most so much is taken. A group may make its members at any time."""
+    """Returns an upper bound for the use, because a group may make its members at any time."""
     use = collections.Counter()
     requests = [{**one, "disk": one["disk_spec"], "floats": sum(bool(nic["floating"]) for nic in one["interfaces"])}
                 for one in world["instances"].values()
@@ -105,7 +105,7 @@ def lacks_room(call):
 
 
 def lacks_device(call):
-    """The first node has the only one."""
+    """The first node has the only device."""
     world = call.world
     if not (call.request.get("devices") or call.verb == "rebuild" and call.target and call.target["devices"]):
         return False
@@ -187,7 +187,7 @@ def no_member_can_be_taken(call):
     return call.verb == "take" and not (group and group["complete"] and any(map(serves, call.world.members(group))))
 
 
-# Each cause, the statuses that it allows, and whether a call has it.
+# Each entry has a cause, the statuses that it allows, and a function that tells whether a call has that cause.
 CAUSES = (
     ("its object is gone", (404,), lambda call: call.key and call.kind in call.world and not call.target),
     ("its instance is not built", (404, 406, 409), lambda call: call.instance and call.instance["state"] != "created"),

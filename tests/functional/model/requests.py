@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests for instances, and what they mean by the manual."""
+"""Generates requests for instances, and says what they mean according to the manual."""
 
 import hashlib
 
@@ -47,7 +47,8 @@ def changed(request, *changes):
 
 
 def image_of(disk, namespace, world):
-    """The artifact whose newest version a disk would get now. None for other disks, and if it is gone."""
+    """Returns the artifact whose newest version a disk would get now. Returns None for other disks, and if the artifact
+    is gone."""
     return world.stored((disk.get("base") or "").replace("label:", f"sf://label/{namespace}/"))
 
 
@@ -56,7 +57,7 @@ def is_url(disk):
 
 
 def differences(instance, request):
-    """The fields in which an instance is not as requested. Versions of images are not compared."""
+    """Returns the fields in which an instance is not as requested. Versions of images are not compared."""
     def disk_of(disk):
         return int(disk.get("size") or 0), disk["base"] if is_url(disk) else bool(disk.get("base"))
 
@@ -80,7 +81,7 @@ def has_newest_image(instance, request, world):
 
 
 def is_hopeless(request):
-    """Whether the cluster can know without an attempt that no such instance can be made."""
+    """Returns whether the cluster can know without an attempt that no such instance can be made."""
     return request["cpus"] == TOO_MANY_CPUS or str(request["disk"][0].get("base")).endswith("/missing")
 
 

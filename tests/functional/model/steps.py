@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The steps for the rest of the API."""
+"""These steps cover the rest of the API."""
 
 from unittest.mock import ANY
 
@@ -132,7 +132,7 @@ class AllSteps(GroupSteps):
         return {("instances", old["uuid"]): None, ("instances", new["uuid"]): {**kept, "cpus": cpus or old["cpus"]}}
 
     def request_of(self, instance):
-        """The whole request that says what an instance is now."""
+        """Returns the whole request that says what an instance is now."""
         nics = instance["interfaces"]
         fields = ("name", "cpus", "memory", "ssh_key", "delete_after", "metadata", "devices")
         return {**{field: instance[field] for field in fields},

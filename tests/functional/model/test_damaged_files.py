@@ -45,7 +45,7 @@ def read_by_sf(files):
 
 
 def texts_of_node(node):
-    """Lists, mappings and texts. Only merge keys and nulls are resolved."""
+    """Returns the node as lists, mappings and texts. Only merge keys and nulls are resolved."""
     if isinstance(node, yaml.SequenceNode):
         return [texts_of_node(entry) for entry in node.value]
     if isinstance(node, yaml.MappingNode):

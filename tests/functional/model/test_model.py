@@ -40,7 +40,7 @@ class Model(ThreeNodes):
             # The driver forgets its domains when its last client leaves.
             command = cls.bed.inside(node.host, "virsh", "-c", cls.options["LIBVIRT_URI"])
             cls.addClassCleanup(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL).communicate)
-        # One card in the cluster is often taken.
+        # The cluster has only one card, so that it is often taken.
         pci = MadeUpPci(cls.bed, cls.nodes[0].host)
         cls.addClassCleanup(pci.close)
         pci.add_card("01")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""All objects at one moment, as the administrator sees them."""
+"""A world holds all objects at one moment, as the administrator sees them."""
 
 import collections
 import time
@@ -40,7 +40,7 @@ class World(dict):
         # Groups come first, so that the instances include all of their members.
         for kind in ("groups", "instances", "networks", "artifacts", "auth/namespaces"):
             self[kind] = {one.setdefault("uuid", one.get("name")): one for one in get(f"/{kind}")}
-        # Nodes have a UUID too, but all other objects and calls name them.
+        # Nodes have a UUID too, but all other objects and calls refer to them by name.
         self["nodes"] = {one["name"]: {**one, "uuid": one["name"]} for one in get("/nodes")}
         self.device_holders = [one["instance_uuid"] for one in get("/devices")]
         self.time = time.time()
@@ -59,7 +59,7 @@ class World(dict):
         return next((one for one in self["artifacts"].values() if one["source_url"] == source), None)
 
     def is_kept(self, kind, one):
-        """Whether the object must stay as it is until its owner changes it."""
+        """Returns whether the object must stay as it is until its owner changes it."""
         if kind == "interfaces":
             return self.is_kept("instances", self["instances"][one["instance_uuid"]])
         return is_stored(one) if kind == "artifacts" else one.get("state") not in ENDING and "group_uuid" not in one
@@ -69,7 +69,7 @@ class World(dict):
                 for key, one in self[kind].items() if self.is_kept(kind, one)}
 
     def claims(self):
-        """The owners of each address and port."""
+        """Returns the owners of each address and port."""
         owners = collections.defaultdict(set)
         for key, nic in self["interfaces"].items():
             for claim in filter(None, (nic["ipv4"], nic["macaddr"], *(one["port"] for one in nic["published"]))):
@@ -88,7 +88,7 @@ class World(dict):
                 if self["networks"].get(nic["network_uuid"], {}).get("provide_nat")}
 
     def unsettled(self):
-        """The objects that are neither as they were requested, nor say why not."""
+        """Returns the objects that are not as they were requested, and do not say why."""
         groups = self["groups"]
         return ([one for one in groups.values() if not (one["complete"] or one["problem"])]
                 + [one for one in self["instances"].values() if one["state"] not in ("created", "error")

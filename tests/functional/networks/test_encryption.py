@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The mesh inside WireGuard. wireguard-go makes the links, because the kernel of a test machine may lack
+"""Tests the mesh inside WireGuard. wireguard-go makes the links, because the kernel of a test machine may lack
 WireGuard: tests/package/machine has the kernel's own."""
 
 import contextlib
@@ -9,7 +9,7 @@ from support import stand_ins
 from support.cluster import slow, wait_for
 from support.three_nodes import ThreeNodes
 
-MARK = "5345435245542121"  # SECRET!!
+MARK = "5345435245542121"  # These bytes spell SECRET!!
 
 
 class Encryption(ThreeNodes):
@@ -45,13 +45,13 @@ class Encryption(ThreeNodes):
         wait_for(lambda: self.link in self.bed.run(node.host, "wg", "show", "interfaces"), 20, "the link is there")
 
     def pings(self):
-        """With frames as large as guests from before the switch send."""
+        """Pings with frames as large as those of guests that were started before the switch."""
         return " 0% packet loss" in self.bed.run(
             "h1", "sh", "-c", f"ip netns exec a ping -c 3 -i 0.01 -W 1 -M dont -s 1422 -p {MARK} "
             f"{self.far['ipv4']}; true")
 
     def line(self):
-        """Whether guests reach each other, and whether the line shows what they say."""
+        """Returns whether the guests reach each other, and whether a capture shows their data."""
         with stand_ins.running(self.bed, "h1", *"tcpdump -Anl --immediate-mode -i eth0 not tcp".split(),
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as capture:
             while b"listening" not in capture.stdout.readline():
@@ -90,7 +90,8 @@ class Encryption(ThreeNodes):
         self.assertEqual((True, False), self.line())
         self.bed.hosts("heal")
 
-        self.bed.sql(self.database, "DELETE FROM cluster WHERE name = 'mesh_encryption'")  # as after a restore
+        # A restore may lose this row.
+        self.bed.sql(self.database, "DELETE FROM cluster WHERE name = 'mesh_encryption'")
         self.links[self.nodes[1]].close()
         self.bed.run("h2", "ip", "link", "add", self.link, "type", "bridge")  # A kernel with WireGuard fails, too.
         self.addCleanup(self.bed.run, "h2", "ip", "link", "del", self.link)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Ports that every node answers at its own address, and the probes of the mesh. The host `infra` is the client.
+"""Tests ports that every node answers at its own address, and the probes of the mesh. The host `infra` is the client.
 tests/package/provider does the same behind a provider's router, with `sf-node setup`."""
 
 import contextlib
@@ -10,7 +10,7 @@ from support import stand_ins
 from support.cluster import SF, SYSTEM_KEY, wait_for
 from support.three_nodes import ThreeNodes
 
-# It answers on TCP and UDP with its name and the address of its caller.
+# This program answers on TCP and UDP with its name and the address of its caller.
 SERVER = """
 import socket, sys, threading
 name, port = sys.argv[1], int(sys.argv[2])
@@ -27,7 +27,7 @@ while True:
     with link:
         link.sendall(f"{name} {caller[0]} ".encode() + link.makefile("rb").read())
 """
-# It calls each address, with UDP from one port, and prints the answer if its bytes have come back.
+# This program calls each address, with UDP from one port, and prints the answer if its bytes have come back.
 CLIENT = """
 import socket, sys
 kind, port, size, *addresses = sys.argv[1:]
@@ -51,7 +51,7 @@ for address in addresses:
     except OSError:
         print("closed")
 """
-# It sends a segment far outside the window of its own connection, as a late duplicate would be.
+# This program sends a segment far outside the window of its own connection, as a late duplicate would be.
 STRAY = """
 import socket, struct, sys, time
 watch = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_TCP)
@@ -185,7 +185,7 @@ class PublicPorts(ThreeNodes):
         said = self.sf("instance", "publish", uuid, f"{PRIVATE}:80", "--public")
         for node, address in zip(self.nodes, self.addresses):
             self.assertRegex(said, f"{node.name} +{address}\n")
-        self.wait_answers(self.addresses, 8, PRIVATE)  # It does not wait for a heartbeat.
+        self.wait_answers(self.addresses, 8, PRIVATE)  # The change does not wait for a heartbeat.
         self.assertEqual([f"web {self.infra}"], self.ask(self.addresses[:1], "udp", PRIVATE), "an old flow works, too")
         self.assertEqual([{"port": port, "to": 80, "public": True} for port in (PUBLIC, PRIVATE)],
                          self.here.show("web")["interfaces"][0]["published"])

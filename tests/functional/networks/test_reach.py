@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the guests of a network may reach outside, and which addresses they may use inside. The host
-`infra` is the outside, with its resolver."""
+"""Tests what the guests of a network may reach outside, and which addresses they may use inside. The host `infra` is
+the outside, with its resolver."""
 
 import contextlib
 import subprocess

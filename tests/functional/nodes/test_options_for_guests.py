@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a node does for its guests by its options and its disk, and when its work is cut short."""
+"""Tests what a node does for its guests by its options and its disk, and when its work is cut short."""
 
 from support.case import NodeTest
 from support.cluster import wait_for

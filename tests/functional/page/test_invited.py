@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The page as a class meets it: a teacher invites people, and each of them follows a link to a machine."""
+"""Tests the page as a class uses it: a teacher invites people, and each of them follows a link to a machine."""
 
 import base64
 import json
@@ -28,7 +28,7 @@ class Invited(InBrowser, SfTest):
         self.browser.wait_text("Log out")
 
     def add_image(self, name, url):
-        """The teacher has an image of this name."""
+        """Gives the teacher an image of this name."""
         self.sf("image", "add", name, url, client=self.admin)
         self.addCleanup(self.admin.call, "DELETE", f"/label/{name}")
 

@@ -25,7 +25,7 @@ VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns")
 
 
 def fields_in(part, above=""):
-    """The names of the properties and parameters in a part of an OpenAPI description."""
+    """Yields the names of the properties and parameters in a part of an OpenAPI description."""
     if isinstance(part, dict) and "in" in part:
         yield part["name"]
     for key, value in enumerate(part) if isinstance(part, list) else part.items() if isinstance(part, dict) else ():
@@ -38,7 +38,7 @@ def fields_in(part, above=""):
 
 
 def words_in(help_text):
-    """Its flags, and its subcommands."""
+    """Returns the flags and the subcommands in a help text."""
     flags = re.findall(r"(?m)^  (-[-\w,]+)", help_text)
     headings = "Subcommands|Daily|Objects|Settings|Power|Network|More|How images are stored"
     commands = "".join(re.findall(rf"(?m)^(?:{headings}):\n((?:.+\n)+)", help_text))
@@ -117,7 +117,8 @@ class Released(unittest.TestCase):
         # Only a release without lost-found would delete the disks of instances that are newer than the backup.
         head = json.loads(release["files"]["backup"].partition("\n")[0])
         self.assertEqual(head["schema"] < LOST_FOUND_SCHEMA, "older release" in done.stderr, done.stderr)
-        for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):  # picture.json, then the rows
+        # The node first reads picture.json, because the database is away, and then the rows.
+        for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):
             if node.running():
                 node.kill()
             node.start({**source, "RAM_OVERCOMMIT_RATIO": None})
@@ -127,7 +128,8 @@ class Released(unittest.TestCase):
         total = int(re.search(r"MemTotal: +(\d+)", pathlib.Path("/proc/meminfo").read_text())[1]) // 1024
         ratio = 1.5 if head["release"].startswith("0.1.") else 1  # A cluster keeps the default of its first release.
         self.assertEqual(int((total - 1024) * ratio), node.figure("limit_memory_bytes") // 2**20)
-        node.client().delete(self.add_instance(node.client(), "new"))  # Some metrics appear only then.
+        # Some metrics appear only after an instance was made and deleted.
+        node.client().delete(self.add_instance(node.client(), "new"))
         now = surface_of(node)
         gone = [f"{name}: {word}" for name, words in release["surface"].items() for word in ("", *words.split())
                 if name not in now or word not in ("", *now[name].split())]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The sf of a release with today's node, and today's sf with the node of that release. SF_RELEASED names a folder into
-which the package of 11c2b25 was unpacked; the stage `upgrade` sets it."""
+"""Tests the sf of a release with today's node, and today's sf with the node of that release. SF_RELEASED names a folder
+into which the package of 11c2b25 was unpacked; the stage `upgrade` sets it."""
 
 import json
 import os

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The base of tests with a Debian that has nothing of ours inside. Each boot takes minutes without KVM."""
+"""Provides the base of tests with a Debian that has none of our software inside. Each boot takes minutes without
+KVM."""
 
 import os
 import pathlib

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A made-up /sys/bus/pci/devices in a test host. tests/package/machine has a real one."""
+"""Provides a made-up /sys/bus/pci/devices in a test host. tests/package/machine has a real one."""
 
 import shutil
 import struct

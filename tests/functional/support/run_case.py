@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The base of tests of sf run: a home with an SSH key, a working folder, and the tiny guest."""
+"""Provides the base of tests of sf run: a home with an SSH key, a working folder, and the tiny guest."""
 import pathlib
 import subprocess
 import tempfile
@@ -50,6 +50,6 @@ class RunTest(SfTest):
         wait_for(lambda: not self.named(name), seconds, f"{name} is deleted")
 
     def script(self, text):
-        """The flag for user data that runs `text`."""
+        """Returns the flag for user data that runs `text`."""
         (self.here / "script").write_text(f"#!/bin/sh\n{text}\n")
         return "-u", "script"

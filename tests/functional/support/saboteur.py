@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A proxy before a node that disturbs one run of sf at a chosen change."""
+"""This proxy stands in front of a node, and disturbs one run of sf at a chosen change."""
 
 import http.server
 import json
@@ -11,7 +11,7 @@ class Saboteur:
 
     def __init__(self, client, survivors, strike=lambda: None):
         self.client, self.survivors, self.strike = client, survivors, strike
-        self.changes = []  # These arrived, also after the strike.
+        self.changes = []  # It lists the changes that arrived, also after the strike.
         self.lock_request = None
         saboteur = self
 

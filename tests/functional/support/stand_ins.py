@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Network namespaces that stand in for guests. They need no boot, are not emulated, and have the host's programs."""
+"""These network namespaces stand in for guests. They need no boot, are not emulated, and have the host's programs."""
 
 import contextlib
 import ipaddress

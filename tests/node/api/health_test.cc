@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
 using Names = std::set<std::string>;
 
-/// The expression of each alert of alerts.yml, by the alert's name.
+/// Returns the expression of each alert of alerts.yml, by the alert's name.
 std::map<std::string, std::string> ReadAlerts() {
   std::ifstream file(SF_ALERTS);
   const std::regex alert(R"(alert: ShakenFist(\w+))"), after_expression(R"(^ *(for|labels):)");
@@ -36,13 +36,13 @@ std::map<std::string, std::string> ReadAlerts() {
   return alerts;
 }
 
-/// The first group of each match of `pattern`.
+/// Returns the first group of each match of `pattern`.
 Names Captures(const std::string& text, const char* pattern) {
   const std::regex regex(pattern);
   return {std::sregex_token_iterator(text.begin(), text.end(), regex, 1), {}};
 }
 
-/// A node without problems, whose values a test changes.
+/// Models a node without problems, whose values a test changes.
 struct WatchedNode {
   HealthValues values;
   Health health{[this] { return values; }};

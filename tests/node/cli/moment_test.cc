@@ -8,7 +8,7 @@
 namespace sf::cli {
 namespace {
 
-/// The process has the time of Berlin while this object exists.
+/// The process has the time zone of Berlin while this object exists.
 struct InBerlin {
   // NOLINTBEGIN(concurrency-mt-unsafe): the tests of sf run in one thread.
   InBerlin() {
@@ -24,7 +24,7 @@ struct InBerlin {
   InBerlin& operator=(const InBerlin&) = delete;
 };
 
-constexpr std::int64_t kMorning = 1'798'267'620;  // 2026-12-26 06:47:00 UTC
+constexpr std::int64_t kMorning = 1'798'267'620;  // This is 2026-12-26 06:47:00 UTC.
 
 std::int64_t SecondsOf(std::string_view text) {
   return ReadMoment(text, kMorning + 3600).value_or(Moment{-1}).seconds;

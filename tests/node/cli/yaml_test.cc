@@ -10,7 +10,7 @@ namespace {
 
 using nlohmann::json;
 
-/// The value as JSON, or the error.
+/// Returns the value as JSON, or the error.
 std::string ReadAs(const std::string& text, const std::string& path = "f") {
   const auto file = ParseYaml(path, text);
   return file ? file->root.dump() : file.error().message;

@@ -14,7 +14,7 @@ using nlohmann::json;
 constexpr const char* kPublicKey =
     "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIELmegp7ELkkFNLkNxJP8CSgZw7GIqIDS7K0XNV5xoz3";
 
-/// The request of Running() with these fields changed. Networks have their names as UUIDs.
+/// Returns the request of Running() with these fields changed. Networks have their names as UUIDs.
 Instance Wanted(const std::string& changes) {
   json body =
       json::parse(R"({"name": "box", "cpus": 1, "memory": 64, "disk": [{"base": "label:ci"}],
@@ -41,7 +41,7 @@ Instance Running() {
   return AsRequested(instance);
 }
 
-/// "memory! metadata": a field that needs a replacement has a mark.
+/// Returns a text such as "memory! metadata", where "!" marks a field that needs a replacement.
 std::string Summary(const Instance& is, const Instance& wanted,
                     ImageNames names = ImageNames::kSameWordsSameImage) {
   std::string summary;

@@ -10,7 +10,7 @@
 namespace sf::http {
 namespace {
 
-/// "OFFSET+BYTES", or "whole".
+/// Returns "OFFSET+BYTES", or "whole".
 std::string PartOf(const std::string& range, std::uint64_t size, const std::string& if_range = "") {
   Request request;
   request.headers = {{"Range", range}, {"If-Range", if_range}};

@@ -8,16 +8,16 @@
 namespace sf::reconcile::histories {
 namespace {
 
-/// A group, with a letter for each place:
+/// Describes a group, with a letter for each place:
 ///
 ///     -  empty        x  being deleted   f  failed   l  lost with its node
-///     s  starting     S  serving
-///     o  outdated     O  outdated, and serving       D, E  serving, but drained or expired
+///     s  starting     S  serving     o  outdated     O  outdated, and serving
+///     D, E  serving, but drained or expired
 struct State {
   std::string places;
   int keep = 0;
   bool surge = false;
-  bool works = true;  ///< whether members of the present request come to serve
+  bool works = true;  ///< It is true if members of the present request come to serve.
   auto operator<=>(const State&) const = default;
 
   int Serving() const {
@@ -52,7 +52,7 @@ GroupPlan PlanOf(const State& state) {
   return PlanGroup(group, members, {NodeId("drained")}, /*now=*/2);
 }
 
-/// The state after the keeper has followed the plan.
+/// Returns the state after the keeper has followed the plan.
 State Kept(State state) {
   const GroupPlan plan = PlanOf(state);
   auto ending = plan.surplus;
@@ -63,7 +63,7 @@ State Kept(State state) {
   return state;
 }
 
-/// The states that can follow without the owner.
+/// Returns the states that can follow without a call of the owner.
 const std::set<State>& Next(const State& state) {
   static std::map<State, std::set<State>> known;
   const auto [found, is_new] = known.try_emplace(state);
@@ -80,7 +80,7 @@ const std::set<State>& Next(const State& state) {
   return next;
 }
 
-/// The first promise that a history from `start` breaks; empty if there is none.
+/// Returns the first promise that a history from `start` breaks, or an empty text.
 std::string BrokenFrom(const State& start) {
   const bool whole = start.Serving() >= start.keep;
   const int least = std::min(start.Serving(), start.keep) - (whole && !start.surge ? 1 : 0);
