@@ -123,10 +123,12 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
       if (text != console) changed = looked;
       console = std::move(text);
     }
-    if (waiting.elapsed() - changed >= silence || waiting.elapsed() > kLongestBoot) {
+    if (waiting.elapsed() - changed >= silence) {
       return Fail(Code::kNotReady, "{} has not come up, and its console has been silent for {} s",
                   name, silence.count());
     }
+    if (waiting.elapsed() > kLongestBoot)
+      return Fail(Code::kNotReady, "{} has not come up within an hour; see its console", name);
     progress.Show(is_built ? json{{"name", name}, {"state", StateInWords(guest)}} : guest.instance);
     TRY(waiting.Pause());
     // The node may be restarting.
