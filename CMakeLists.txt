@@ -23,8 +23,10 @@ endif()
 
 # The flags of Debian 13's dpkg-buildflags with hardening=+all. Debian's compiler makes PIE by default.
 if(CMAKE_BUILD_TYPE MATCHES "Rel")
-  add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection
-                      -Wformat -Werror=format-security
+  add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -Wformat -Werror=format-security
+                      # For arm64, clang has this flag only since version 18.
+                      $<$<OR:$<CXX_COMPILER_ID:GNU>,$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>>:-fstack-clash-protection>
+                      $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},aarch64>:-mbranch-protection=standard>
                       $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-fcf-protection>)
   add_link_options(LINKER:-z,relro,-z,now)
 endif()
@@ -66,6 +68,8 @@ add_library(sf_options INTERFACE)
 target_include_directories(sf_options INTERFACE ${CMAKE_SOURCE_DIR})
 # Warnings are errors only in the presets for developers and in CI, because a newer compiler has new warnings.
 target_compile_options(sf_options INTERFACE -pthread -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
+# Parsers compare characters as signed numbers. On arm64, char has no sign by default.
+target_compile_options(sf_options INTERFACE -fsigned-char)
 
 # Precompiled headers pay only with clang: g++ needs a second to load them. CMake's own have paths of the checkout in
 # them, so a compiler cache would find nothing in another one. These consist of system headers only.
