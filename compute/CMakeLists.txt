@@ -16,6 +16,7 @@ sf_library(sf_compute
   libvirt_link.cc
   memory_kills.cc
   pci_host.cc
+  platform.cc
   probe_guest.cc
   process_usage.cc
   screen.cc

@@ -23,7 +23,12 @@ std::string_view Prefix(Bus bus) {
 /// virtio has no cdrom, so it gets the bus where the firmware and every guest look for one.
 Bus BusOf(const DiskRequest& request, Machine machine) {
   if (request.bus != Bus::kVirtio || request.type != DiskType::kCdrom) return request.bus;
-  return machine == Machine::kPc ? Bus::kIde : Bus::kSata;
+  switch (machine) {
+    case Machine::kPc: return Bus::kIde;
+    case Machine::kQ35: return Bus::kSata;
+    case Machine::kVirt: break;
+  }
+  return Bus::kScsi;
 }
 
 /// QEMU's SATA disks cannot be read-only, as the config drive must be, but a cdrom always is.
@@ -31,7 +36,14 @@ DiskType ConfigDriveType(Bus bus) { return bus == Bus::kSata ? DiskType::kCdrom 
 
 }  // namespace
 
-std::string_view ToString(Machine machine) { return machine == Machine::kPc ? "pc" : "q35"; }
+std::string_view ToString(Machine machine) {
+  switch (machine) {
+    case Machine::kPc: return "pc";
+    case Machine::kQ35: return "q35";
+    case Machine::kVirt: return "virt";
+  }
+  return "";
+}
 
 std::string_view ToString(Bus bus) {
   switch (bus) {

@@ -11,7 +11,7 @@
 
 namespace sf::compute {
 
-enum class Machine { kPc, kQ35 };
+enum class Machine { kPc, kQ35, kVirt };
 enum class Bus { kVirtio, kScsi, kSata, kUsb, kIde };
 enum class DiskType { kDisk, kCdrom };
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "compute/device_names.h"
+#include "node/base/architecture.h"
 #include "node/base/id.h"
 #include "node/base/pci_device.h"
 
@@ -14,6 +15,9 @@ namespace sf::compute {
 
 enum class VirtType { kKvm, kQemu };
 enum class VdiType { kVnc, kSpice };
+
+/// A request with this card gets the usual one of its architecture.
+inline constexpr std::string_view kUsualVideo = "cirrus";
 
 struct DomainDisk {
   std::string path;
@@ -49,6 +53,7 @@ struct DomainSpec {
   InstanceId id;
   std::string title;  ///< the instance's name
   std::string cluster_id;
+  Architecture architecture = Architecture::kAmd64;
   VirtType virt_type = VirtType::kQemu;
   int cpus = 1;
   int memory_mib = 0;
@@ -62,7 +67,7 @@ struct DomainSpec {
   std::string console_log;
   VdiType vdi_type = VdiType::kVnc;
   Endpoint vdi;
-  std::string video_model = "cirrus";
+  std::string video_model{kUsualVideo};
   int video_memory_kib = 16384;
   std::vector<SideChannel> side_channels;
   bool new_devices = false;  ///< a tablet and a balloon

@@ -7,6 +7,8 @@
 #include <nlohmann/json.hpp>
 #include <regex>
 
+#include "compute/platform.h"
+
 namespace sf::compute {
 namespace {
 
@@ -94,15 +96,33 @@ json PciWindowMb(const DomainSpec& spec) {
   return Optional(spec.uefi && needed > kUsualMb, std::bit_ceil(needed));
 }
 
+/// Each device of a virt machine needs a port, and ports cannot be added while it runs. libvirt
+/// would leave only one free for a NIC that is plugged in later.
+json PciePorts(const DomainSpec& spec) {
+  // The template has eight other devices: two controllers, channels, video, two inputs, the source
+  // of entropy and the balloon.
+  constexpr std::size_t kOtherDevices = 8;
+  constexpr std::size_t kSparePorts = 4;
+  const std::size_t count = kOtherDevices + spec.disks.size() + spec.interfaces.size() +
+                            spec.pci_devices.size() + kSparePorts;
+  json indexes = json::array();
+  for (std::size_t index = 1; index <= count; ++index) indexes.push_back(index);
+  return indexes;
+}
+
+std::string_view MissingSections(const DomainSpec& spec, const std::string& xml) {
+  const auto lacks = [&xml](std::string_view text) { return xml.find(text) == xml.npos; };
+  if (spec.architecture == Architecture::kArm64 && lacks("<gic"))
+    return "{{#arm64}} and {{#amd64}}, and the value {{kernel_architecture}}";
+  if (!spec.pci_devices.empty() && lacks("<hostdev "))
+    return "{{#pci_functions}}, {{#has_pci_devices}} and {{#pci_window_mb}}";
+  return spec.windows && lacks("<tpm ") ? "{{#windows}}" : "";
+}
+
 /// A copy of an older template would start the guest without a word, and without its devices.
 Result<void> CheckHasSections(const DomainSpec& spec, const std::string& xml) {
-  const auto lacks = [&xml](const char* element) { return xml.find(element) == xml.npos; };
-  const char* const missing =
-      !spec.pci_devices.empty() && lacks("<hostdev ")
-          ? "{{#pci_functions}}, {{#has_pci_devices}} and {{#pci_window_mb}}"
-      : spec.windows && lacks("<tpm ") ? "{{#windows}}"
-                                       : nullptr;
-  if (missing == nullptr) return {};
+  const std::string_view missing = MissingSections(spec, xml);
+  if (missing.empty()) return {};
   return Fail(Code::kConflict, "the node's copy of domain.xml lacks the lines in {}", missing);
 }
 
@@ -129,7 +149,13 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
     return Fail(Code::kInvalid, "instance {}: secure boot needs UEFI on a q35 machine", spec.id);
   }
   const bool kvm = spec.virt_type == VirtType::kKvm;
+  const Platform& platform = PlatformOf(spec.architecture);
+  const bool uefi = spec.uefi || !platform.has_bios;
   const json values = {
+      {"amd64", spec.architecture == Architecture::kAmd64},
+      {"arm64", spec.architecture == Architecture::kArm64},
+      {"kernel_architecture", KernelName(spec.architecture)},
+      {"pcie_ports", PciePorts(spec)},
       {"virt_type", kvm ? "kvm" : "qemu"},
       {"kvm", kvm},
       {"new_devices", spec.new_devices},
@@ -145,9 +171,9 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"memory_mib", spec.memory_mib},
       {"cpus", spec.cpus},
       {"machine", ToString(spec.machine)},
-      {"uefi", spec.uefi},
+      {"uefi", uefi},
       {"secure_boot", spec.secure_boot ? "yes" : "no"},
-      {"nvram", spec.nvram},
+      {"nvram", uefi ? spec.nvram : ""},
       {"disks", Disks(spec)},
       {"has_scsi", HasBus(spec, Bus::kScsi)},
       {"has_usb", HasBus(spec, Bus::kUsb) || spec.windows},
@@ -158,7 +184,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"vdi_type", spec.vdi_type == VdiType::kVnc ? "vnc" : "spice"},
       {"vdi_address", spec.vdi.address},
       {"vdi_port", spec.vdi.port},
-      {"video_model", spec.video_model},
+      {"video_model", spec.video_model == kUsualVideo ? platform.usual_video : spec.video_model},
       {"video_memory_kib", spec.video_memory_kib},
       {"side_channels", SideChannels(spec)},
   };
@@ -211,10 +237,11 @@ std::string WithNicsAsIn(std::string domain_xml, const std::string& before) {
   return domain_xml;
 }
 
-Result<void> CheckDomainTemplate(const Templates& templates) {
+Result<void> CheckDomainTemplate(const Templates& templates, Architecture architecture) {
   // Renders the sections for missing values; `most` renders all others.
-  const DomainSpec least;
-  DomainSpec most;
+  DomainSpec least;
+  least.architecture = architecture;
+  DomainSpec most = least;
   most.virt_type = VirtType::kKvm;
   most.uefi = most.new_devices = most.hyperv = true;
   most.disks = {{"/scsi", "raw", {"sda", Bus::kScsi, DiskType::kDisk}, true},

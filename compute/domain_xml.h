@@ -35,7 +35,8 @@ std::string LackForDevices(const Templates& templates);
 /// The same for Windows.
 std::string LackForWindows(const Templates& templates);
 
-/// Checks that all sections of an operator's domain.xml and backup.xml use only existing names.
-Result<void> CheckDomainTemplate(const Templates& templates);
+/// Checks that all sections of an operator's domain.xml and backup.xml use only existing names,
+/// and that domain.xml can describe a guest of this architecture.
+Result<void> CheckDomainTemplate(const Templates& templates, Architecture architecture);
 
 }  // namespace sf::compute

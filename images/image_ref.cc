@@ -142,8 +142,10 @@ Result<ImageUrl> ParseImageUrl(std::string_view text, const ShortNames& names) {
   return Fail(Code::kInvalid, "'{}' is not an http or https URL{}", text, known);
 }
 
-Result<ShortNames> ReadShortNames(const Templates& templates) {
-  std::istringstream lines(TRY(templates.Render("images.conf", nlohmann::json::object())));
+Result<ShortNames> ReadShortNames(const Templates& templates, Architecture architecture) {
+  const nlohmann::json values = {{"architecture", ToString(architecture)},
+                                 {"kernel_architecture", KernelName(architecture)}};
+  std::istringstream lines(TRY(templates.Render("images.conf", values)));
   ShortNames names;
   int number = 1;
   for (std::string line; std::getline(lines, line); ++number) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <variant>
 
+#include "node/base/architecture.h"
 #include "node/base/result.h"
 #include "templates/render.h"
 
@@ -42,7 +43,7 @@ using ImageRef = std::variant<BlankDisk, ImageUrl, StoredImage, ShortName>;
 
 /// The URLs of images.conf, by names in lower case.
 using ShortNames = std::map<std::string, ImageUrl>;
-Result<ShortNames> ReadShortNames(const Templates& templates);
+Result<ShortNames> ReadShortNames(const Templates& templates, Architecture architecture);
 
 /// Parses the `base` of a disk. The error says what is wrong with it (kInvalid).
 ///

@@ -24,7 +24,7 @@
   <!-- libvirt chooses the firmware image. The variables lie with the instance's disks, so that they
        are deleted with it, and may be there already, copied from the instance's nvram_template. -->
   <os firmware='efi'>
-    <type arch='x86_64' machine='{{machine}}'>hvm</type>
+    <type arch='{{kernel_architecture}}' machine='{{machine}}'>hvm</type>
     <firmware>
       <feature enabled='{{secure_boot}}' name='secure-boot'/>
       <feature enabled='{{secure_boot}}' name='enrolled-keys'/>
@@ -34,10 +34,11 @@
   {{/uefi}}
   {{^uefi}}
   <os>
-    <type arch='x86_64' machine='{{machine}}'>hvm</type>
+    <type arch='{{kernel_architecture}}' machine='{{machine}}'>hvm</type>
   </os>
   {{/uefi}}
 
+  {{#amd64}}
   {{#kvm}}
   <features>
     <acpi/>
@@ -91,6 +92,37 @@
     <timer name='hpet' present='no'/>
     {{#kvm}}{{#hyperv}}<timer name='hypervclock' present='yes'/>{{/hyperv}}{{/kvm}}
   </clock>
+  {{/amd64}}
+
+  {{#arm64}}
+  {{#kvm}}
+  <features>
+    <acpi/>
+    <!-- KVM offers only the interrupt controller that the host has. -->
+    <gic version='host'/>
+  </features>
+  <cpu mode='host-passthrough' check='none'>
+    <topology sockets='1' cores='{{cpus}}' threads='1'/>
+  </cpu>
+  {{/kvm}}
+  {{^kvm}}
+  <features>
+    <acpi/>
+    <!-- Version 2 serves only eight CPUs. -->
+    <gic version='3'/>
+    <tcg>
+      <tb-cache unit='MiB'>128</tb-cache>
+    </tcg>
+  </features>
+  <!-- Newer models sign each return address, which takes QEMU very long to emulate. -->
+  <cpu mode='custom' check='none'>
+    <model>cortex-a72</model>
+    <topology sockets='1' cores='{{cpus}}' threads='1'/>
+  </cpu>
+  {{/kvm}}
+  <clock offset='utc'/>
+  {{/arm64}}
+
   <!-- The node decides about a guest that ended; libvirt does not start it again. -->
   <on_poweroff>destroy</on_poweroff>
   <on_reboot>restart</on_reboot>
@@ -138,6 +170,16 @@
     <!-- An idle USB controller wakes its host many times a second. -->
     <controller type='usb' model='none'/>
     {{/has_usb}}
+
+    {{#arm64}}
+    <!-- Each device needs a port. Some stay free for NICs that are plugged in later. -->
+    <controller type='pci' index='0' model='pcie-root'/>
+    {{#pcie_ports}}
+    <controller type='pci' index='{{.}}' model='pcie-root-port'/>
+    {{/pcie_ports}}
+    <!-- Unlike a PC, this machine has no keyboard of its own. -->
+    <input type='keyboard' bus='virtio'/>
+    {{/arm64}}
 
     <!-- The node has made the device, with rules on it of what the guest may send (guest.nft), and
          has put it into the bridge of its network. The MTU reaches a guest by virtio; one that sent
@@ -213,6 +255,7 @@
     <memballoon model='none'/>
     {{/new_devices}}
   </devices>
+  {{#amd64}}
   {{#pci_window_mb}}
   <!-- OVMF before 2023 reserves only 32 GB of addresses for cards. libvirt has no element for this. -->
   <commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'>
@@ -220,4 +263,5 @@
     <arg value='name=opt/ovmf/X-PciMmio64Mb,string={{.}}'/>
   </commandline>
   {{/pci_window_mb}}
+  {{/amd64}}
 </domain>

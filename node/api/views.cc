@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/base/netblock.h"
+#include "node/control/architecture_fit.h"
 #include "node/types/codec.h"
 #include "node/types/instance_view.h"
 
@@ -107,7 +108,7 @@ json View(const Instance& instance) {
   for (const InstanceDisk& disk : instance.disks) view.disks.push_back(ToView(disk));
   for (const Interface& interface : instance.interfaces)
     view.interfaces.push_back(ToView(interface));
-  view.machine_type = spec.needs_pci_express() ? "q35" : "pc";
+  view.machine_type = control::MachineName(spec);
   view.has_agent = spec.has_agent;
   view.has_password = !spec.password_hash.empty();
   view.disk_total_gb = DiskTotalGb(instance);
@@ -308,6 +309,7 @@ json View(const NodeRecord& node, const ClusterView& cluster, const store::Clust
           {"used", RoomView(node.used)},
           {"gossip", member == nullptr ? json(nullptr) : View(*member, cluster)},
           {"drained", node.drained},
+          {"architecture", ToString(node.hardware.architecture)},
           {"virt_type", node.virt_type},
           {"metadata", node.metadata}};
 }

@@ -64,6 +64,7 @@ Verb ShowVerb() {
                           {"Serves networks", "/is_network_node"},
                           {"Drained", "/drained"},
                           {"Virt type", "/virt_type"},
+                          {"Architecture", "/architecture"},
                           {"Limit", "/limit"},
                           {"Used", "/used"},
                           {"Gossip state", "/gossip/state"},

@@ -84,7 +84,7 @@ void DescribeInstance(json& instance) {
   DescribeMachine(instance, "disk_spec");
   if (const std::int64_t total = CountAt(instance, "disk_total"); total > 0)
     instance["disk_in_words"] = fmt::format("{} GB", total);
-  if (instance["uefi"] == true)
+  if (instance["uefi"] == true || instance["machine_type"] == "virt")
     instance["firmware"] = instance["secure_boot"] == true ? "UEFI with secure boot" : "UEFI";
   if (instance["windows"] == true) instance["tpm"] = "2.0";
   if (const auto text = DecodeBase64(TextAt(instance, "user_data")); text && !text->empty())

@@ -12,6 +12,7 @@ sf_library(sf_cluster
   database_hosts.cc
   key_ring.cc
   key_rotation.cc
+  one_architecture.cc
   own_backups.cc
   role_keeper.cc)
 target_link_libraries(sf_cluster

@@ -15,8 +15,10 @@
 #include <vector>
 
 #include "node/base/file.h"
+#include "node/base/json_text.h"
 #include "node/base/release.h"
 #include "node/cluster/database_hosts.h"
+#include "node/cluster/one_architecture.h"
 #include "node/store/cluster_store.h"
 #include "node/store/dump.h"
 #include "node/store/schema.h"
@@ -92,6 +94,24 @@ Result<Stream> OpenBackup(const std::string& source) {
   return Fail(Code::kNotFound, "cannot read {}: {}", source, std::strerror(errno));
 }
 
+/// Reads the architecture of the cluster from a checked backup, and rewinds the file.
+Result<Architecture> ArchitectureOf(std::FILE* file) {
+  BackupReader reader(file);
+  TRY(reader.Begin());
+  std::string name;
+  bool in_settings = false;
+  while (const auto part = TRY(reader.Next())) {
+    if (part->is_object() && in_settings) break;
+    if (part->is_object()) {
+      in_settings = TextAt(*part, "table") == "cluster";
+    } else if (in_settings && part->front() == kArchitectureSetting && part->back().is_string()) {
+      name = part->back();
+    }
+  }
+  std::rewind(file);
+  return ReadArchitecture(name).value_or(Architecture::kAmd64);
+}
+
 /// The rows about the database itself, such as the hosts of its copies.
 constexpr std::string_view kOwnRows = "FROM cluster WHERE name LIKE 'database\\_%'";
 
@@ -143,6 +163,13 @@ Result<BackupHead> RestoreBackup(const Config& config, const std::string& source
                 "the backup has schema version {}, but this sf-node knows {}: restore it with "
                 "the newest release that the cluster had (release {} made the backup)",
                 head.schema, store::NewestStep(), head.release);
+  }
+  const Architecture architecture = TRY(ArchitectureOf(file.get()));
+  if (architecture != config.guest_architecture) {
+    return Fail(Code::kConflict,
+                "the backup is of a cluster with {0} guests, and this node runs {1} guests: "
+                "restore it on an {0} machine",
+                ToString(architecture), ToString(config.guest_architecture));
   }
   store::Database database(ToPatientOptions(config));
   const auto own_rows = database.Query(fmt::format("SELECT name, value {}", kOwnRows));

@@ -10,6 +10,7 @@
 #include "node/base/log.h"
 #include "node/base/uuid.h"
 #include "node/cluster/key_rotation.h"
+#include "node/cluster/one_architecture.h"
 #include "node/cluster/own_backups.h"
 #include "node/store/schema.h"
 
@@ -48,6 +49,7 @@ Result<ClusterSecrets> FetchSecrets(const Config& config, store::Store& store) {
   if (migrated.from != migrated.to) {
     log::Info("schema migrated from={} to={}", migrated.from, migrated.to);
   }
+  TRY(ClaimArchitecture(store.cluster, config.guest_architecture));
   ClusterSecrets secrets;
   secrets.cluster_id = TRY(store.cluster.GetOrMake("id", MakeUuid()));
   TRY(CheckIsRemembered(config, secrets.cluster_id));

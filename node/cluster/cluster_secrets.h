@@ -23,7 +23,7 @@ struct ClusterSecrets {
 };
 
 /// Reads them from the database, after migrating its schema, and saves them on the disk. kConflict
-/// if the disk has those of another cluster.
+/// if the disk has those of another cluster, or if the cluster has another architecture.
 Result<ClusterSecrets> FetchSecrets(const Config& config, store::Store& store);
 /// Saves them on the disk, if they are not there yet. Failures are logged.
 void RememberSecrets(const Config& config, const ClusterSecrets& secrets);

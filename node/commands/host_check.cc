@@ -18,6 +18,7 @@
 #include "compute/domain_xml.h"
 #include "compute/hypervisor.h"
 #include "compute/kvm_probe.h"
+#include "compute/platform.h"
 #include "compute/tpm.h"
 #include "images/image_ref.h"
 #include "net/docker.h"
@@ -29,6 +30,7 @@
 #include "node/base/log.h"
 #include "node/base/number.h"
 #include "node/cluster/database_hosts.h"
+#include "node/cluster/one_architecture.h"
 #include "node/commands/firewall_check.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/host_hardware.h"
@@ -54,10 +56,24 @@ Finding CheckLibvirt(const Config& config) {
             "libvirtd is slow or hangs: try again, and then see journalctl -u libvirtd"};
   }
   return {"libvirt", Verdict::kFailed, version.error().message,
-          "install libvirt-daemon-system and qemu-system-x86, and start libvirtd"};
+          fmt::format("install libvirt-daemon-system, {}, and start libvirtd",
+                      compute::PlatformOf(config.guest_architecture).packages)};
+}
+
+/// A host has the emulator for its own architecture, because the package depends on it.
+Finding CheckEmulator(Architecture guests) {
+  const std::string text = fmt::format("{} guests are emulated on this {} host", ToString(guests),
+                                       ToString(kHostArchitecture));
+  if (Exists(fmt::format("/usr/bin/qemu-system-{}", KernelName(guests))))
+    return {"KVM", Verdict::kNote, text,
+            "that is many times slower; GUEST_ARCHITECTURE asks for it"};
+  return {"KVM", Verdict::kFailed, text + ", but their QEMU is missing",
+          fmt::format("install {}", compute::PlatformOf(guests).packages)};
 }
 
 Finding CheckKvm(const Config& config) {
+  if (config.guest_architecture != kHostArchitecture)
+    return CheckEmulator(config.guest_architecture);
   const auto usable = compute::KvmUsable("/proc/self/exe", 5s);
   if (usable) return {"KVM", Verdict::kOk, "ran a guest", ""};
   if (usable.error().code == Code::kTimeout) {
@@ -137,6 +153,10 @@ std::vector<Finding> CheckDatabase(const Config& config) {
     clock.advice = "let chrony or systemd-timesyncd keep the clocks of all hosts";
   }
   const auto nodes = store->nodes.List().value_or(std::vector<NodeRecord>());
+  if (const auto same = CheckArchitecture(store->cluster, config.guest_architecture);
+      !same && same.error().code == Code::kConflict) {
+    return {{"cluster", Verdict::kFailed, same.error().message, "see docs/arm64.md"}};
+  }
   auto [settings, advice] = store::CheckServerSettings(store->database, ToDatabaseOptions(config));
   return {{"MySQL", Verdict::kOk, rows->front().Text(0), ""},
           {"MySQL", advice.empty() ? Verdict::kOk : Verdict::kNote, settings, advice},
@@ -181,12 +201,13 @@ Finding CheckDisk(const Config& config) {
 
 Finding CheckTemplates(const Config& config) {
   const auto templates = Templates::Load(config.template_path);
-  Result<void> checked = templates ? compute::CheckDomainTemplate(*templates)
-                                   : Result<void>(tl::unexpected(templates.error()));
+  Result<void> checked = templates
+                             ? compute::CheckDomainTemplate(*templates, config.guest_architecture)
+                             : Result<void>(tl::unexpected(templates.error()));
   if (checked) checked = net::CheckDnsmasqTemplate(*templates);
   if (checked) checked = net::CheckNatTemplates(*templates);
   if (checked) {
-    if (const auto names = images::ReadShortNames(*templates); !names)
+    if (const auto names = images::ReadShortNames(*templates, config.guest_architecture); !names)
       checked = tl::unexpected(names.error());
   }
   if (checked) checked = net::CheckNicTemplate(*templates);
@@ -199,7 +220,7 @@ Finding CheckTemplates(const Config& config) {
 std::vector<Finding> CheckHardware(const Config& config) {
   const auto templates = Templates::Load(config.template_path);
   if (!templates) return {};
-  const Hardware hardware = HostHardware(*templates).Describe(1);
+  const Hardware hardware = HostHardware(*templates, config.guest_architecture).Describe(1);
   constexpr const char* kLines = "add them from the built-in text, or remove the copy";
   std::vector<Finding> findings;
   if (hardware.devices.empty()) {
@@ -219,6 +240,8 @@ std::vector<Finding> CheckHardware(const Config& config) {
                             ? kLines
                             : "see docs/devices.md; another slot may have a better IOMMU group"});
   }
+  if (!compute::PlatformOf(hardware.architecture).WhyNot(compute::Feature::kWindows).empty())
+    return findings;
   if (hardware.windows_problem.empty()) {
     findings.push_back({"Windows", Verdict::kOk, "a TPM can be emulated", ""});
   } else {

@@ -52,6 +52,7 @@ Result<OptionTexts> Ask(const std::string& address, const JoinToken& token, cons
   request.body = json{{"secret", token.secret},
                       {"name", config.node_name},
                       {"address", config.node_ip},
+                      {"architecture", ToString(config.guest_architecture)},
                       {"schema", store::NewestStep()}}
                      .dump();
   const HttpResponse response = TRY(HttpClient().Request(request));

@@ -2,6 +2,7 @@
 # Places, creates and changes instances. The HTTP API and the keeper of groups call it.
 sf_library(sf_control
   affinity.cc
+  architecture_fit.cc
   context.cc
   differences.cc
   disk_bases.cc

@@ -42,7 +42,8 @@ Result<void> Together(Context& context, store::Finish finish,
                    .wake = [&concerned](const NodeId& node) { concerned.insert(node); },
                    .fetch_image = fetch_later,
                    .shares_ports = context.shares_ports,
-                   .gives_agent = context.gives_agent};
+                   .gives_agent = context.gives_agent,
+                   .architecture = context.architecture};
     return body(within);
   });
   for (const auto& [owner, url] : images) TRY(context.fetch_image(owner, url));

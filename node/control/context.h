@@ -34,6 +34,7 @@ struct Context {
   FetchImage fetch_image = {};
   bool shares_ports = false;  ///< All networks publish their ports at one address.
   bool gives_agent = true;    ///< This is the option GUEST_AGENT.
+  Architecture architecture = Architecture::kAmd64;  ///< All guests have this one.
 };
 
 /// Holds a request and its caller.

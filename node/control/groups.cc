@@ -89,7 +89,7 @@ Result<void> AdmitMember(Context& context, const Request& request,
                          const Result<Instance>& described) {
   if (!described) return InMember(request.body, described.error());
   const store::NodeStore& nodes = context.store.nodes;
-  WarnOfIgnored(described->spec, request.warnings);
+  WarnOfIgnored(context.architecture, described->spec, request.warnings);
   TRY(CheckNodesUnderstand(nodes, *described));
   if (described->spec.spare_disk_gb > 0) return nodes.CheckAllKnow(store::kLeaseSchema);
   for (std::size_t i = 0; i < described->disks.size(); ++i) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/base/uuid.h"
+#include "node/control/architecture_fit.h"
 #include "node/control/differences.h"
 #include "node/control/disk_bases.h"
 #include "node/control/instance_create.h"
@@ -101,7 +102,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   if (wanted.spec.has_config_drive()) wanted.spec.password_hash = old.spec.password_hash;
   TRY(CheckNodesKnow(context, wanted));
   const bool all_nodes_know = TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
-  TRY(ChooseDefaults(context, wanted.spec));
+  TRY(ChooseDefaults(context, wanted));
   wanted.uuid = InstanceId(MakeUuid());
   wanted.spec.replaces = old.uuid;
   wanted.spec.keeps_old_disks = all_nodes_know && old.was_built();
@@ -171,6 +172,7 @@ Result<void> FindUsableImages(Context& context, const Caller& caller, Instance& 
 
 Result<ChangeView> ChangeTo(Context& context, const Request& request, const Instance& instance,
                             Instance wanted) {
+  TRY(FitToArchitecture(context.architecture, wanted));
   TRY(FindNetworks(context, wanted.spec));
   TRY(CheckNetworksStay(context, wanted.spec));
   // The images are not looked up if the request names them as before, because a name may be gone by
@@ -203,7 +205,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   } else if (change.verdict == ChangeVerdict::kReplace) {
     change.loses_disks = true;
     TRY(CheckMayReplace(change, request.body));
-    WarnOfIgnored(wanted.spec, request.warnings);
+    WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
     TRY(FindUsableImages(context, request.caller, wanted, &instance));
     TRY(Replace(context, request, instance, std::move(wanted), change));
   }

@@ -7,6 +7,7 @@
 
 #include "node/base/fields.h"
 #include "node/base/uuid.h"
+#include "node/control/architecture_fit.h"
 #include "node/control/disk_bases.h"
 #include "node/control/instance_request.h"
 #include "node/control/networks.h"
@@ -24,7 +25,7 @@ bool HasPorts(const InterfaceSpec& nic) { return nic.open_ports || !nic.publishe
 
 Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
-  TRY(ChooseDefaults(context, wanted.spec));
+  TRY(ChooseDefaults(context, wanted));
   wanted.uuid = InstanceId(MakeUuid());
   return FindNetworks(context, wanted.spec);
 }
@@ -58,7 +59,7 @@ Result<Instance> Record(Context& context, const Instance& wanted, const Placemen
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
-  WarnOfIgnored(parsed.spec, request.warnings);
+  WarnOfIgnored(context.architecture, parsed.spec, request.warnings);
   parsed.idempotency_key = repeatable.key;
   parsed.body_digest = repeatable.body;
   PlacedInstance placed;
@@ -83,7 +84,9 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
 
 }  // namespace
 
-Result<void> ChooseDefaults(const Context& context, InstanceSpec& spec) {
+Result<void> ChooseDefaults(const Context& context, Instance& wanted) {
+  TRY(FitToArchitecture(context.architecture, wanted));
+  InstanceSpec& spec = wanted.spec;
   if (spec.agent == true && !context.gives_agent) {
     return InField("agent", Fail(Code::kConflict,
                                  "agent is true, but the operator has switched GUEST_AGENT off"));

@@ -12,7 +12,7 @@
 namespace sf::control {
 
 /// Chooses the settings that the request for a new instance has left open.
-Result<void> ChooseDefaults(const Context& context, InstanceSpec& spec);
+Result<void> ChooseDefaults(const Context& context, Instance& wanted);
 
 /// Returns the instance for the body of a POST /instances, with its images and networks looked up.
 Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,

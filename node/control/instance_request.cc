@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "compute/device_names.h"
 #include "compute/domain_spec.h"
 #include "images/image_ref.h"
 #include "images/ssh_keys.h"
@@ -13,6 +12,7 @@
 #include "node/base/line_end.h"
 #include "node/base/pci_device.h"
 #include "node/base/text.h"
+#include "node/control/architecture_fit.h"
 #include "node/control/metadata.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
@@ -44,22 +44,8 @@ Result<InstanceDisk> ResolveDisk(const DiskSpec& spec, const std::string& where)
 Result<std::vector<InstanceDisk>> ResolveDisks(const InstanceSpec& spec) {
   if (spec.disks.empty()) return WrongField("disk", "must be a list of at least one disk");
   std::vector<InstanceDisk> disks;
-  std::vector<compute::DiskRequest> requests;
-  for (const DiskSpec& disk : spec.disks) {
-    const std::string where = fmt::format("disk[{}]", disks.size());
-    disks.push_back(TRY(ResolveDisk(disk, where)));
-    const auto bus = compute::ParseBus(disk.bus.value_or(""));
-    if (!bus) return Blame(where + ".bus", bus.error());
-    requests.push_back({*bus, disks.back().type == "cdrom" ? compute::DiskType::kCdrom
-                                                           : compute::DiskType::kDisk});
-  }
-  const auto machine = spec.needs_pci_express() ? compute::Machine::kQ35 : compute::Machine::kPc;
-  const auto layout = compute::AssignDevices(requests, machine, spec.has_config_drive());
-  if (!layout) return InField("disk", tl::unexpected(layout.error()));
-  for (std::size_t i = 0; i < layout->disks.size(); ++i) {
-    disks[i].device = layout->disks[i].name;
-    disks[i].bus = ToString(layout->disks[i].bus);
-  }
+  for (const DiskSpec& disk : spec.disks)
+    disks.push_back(TRY(ResolveDisk(disk, fmt::format("disk[{}]", disks.size()))));
   return disks;
 }
 
@@ -180,6 +166,7 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   instance.leased = request.lease;
   instance.metadata = request.metadata;
   instance.disks = TRY(ResolveDisks(spec));
+  TRY(NameDisks(instance));
   for (const InterfaceCreate& nic : request.interfaces) {
     spec.interfaces.push_back(
         TRY(ToInterfaceSpec(nic, fmt::format("network[{}]", spec.interfaces.size()))));
@@ -191,7 +178,9 @@ Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
   return sf::CommandToAddKeys(TRY(images::ReadSshKeys(ssh_key)));
 }
 
-void WarnOfIgnored(const InstanceSpec& spec, std::vector<std::string>& warnings) {
+void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
+                   std::vector<std::string>& warnings) {
+  WarnOfForeignImage(architecture, spec, warnings);
   if (!spec.has_config_drive() && (spec.ssh_key || spec.user_data)) {
     warnings.emplace_back("ssh_key and user_data have no effect, because configdrive is none");
   }

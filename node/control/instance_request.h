@@ -23,6 +23,7 @@ Result<InterfaceSpec> ToInterfaceSpec(const InterfaceCreate& request, const std:
 Result<std::string> CommandToAddKeys(const std::string& ssh_key);
 
 /// Adds a warning for each part of a request that its guest will not get, or will ignore.
-void WarnOfIgnored(const InstanceSpec& spec, std::vector<std::string>& warnings);
+void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
+                   std::vector<std::string>& warnings);
 
 }  // namespace sf::control

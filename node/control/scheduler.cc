@@ -56,6 +56,7 @@ std::string Lacks(std::int64_t wanted, std::int64_t used, std::int64_t limit,
 
 constexpr std::string_view kAffinityFilter = "affinity";
 
+constexpr std::string_view kArchitectureFilter = "architecture";
 constexpr std::string_view kWindowsFilter = "windows";
 constexpr std::string_view kDevicesFilter = "devices";
 constexpr std::string_view kFreeDevicesFilter = "free_devices";
@@ -79,13 +80,15 @@ std::int64_t MemoryOn(const NodeRecord& node, const Instance& wanted) {
 /// Most requests pass only the filters for state and room.
 bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affinity) {
   if (filter.name == kAffinityFilter) return affinity.has_requirements();
+  // A node of an older release does not check the architecture before it registers.
+  if (filter.name == kArchitectureFilter) return wanted.spec.architecture != Architecture::kAmd64;
   if (filter.name == kWindowsFilter) return wanted.spec.windows;
   return !wanted.spec.devices.empty() ||
          (filter.name != kDevicesFilter && filter.name != kFreeDevicesFilter);
 }
 
 // The holder of a device also takes room, so a busy device is found before a lack of room.
-constexpr std::array<Filter, 9> kFilters = {{
+constexpr std::array<Filter, 10> kFilters = {{
     {"state",
      [](const Instance&, const Candidate& candidate) -> std::string {
        if (candidate.node->state == "created") return "";
@@ -98,6 +101,11 @@ constexpr std::array<Filter, 9> kFilters = {{
     {"drained",
      [](const Instance&, const Candidate& candidate) -> std::string {
        return candidate.node->drained ? "is drained" : "";
+     }},
+    {kArchitectureFilter,
+     [](const Instance& wanted, const Candidate& candidate) -> std::string {
+       const Architecture own = candidate.node->hardware.architecture;
+       return own == wanted.spec.architecture ? "" : fmt::format("runs {} guests", ToString(own));
      }},
     {kAffinityFilter,
      [](const Instance&, const Candidate& candidate) { return candidate.unmet_affinity; }},

@@ -50,10 +50,10 @@ bool AllAlive(const ClusterView& view) {
 Result<Ground> PrepareGround(const Config& config) {
   auto certificates = TRY(Certificates::Read(config));
   Templates templates = TRY(Templates::Load(config.template_path));
-  TRY(compute::CheckDomainTemplate(templates));
+  TRY(compute::CheckDomainTemplate(templates, config.guest_architecture));
   TRY(net::CheckDnsmasqTemplate(templates));
   TRY(net::CheckNatTemplates(templates));
-  TRY(images::ReadShortNames(templates));
+  TRY(images::ReadShortNames(templates, config.guest_architecture));
   TRY(net::CheckNicTemplate(templates));
   TRY(AwaitStorage(config));
   TRY(MakeFolders(config.storage_path));

@@ -9,12 +9,14 @@
 
 namespace sf {
 
-HostHardware::HostHardware(const Templates& templates)
-    : lack_for_devices_(compute::LackForDevices(templates)),
+HostHardware::HostHardware(const Templates& templates, Architecture architecture)
+    : architecture_(architecture),
+      lack_for_devices_(compute::LackForDevices(templates)),
       lack_for_windows_(compute::LackForWindows(templates)) {}
 
 Hardware HostHardware::Describe(double ram_ratio) const {
-  Hardware hardware{.devices = pci_.List(),
+  Hardware hardware{.architecture = architecture_,
+                    .devices = pci_.List(),
                     .windows_problem = compute::HasTpmEmulator()
                                            ? lack_for_windows_
                                            : "swtpm and swtpm-tools are not installed",

@@ -12,13 +12,14 @@ namespace sf {
 /// Thread: any.
 class HostHardware {
  public:
-  explicit HostHardware(const Templates& templates);
+  HostHardware(const Templates& templates, Architecture architecture);
 
   /// `ram_ratio` is the result of RamRatio().
   Hardware Describe(double ram_ratio) const;
 
  private:
   compute::PciHost pci_;
+  const Architecture architecture_;
   const std::string lack_for_devices_;
   const std::string lack_for_windows_;
 };

@@ -124,7 +124,7 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
   metrics.Gauge("shakenfist_build_info", "1; its labels say which release the daemon is of.",
                 [] { return 1; }, {{"version", ThisRelease()}});
   for (const bool chosen : {false, true}) {
-    const bool applies = chosen == (config.virt_type == VirtTypeChoice::kQemu);
+    const bool applies = chosen == config.wants_emulation();
     metrics.Gauge("shakenfist_emulation",
                   "1 if guests are emulated; chosen: VIRT_TYPE asks for it.",
                   [&accelerator, applies] {
@@ -161,16 +161,16 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
 
 api::HealthValues::Host ReadHostValues(const Config& config, const std::string& cluster_id,
                                        const compute::Accelerator& accelerator) {
-  api::HealthValues::Host host{.cpus = std::thread::hardware_concurrency(),
-                               .load = LoadAverage(),
-                               .memory_bytes = MemoryBytes(),
-                               .memory_available_bytes = AvailableMemoryBytes(),
-                               .storage_reserve_bytes = ReserveBytes(config),
-                               .emulated = accelerator.type() == compute::VirtType::kQemu &&
-                                           config.virt_type != VirtTypeChoice::kQemu,
-                               .backup_missing = IsBackupDue(config, cluster_id),
-                               .flows = Flows(),
-                               .most_flows = MostFlows()};
+  api::HealthValues::Host host{
+      .cpus = std::thread::hardware_concurrency(),
+      .load = LoadAverage(),
+      .memory_bytes = MemoryBytes(),
+      .memory_available_bytes = AvailableMemoryBytes(),
+      .storage_reserve_bytes = ReserveBytes(config),
+      .emulated = accelerator.type() == compute::VirtType::kQemu && !config.wants_emulation(),
+      .backup_missing = IsBackupDue(config, cluster_id),
+      .flows = Flows(),
+      .most_flows = MostFlows()};
   if (const auto space = compute::ReadDiskSpace(config.storage_path))
     host.storage_free_bytes = static_cast<double>(space->free_bytes);
   return host;

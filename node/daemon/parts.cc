@@ -113,7 +113,7 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
 GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                        reconcile::Reconciler::Report report)
     : hypervisor(core.config.libvirt_uri, core.cluster_id),
-      hardware(core.templates),
+      hardware(core.templates, core.config.guest_architecture),
       host{.self = core.self,
            .cluster_id = core.cluster_id,
            .zone = core.config.zone,
@@ -177,13 +177,16 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
                    const api::Wake& wake)
     : control{.store = *core.store,
               .rows = core.rows,
-              .short_names = *images::ReadShortNames(core.templates),  // The start has checked it.
+              // The file was checked at the start.
+              .short_names =
+                  *images::ReadShortNames(core.templates, core.config.guest_architecture),
               .cluster = core.view,
               .wake = wake,
               .fetch_image =
                   std::bind_front(control::RequestImage, std::ref(*core.store), core.self, wake),
               .shares_ports = core.config.publish_address.has_value(),
-              .gives_agent = core.config.guest_agent},
+              .gives_agent = core.config.guest_agent,
+              .architecture = core.config.guest_architecture},
       api({.store = *core.store,
            .rows = core.rows,
            .control = control,

@@ -164,8 +164,7 @@ reconcile::ServicesSettings ToServicesSettings(const Config& config,
 
 Result<std::unique_ptr<compute::Accelerator>> ChooseAccelerator(const Config& config) {
   using compute::Accelerator;
-  if (config.virt_type == VirtTypeChoice::kQemu)
-    return std::make_unique<Accelerator>(compute::VirtType::kQemu);
+  if (config.wants_emulation()) return std::make_unique<Accelerator>(compute::VirtType::kQemu);
   if (config.virt_type != VirtTypeChoice::kKvm)
     return std::make_unique<Accelerator>("/proc/self/exe", kKvmProbeDeadline);
   const auto usable = compute::KvmUsable("/proc/self/exe", compute::kKvmDeadline);

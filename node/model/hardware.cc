@@ -40,7 +40,8 @@ std::vector<PciDevice> FreeDevices(const NodeId& node, const Hardware& hardware,
 }
 
 std::string ToString(const Hardware& hardware) {
-  return AsText({{"devices", Encoded(hardware.devices)},
+  return AsText({{"architecture", ToString(hardware.architecture)},
+                 {"devices", Encoded(hardware.devices)},
                  {"windows_problem", hardware.windows_problem},
                  {"memory_percent", hardware.memory_percent}});
 }
@@ -49,6 +50,8 @@ Result<void> FromText(std::string_view text, Hardware& hardware) {
   const json stored = json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!stored.is_object()) return {};
   hardware.devices = TRY(ReadDevices(stored.value("devices", json::array())));
+  hardware.architecture =
+      ReadArchitecture(TextAt(stored, "architecture")).value_or(Architecture::kAmd64);
   hardware.windows_problem = TextAt(stored, "windows_problem");
   return DecodeInto(stored.value("memory_percent", json(100U)), hardware.memory_percent,
                     "memory_percent");

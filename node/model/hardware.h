@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/architecture.h"
 #include "node/base/id.h"
 #include "node/base/pci_device.h"
 #include "node/base/result.h"
@@ -15,6 +16,7 @@ namespace sf {
 /// Describes what a node can give to guests besides room. A node of an older release reports
 /// nothing.
 struct Hardware {
+  Architecture architecture = Architecture::kAmd64;  ///< Its guests have this one.
   std::vector<PciDevice> devices = {};
   /// It is empty if the node can run Windows.
   std::string windows_problem = "it has an older release";

@@ -24,6 +24,8 @@ json ToJson(const InstanceSpec& spec) {
   stored["placed_on"] = spec.placed_on ? json(spec.placed_on->value) : json(nullptr);
   if (spec.lifetime_s) stored["delete_after"] = *spec.lifetime_s;
   if (!spec.password_hash.empty()) stored["password_hash"] = spec.password_hash;
+  if (spec.architecture != Architecture::kAmd64)
+    stored["architecture"] = ToString(spec.architecture);
   if (spec.keeps_old_disks) stored["keeps_old_disks"] = true;
   return stored;
 }
@@ -43,6 +45,9 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.new_devices = TRY(fields.Flag("new_devices", false));
   spec.has_agent = TRY(fields.Flag("has_agent", false));
   spec.has_hyperv = TRY(fields.Flag("has_hyperv", spec.new_devices));
+  const auto architecture = ReadArchitecture(TRY(fields.Text("architecture")).value_or(""));
+  if (!architecture) return WrongField("architecture", "is unknown");
+  spec.architecture = *architecture;
   if (const auto node = TRY(fields.Text("placed_on"))) spec.placed_on = NodeId(*node);
   spec.password_hash = TRY(fields.Text("password_hash")).value_or("");
   spec.lifetime_s = TRY(fields.Integer("delete_after", 0, INT64_MAX));

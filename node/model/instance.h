@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/architecture.h"
 #include "node/base/id.h"
 #include "node/base/result.h"
 #include "node/model/hardware.h"
@@ -32,6 +33,7 @@ struct InstanceSpec : InstanceSettings {
   // These were chosen when it was made, by `agent` and `hyperv` or by their defaults.
   bool has_agent = false;
   bool has_hyperv = false;
+  Architecture architecture = Architecture::kAmd64;  ///< It is that of the cluster.
   std::string password_hash = {};  ///< for the login user, as in /etc/shadow; empty: none
   std::vector<InterfaceSpec> interfaces = {};  ///< not stored: see Instance::interfaces
   std::vector<InstancePortCreate> ports = {};  ///< not stored: see InterfaceSpec::published

@@ -134,6 +134,12 @@ Result<void> ApplyAll(Command command, const HostFacts& host, Settings& settings
 }
 
 Result<void> CheckTogether(const Config& config) {
+  if (config.virt_type == VirtTypeChoice::kKvm && config.wants_emulation()) {
+    return Fail(Code::kInvalid,
+                "VIRT_TYPE is kvm, but KVM cannot run {} guests on this {} host: remove VIRT_TYPE "
+                "or GUEST_ARCHITECTURE",
+                ToString(config.guest_architecture), ToString(kHostArchitecture));
+  }
   const auto& ports = config.console_ports;
   if (config.api_port >= ports.first && config.api_port <= ports.last) {
     return Fail(Code::kInvalid, "API_PORT {} lies in CONSOLE_PORTS {}-{}: move one of them",

@@ -13,6 +13,7 @@
 
 #include "images/fetch_rules.h"
 #include "node/base/address_block.h"
+#include "node/base/architecture.h"
 #include "node/base/log.h"
 #include "node/base/netblock.h"
 #include "node/base/result.h"
@@ -74,7 +75,12 @@ struct Config {
   int guest_iops = 0;
   bool guest_agent = true;
 
+  Architecture guest_architecture = kHostArchitecture;
   VirtTypeChoice virt_type = VirtTypeChoice::kAuto;
+  /// Tells whether the operator has asked for emulation, by either of these two options.
+  bool wants_emulation() const {
+    return virt_type == VirtTypeChoice::kQemu || guest_architecture != kHostArchitecture;
+  }
   std::string libvirt_uri;
   std::string console_address;
   struct {

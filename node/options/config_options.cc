@@ -79,6 +79,13 @@ Setter Choice(Member<T> member, std::vector<std::pair<std::string, T>> choices) 
   };
 }
 
+Result<void> SetGuestArchitecture(Config& config, const std::string& text) {
+  const auto architecture = text.empty() ? kHostArchitecture : ReadArchitecture(Lowered(text));
+  if (!architecture) return Fail(Code::kInvalid, "'{}' is neither amd64 nor arm64", text);
+  config.guest_architecture = *architecture;
+  return {};
+}
+
 Setter Switch(Member<bool> member) {
   return [=](Config& config, const std::string& text) -> Result<void> {
     const auto is_on = ToFlag(text);
@@ -412,6 +419,11 @@ std::vector<ConfigOption> NetworkOptions() {
 
 std::vector<ConfigOption> InstanceOptions() {
   return {
+      {"GUEST_ARCHITECTURE", "NAME",
+       "amd64 or arm64. It must be the same on all nodes. Guests are emulated if it is not that "
+       "of\n"
+       "this host.",
+       std::string(ToString(kHostArchitecture)), SetGuestArchitecture},
       {"VIRT_TYPE", "TYPE",
        "kvm, qemu (emulation), or auto: kvm if a test guest runs with it on this host.", "auto",
        Choice<VirtTypeChoice>(&Config::virt_type, {{"auto", VirtTypeChoice::kAuto},

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "compute/domain_xml.h"
+#include "compute/platform.h"
 #include "compute/tpm.h"
 #include "images/config_drive.h"
 #include "images/image_file.h"
@@ -63,6 +64,10 @@ images::ConfigDriveInterface ToDriveInterface(const Interface& interface, const 
   return drive;
 }
 
+compute::Machine MachineOf(const InstanceSpec& spec) {
+  return compute::PlatformOf(spec.architecture).MachineFor(spec.needs_pci_express());
+}
+
 Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
   std::vector<compute::DiskRequest> requests;
@@ -71,8 +76,7 @@ Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
         {TRY(compute::ParseBus(spec.disks[i].bus.value_or(""))),
          instance.disks[i].type == "cdrom" ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
   }
-  const auto machine = spec.needs_pci_express() ? compute::Machine::kQ35 : compute::Machine::kPc;
-  return compute::AssignDevices(requests, machine, spec.has_config_drive());
+  return compute::AssignDevices(requests, MachineOf(spec), spec.has_config_drive());
 }
 
 /// Empty for a network without DNS and NAT.
@@ -347,10 +351,11 @@ Result<compute::DomainSpec> InstanceBuilder::ToDomainSpec(const Instance& instan
   domain.windows = spec.windows;
   domain.pci_devices = TRY(DevicesOf(instance));
   domain.iops = settings_.iops;
-  domain.machine = spec.needs_pci_express() ? compute::Machine::kQ35 : compute::Machine::kPc;
+  domain.architecture = spec.architecture;
+  domain.machine = MachineOf(spec);
   domain.uefi = spec.uefi;
   domain.secure_boot = spec.secure_boot;
-  domain.nvram = spec.uefi ? files.nvram().string() : "";
+  domain.nvram = files.nvram().string();
   const compute::DeviceLayout layout = TRY(LayoutOf(instance));
   for (std::size_t i = 0; i < layout.disks.size(); ++i) {
     // Read from the disk itself: by now the cache may hold a newer image of the same URL.

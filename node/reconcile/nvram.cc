@@ -4,15 +4,15 @@
 #include <system_error>
 #include <variant>
 
+#include "compute/platform.h"
 #include "images/image_ref.h"
 #include "node/base/file.h"
 
 namespace sf::reconcile {
 namespace {
 
-/// Of flash, as firmware for PCs knows it; and what QEMU allows firmware and variables together.
+/// The flash memory of a firmware consists of whole blocks.
 constexpr std::size_t kBlockBytes = 4096;
-constexpr std::size_t kMostBytes = std::size_t{8} << 20;
 
 /// The owner's access to it was checked when the instance was requested.
 Result<BlobId> FindTemplate(store::Store& store, const InstanceSpec& spec) {
@@ -51,7 +51,8 @@ Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec
     return Fail(later ? Code::kUnavailable : file.error().code, "nvram_template: {}",
                 file.error().message);
   }
-  std::string bytes = TRY(ReadWhole(file->path, kMostBytes));
+  const std::size_t most = compute::PlatformOf(spec.architecture).most_nvram_bytes;
+  std::string bytes = TRY(ReadWhole(file->path, most));
   bytes.resize(bytes.size() / kBlockBytes * kBlockBytes);
   if (bytes.empty()) {
     return Fail(Code::kInvalid, "nvram_template {} is shorter than a block of {} bytes",

@@ -203,7 +203,7 @@ Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<
   if (!disks.empty()) {
     TRY(unless_refused(hypervisor_.BeginCopy(id, TRY(compute::CopyXml(disks, templates_)))));
   }
-  // The firmware seldom writes to this half megabyte, so its state is practically that of the
+  // The firmware seldom writes to this file, so its state is practically that of the
   // disks' moment.
   for (const Copy& copy : copies) {
     if (copy.snapshot.device == kNvram) TRY(CopyFile(copy.disk, copy.file));

@@ -132,7 +132,9 @@ struct VideoSpec {
 };
 
 void ListApiFields(VideoSpec& video, auto field) {
-  field("model", video.model, {.about = "cirrus, vga, qxl, virtio or bochs", .required = true});
+  field("model", video.model,
+        {.about = "cirrus, vga, qxl, virtio or bochs. On arm64, cirrus means virtio",
+         .required = true});
   field("memory", video.memory_kib,
         {.about = "KiB", .required = true, .least = 1024, .most = 1 << 20});
   field("vdi", video.vdi, {});
@@ -161,7 +163,7 @@ struct InstanceSettings {
   std::optional<bool> hyperv;
 
   bool has_config_drive() const { return config_drive != ConfigDrive::kNone; }
-  /// Returns whether its machine is a q35, which has PCI Express, and not a pc.
+  /// Returns whether its machine must have PCI Express, which a pc lacks.
   bool needs_pci_express() const { return secure_boot || windows || !devices.empty(); }
 };
 
@@ -172,7 +174,7 @@ void ListApiFields(InstanceSettings& settings, auto field) {
   field("ssh_key", settings.ssh_key, {.about = "Public keys, one a line"});
   field("user_data", settings.user_data, {.about = "base64; for cloud-init"});
   field("video", settings.video, {});
-  field("uefi", settings.uefi, {});
+  field("uefi", settings.uefi, {.about = "On arm64, all guests boot by UEFI"});
   field("secure_boot", settings.secure_boot, {.about = "Needs uefi"});
   field("nvram_template", settings.nvram_template,
         {.about = "label:NAME or sf://blob/UUID; needs uefi"});

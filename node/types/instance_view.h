@@ -84,7 +84,7 @@ void ListApiFields(InstanceView& view, auto field) {
   field("disks", view.disks, {.about = "The disks as the guest sees them"});
   field("disk_total", view.disk_total_gb, {.about = "GB that its disks count for in the quota"});
   field("interfaces", view.interfaces, {});
-  field("machine_type", view.machine_type, {.about = "pc or q35"});
+  field("machine_type", view.machine_type, {.about = "pc or q35; virt on arm64"});
   field("has_agent", view.has_agent, {.about = "Whether its config drive has the agent"});
   field("has_password", view.has_password, {.about = "Whether a node has made a password for it"});
   field("password", view.password,

@@ -108,6 +108,7 @@ function card(node, usage, { live, say, act }) {
     facts([
       ["Address", node.ip],
       ["Instances", gossip?.instances],
+      ["Architecture", node.architecture],
       ["Release", node.release],
       ["Round trip", gossip?.round_trip_ms == null ? null : `${gossip.round_trip_ms.toFixed(2)} ms`],
     ]),

@@ -73,7 +73,7 @@ function details(instance) {
     ["Addresses", addressesOf(instance).join(", ") || "none"],
     ["CPUs", instance.cpus], ["Memory", memory(instance.memory)], ["Disk", instance.disk_total ? `${instance.disk_total} GB` : null],
     ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],
-    ["Firmware", instance.uefi ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
+    ["Firmware", instance.uefi || instance.machine_type === "virt" ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
     ["TPM", instance.windows ? "2.0" : null], ["PCI devices", instance.devices.join(", ")],
     ["Will be deleted", time(instance.delete_at)],
     ["Namespace", session.isAdmin ? link(instance.namespace, "namespaces", instance.namespace) : null],

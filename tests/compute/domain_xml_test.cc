@@ -156,19 +156,21 @@ TEST_CASE("DomainXml: only the necessary controllers are added") {
 }
 
 /// Checks an operator's own domain.xml.
-sf::Result<void> CheckOwn(const std::string& text, std::string& path) {
+sf::Result<void> CheckOwn(const std::string& text, std::string& path,
+                          sf::Architecture architecture = sf::Architecture::kAmd64) {
   char folder[] = "/tmp/sf-template-XXXXXX";
   REQUIRE(mkdtemp(folder) != nullptr);
   path = std::string(folder) + "/domain.xml";
   std::ofstream(path) << text;
-  auto checked = CheckDomainTemplate(sf::Templates::Load(folder).value());
+  auto checked = CheckDomainTemplate(sf::Templates::Load(folder).value(), architecture);
   std::remove(path.c_str());
   rmdir(folder);
   return checked;
 }
 
 TEST_CASE("CheckDomainTemplate: finds an unknown name in every section") {
-  CHECK(CheckDomainTemplate(sf::Templates::Load({}).value()));
+  for (const auto architecture : {sf::Architecture::kAmd64, sf::Architecture::kArm64})
+    CHECK(CheckDomainTemplate(sf::Templates::Load({}).value(), architecture));
   const auto* text =
       GENERATE("{{nmae}}", "{{#uefi}}{{nmae}}{{/uefi}}", "{{^uefi}}{{nmae}}{{/uefi}}",
                "{{#disks}}{{#read_only}}{{nmae}}{{/read_only}}{{/disks}}",
@@ -200,4 +202,36 @@ TEST_CASE("DomainXml: secure boot needs UEFI and q35") {
   spec.machine = Machine::kQ35;
   spec.nvram = "/srv/i/nvram";
   CHECK(XPath(Xml(spec), "string(//feature[@name='secure-boot']/@enabled)") == "yes");
+}
+
+TEST_CASE("DomainXml: an arm64 guest has UEFI and a virtio card, and nothing of a PC") {
+  DomainSpec spec = Spec();
+  spec.architecture = sf::Architecture::kArm64;
+  spec.machine = Machine::kVirt;
+  spec.nvram = "/srv/i/nvram";
+  spec.virt_type = GENERATE(VirtType::kKvm, VirtType::kQemu);
+  const std::string xml = Xml(spec);
+  CHECK(XPath(xml, "concat(//os/type/@arch, ' ', //os/type/@machine)") == "aarch64 virt");
+  CHECK(XPath(xml, "concat(//os/@firmware, ' ', //os/nvram)") == "efi /srv/i/nvram");
+  CHECK(XPath(xml, "string(//video/model/@type)") == "virtio");
+  CHECK(XPath(xml, "string(//gic/@version)") == (spec.virt_type == VirtType::kKvm ? "host" : "3"));
+  CHECK(XPath(xml, "count(//apic | //timer | //cpu/feature)") == "0");
+  CHECK(XPath(xml, "count(//cpu | //features | //clock)") == "3");
+}
+
+TEST_CASE("DomainXml: an amd64 guest has nothing of arm64, and no NVRAM without UEFI") {
+  DomainSpec spec = Spec();
+  spec.nvram = "/srv/i/nvram";
+  const std::string xml = Xml(spec);
+  CHECK(XPath(xml, "concat(//os/type/@arch, ' ', //video/model/@type)") == "x86_64 cirrus");
+  CHECK(XPath(xml, "count(//gic | //controller[@type='pci'] | //input | //nvram)") == "0");
+}
+
+TEST_CASE("CheckDomainTemplate: a copy without the lines for arm64 serves only amd64") {
+  const std::string text =
+      "<type arch='x86_64'/>{{#interfaces}}<target dev='{{tap}}' managed='no'/>{{/interfaces}}";
+  std::string path;
+  CHECK(CheckOwn(text, path));
+  CHECK_THAT(CheckOwn(text, path, sf::Architecture::kArm64).error().message,
+             Contains("lacks the lines in {{#arm64}}"));
 }

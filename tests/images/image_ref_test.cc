@@ -61,11 +61,24 @@ TEST_CASE("ImageRef: images that are stored in the cloud are recognised by their
 }
 
 TEST_CASE("ImageRef: a short name leads to its URL, and an unknown one lists all") {
-  const auto names = ReadShortNames(sf::Templates::Load({}).value()).value();
+  const auto names =
+      ReadShortNames(sf::Templates::Load({}).value(), sf::Architecture::kAmd64).value();
   for (const char* const name : {"Debian:13", "ubuntu:24.04", "alma:9", "rocky:9", "cirros"}) {
     CHECK(ParseImageUrl(name, names).value().url.starts_with("https://"));
   }
   CHECK_THAT(ParseImageUrl("debian", names).error().message, Contains("debian:12, debian:13"));
+}
+
+TEST_CASE("ImageRef: each short name leads to the vendor's image for the architecture") {
+  const auto templates = sf::Templates::Load({}).value();
+  const auto amd64 = ReadShortNames(templates, sf::Architecture::kAmd64).value();
+  const auto arm64 = ReadShortNames(templates, sf::Architecture::kArm64).value();
+  CHECK(amd64.at("debian:13").url.ends_with("/debian-13-generic-amd64.qcow2"));
+  CHECK(amd64.at("cirros").url.ends_with("-x86_64-disk.img"));
+  for (const auto& [name, image] : amd64) {
+    CHECK_THAT(arm64.at(name).url, (Contains("arm64") || Contains("aarch64")) &&
+                                       !Contains("amd64") && !Contains("x86_64"));
+  }
 }
 
 TEST_CASE("ImageRef: the error for an invalid base says what is wrong") {

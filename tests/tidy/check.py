@@ -51,8 +51,8 @@ INCLUDES = (
                          "compute/", "net/", "images/", "templates/", "node/protocols/tcp_port.h", "node/base/")),
     # Requests are checked before they become rows, by the pure functions of compute and images.
     ("node/control/", ("node/control/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
-                       "compute/device_names.h", "compute/domain_spec.h", "images/user_data.h", "images/ssh_keys.h",
-                       "images/image_ref.h", "node/base/")),
+                       "compute/device_names.h", "compute/domain_spec.h", "compute/platform.h", "images/user_data.h",
+                       "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
     ("node/api/api.h", (*API, "compute/usage_history.h", "images/")),
     ("node/api/forwarding/local.", (*API, "compute/", "images/")),
     ("node/api/routes/artifacts.", (*API, "images/image_ref.h")),

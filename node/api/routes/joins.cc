@@ -58,6 +58,9 @@ Answer Join(Context& api, const Call& call) {
     return Fail(Code::kUnavailable, "too many attempts to join from {}; try again in a minute",
                 source);
   }
+  const auto architecture = ReadArchitecture(TRY(fields.Text("architecture")).value_or(""));
+  if (!architecture) return WrongField("architecture", "is neither amd64 nor arm64");
+  TRY(CheckSameArchitecture(api.control.architecture, *architecture));
   TRY(CheckIsFree(api.store.nodes, name, address));
   auto options = api.join_options;
   // The copies of the database may have moved since this daemon started.

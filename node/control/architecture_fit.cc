@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/architecture_fit.h"
+
+#include <cstddef>
+
+#include "compute/device_names.h"
+#include "compute/domain_spec.h"
+#include "compute/platform.h"
+#include "node/base/text.h"
+#include "node/types/codec.h"
+
+namespace sf::control {
+namespace {
+
+using compute::Feature;
+
+compute::Machine MachineOf(const InstanceSpec& spec) {
+  return compute::PlatformOf(spec.architecture).MachineFor(spec.needs_pci_express());
+}
+
+struct WantedFeature {
+  Feature feature;
+  std::string field;
+  std::string value;
+};
+
+/// `windows` comes first, because it sets most of the others.
+std::vector<WantedFeature> FeaturesOf(const InstanceSpec& spec) {
+  std::vector<WantedFeature> features;
+  if (spec.windows) features.push_back({Feature::kWindows, "windows", "true"});
+  if (spec.secure_boot) features.push_back({Feature::kSecureBoot, "secure_boot", "true"});
+  if (spec.hyperv == true) features.push_back({Feature::kHyperv, "hyperv", "true"});
+  if (spec.video.model != compute::kUsualVideo && spec.video.model != "virtio")
+    features.push_back({Feature::kPcVideoCard, "video.model", spec.video.model});
+  for (std::size_t i = 0; i < spec.disks.size(); ++i) {
+    if (spec.disks[i].bus == "sata")
+      features.push_back({Feature::kSata, fmt::format("disk[{}].bus", i), "sata"});
+  }
+  return features;
+}
+
+bool Mentions(const std::string& text, Architecture architecture) {
+  return text.find(ToString(architecture)) != std::string::npos ||
+         text.find(KernelName(architecture)) != std::string::npos;
+}
+
+}  // namespace
+
+Result<void> FitToArchitecture(Architecture architecture, Instance& wanted) {
+  for (const WantedFeature& each : FeaturesOf(wanted.spec)) {
+    const std::string_view reason = compute::PlatformOf(architecture).WhyNot(each.feature);
+    if (reason.empty()) continue;
+    return WrongField(each.field, "cannot be {} on {}, because {}", each.value,
+                      ToString(architecture), reason);
+  }
+  wanted.spec.architecture = architecture;
+  return NameDisks(wanted);
+}
+
+Result<void> NameDisks(Instance& wanted) {
+  const InstanceSpec& spec = wanted.spec;
+  std::vector<compute::DiskRequest> requests;
+  for (std::size_t i = 0; i < spec.disks.size(); ++i) {
+    const auto bus = compute::ParseBus(spec.disks[i].bus.value_or(""));
+    if (!bus) return Blame(fmt::format("disk[{}].bus", i), bus.error());
+    const bool is_cd = wanted.disks[i].type == "cdrom";
+    requests.push_back({*bus, is_cd ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
+  }
+  const auto layout = compute::AssignDevices(requests, MachineOf(spec), spec.has_config_drive());
+  if (!layout) return InField("disk", tl::unexpected(layout.error()));
+  for (std::size_t i = 0; i < layout->disks.size(); ++i) {
+    wanted.disks[i].device = layout->disks[i].name;
+    wanted.disks[i].bus = ToString(layout->disks[i].bus);
+  }
+  return {};
+}
+
+std::string MachineName(const InstanceSpec& spec) { return std::string(ToString(MachineOf(spec))); }
+
+void WarnOfForeignImage(Architecture architecture, const InstanceSpec& spec,
+                        std::vector<std::string>& warnings) {
+  const Architecture other =
+      architecture == Architecture::kAmd64 ? Architecture::kArm64 : Architecture::kAmd64;
+  const std::string base = Lowered(spec.disks.front().base.value_or(""));
+  if (!Mentions(base, other) || Mentions(base, architecture)) return;
+  warnings.push_back(
+      fmt::format("by its name, the image is for {}; it would not boot, because this cluster runs "
+                  "{} guests",
+                  ToString(other), ToString(architecture)));
+}
+
+}  // namespace sf::control

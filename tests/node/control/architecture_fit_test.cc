@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/architecture_fit.h"
+
+#include <utility>
+
+#include "node/control/instance_request.h"
+#include "tests/catch.h"
+
+namespace sf::control {
+namespace {
+
+using Catch::Matchers::Contains;
+using nlohmann::json;
+
+Result<Instance> Fitted(Architecture architecture, const char* fields) {
+  json body = {{"name", "box"}, {"image", "http://images/box.qcow2"}};
+  body.update(json::parse(fields));
+  Instance wanted = TRY(ParseInstanceRequest(body, {NamespaceId("team")}));
+  TRY(FitToArchitecture(architecture, wanted));
+  return wanted;
+}
+
+TEST_CASE("FitToArchitecture: the defaults of released clients stay as they were sent") {
+  const auto wanted =
+      Fitted(Architecture::kArm64,
+             R"({"uefi": false, "hyperv": false, "video": {"model": "cirrus", "memory": 16384}})");
+  REQUIRE(wanted);
+  CHECK_FALSE(wanted->spec.uefi);
+  CHECK(wanted->spec.video.model == "cirrus");
+  CHECK(MachineName(wanted->spec) == "virt");
+  CHECK(ParseInstanceSpecJson(ToJson(wanted->spec).dump())->architecture == Architecture::kArm64);
+}
+
+TEST_CASE("FitToArchitecture: a CD is on the bus that the machine has") {
+  const char* const fields = R"({"disk": [{"base": "http://images/a.iso", "type": "cdrom"}]})";
+  const InstanceDisk on_amd64 = Fitted(Architecture::kAmd64, fields)->disks[1];
+  const InstanceDisk on_arm64 = Fitted(Architecture::kArm64, fields)->disks[1];
+  CHECK(on_amd64.bus + " " + on_amd64.device == "ide hda");
+  CHECK(on_arm64.bus + " " + on_arm64.device == "scsi sdc");
+}
+
+TEST_CASE("FitToArchitecture: arm64 refuses what only a PC has, with the field and the reason") {
+  const auto [field, fields] = GENERATE(
+      std::pair("windows", R"({"windows": true})"), std::pair("hyperv", R"({"hyperv": true})"),
+      std::pair("secure_boot", R"({"uefi": true, "secure_boot": true})"),
+      std::pair("video.model", R"({"video": {"model": "qxl", "memory": 16384}})"),
+      std::pair("disk[1].bus", R"({"disk": [{"size": 1, "bus": "sata"}]})"));
+  CHECK(Fitted(Architecture::kAmd64, fields));
+  const auto refused = Fitted(Architecture::kArm64, fields);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == Code::kInvalid);
+  CHECK(refused.error().field == field);
+  CHECK_THAT(refused.error().message, Contains("on arm64, because "));
+}
+
+TEST_CASE("WarnOfForeignImage: warns only if the name has the other architecture alone") {
+  const auto warns = [](Architecture architecture, const char* base) {
+    InstanceSpec spec;
+    spec.disks = {{.base = base}};
+    std::vector<std::string> warnings;
+    WarnOfForeignImage(architecture, spec, warnings);
+    return !warnings.empty();
+  };
+  CHECK(warns(Architecture::kArm64, "https://images/debian-13-generic-amd64.qcow2"));
+  CHECK(warns(Architecture::kAmd64, "Rocky-9.AArch64"));
+  CHECK_FALSE(warns(Architecture::kArm64, "https://amd64-builder/cirros-aarch64-disk.img"));
+  CHECK_FALSE(warns(Architecture::kArm64, "debian:13"));
+}
+
+}  // namespace
+}  // namespace sf::control
