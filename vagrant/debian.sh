@@ -5,6 +5,23 @@
 # host_suite: the name of this machine's Debian, like trixie.
 host_suite() { (. /etc/os-release && echo "$VERSION_CODENAME"); }
 
+# kernel_name ARCHITECTURE: Linux's name for Debian's amd64 or arm64.
+kernel_name() { if [ "$1" = amd64 ]; then echo x86_64; else echo aarch64; fi; }
+
+is_foreign() { [ "$1" != "$(dpkg --print-architecture)" ]; }
+
+# emulate ARCHITECTURE COMMAND...: returns if the kernel runs programs of that architecture. Otherwise it replaces
+# this script by COMMAND, with qemu-user registered. That registration ends with the command's mount namespace.
+emulate() {
+  local name
+  name=qemu-$(kernel_name "$1")
+  if ! is_foreign "$1" || [ -e "/proc/sys/fs/binfmt_misc/$name" ]; then return; fi
+  # shellcheck disable=SC2016  # the inner shell expands these
+  exec unshare --mount sh -ec 'mount -t binfmt_misc binfmt_misc /proc/sys/fs/binfmt_misc
+    [ -e "/proc/sys/fs/binfmt_misc/$0" ] || cat "/usr/lib/binfmt.d/$0.conf" >/proc/sys/fs/binfmt_misc/register
+    exec "$@"' "$name" "${@:2}"
+}
+
 # debian_sources SUITE: the lines of sources.list of a Debian for mmdebstrap, from wherever this machine gets
 # its own packages.
 debian_sources() {
@@ -47,14 +64,17 @@ CFG
 # make_disk ROOT FILE MEGABYTES: writes a raw disk that a BIOS boots. It needs no loop device and no mount: mke2fs
 # fills the file system from the folder, and GRUB is installed by writing boot.img and core.img one after the other.
 make_disk() {
+  # Only amd64 has GRUB for a BIOS. On another machine, ROOT must have it.
+  local grub='' within=()
+  ! is_foreign amd64 || grub=$1 within=(chroot "$1")
   truncate -s "$3M" "$2"
   echo 'start=2048, type=83, bootable' | sfdisk -q "$2"
   mke2fs -q -t ext4 -L root -O ^metadata_csum_seed -E offset=1048576,lazy_itable_init=0 -d "$1" \
     "$2" $((($3 - 1) * 1024))k
-  grub-mkimage -O i386-pc -o "$2.core" -p '(hd0,msdos1)/boot/grub' \
-    biosdisk part_msdos ext2 normal linux search search_label serial terminal configfile
+  "${within[@]}" grub-mkimage -O i386-pc -p '(hd0,msdos1)/boot/grub' \
+    biosdisk part_msdos ext2 normal linux search search_label serial terminal configfile >"$2.core"
   [ "$(stat -c %s "$2.core")" -lt $((2047 * 512)) ] || { echo "GRUB does not fit before the partition" >&2; return 1; }
-  dd if=/usr/lib/grub/i386-pc/boot.img of="$2" bs=440 count=1 conv=notrunc status=none
+  dd if="$grub/usr/lib/grub/i386-pc/boot.img" of="$2" bs=440 count=1 conv=notrunc status=none
   dd if="$2.core" of="$2" bs=512 seek=1 conv=notrunc status=none
   rm "$2.core"
 }

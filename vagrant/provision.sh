@@ -3,7 +3,7 @@
 # Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat.
 #
 #   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
-#                                      quickstart, test, lint, box, machine, vagrant, bench, unpacked
+#                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked
 #   provision.sh missing [GROUP...]    print those that are not installed
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
@@ -38,6 +38,9 @@ need_root() { [ "$(id -u)" = 0 ] || die "this changes the machine: run it with s
 
 is_debian_12() { [ "$(. /etc/os-release && echo "$VERSION_ID")" = 12 ]; }
 
+# SF_ARCHITECTURE asks for the packages of another machine.
+is_amd64() { [ "${SF_ARCHITECTURE:-$(dpkg --print-architecture)}" = amd64 ]; }
+
 # The only list of Debian packages in this repository.
 packages() {
   local group
@@ -61,9 +64,10 @@ LIST
       run)
         # Debian 12 has it in qemu-system-common.
         is_debian_12 || echo qemu-system-modules-spice
+        if is_amd64; then printf '%s\n' qemu-system-x86 ovmf; else printf '%s\n' qemu-system-arm qemu-efi-aarch64 ipxe-qemu; fi
         tr -s ' \n' '\n' <<'LIST'
         ca-certificates mariadb-server mariadb-server-core mariadb-client mariadb-client-core galera-4 socat
-        libvirt-daemon-system libvirt-clients qemu-system-x86 qemu-utils ovmf swtpm swtpm-tools pci.ids
+        libvirt-daemon-system libvirt-clients qemu-utils swtpm swtpm-tools pci.ids
         docker.io apparmor dnsmasq-base iproute2 iputils-ping nftables kmod procps wireguard-tools
 LIST
       ;;
@@ -83,19 +87,22 @@ LIST
       quickstart)
         # Debian 12 has it in docker.io.
         is_debian_12 || echo docker-cli
+        if is_amd64; then echo syslinux; else echo systemd-boot-efi; fi
         tr -s ' \n' '\n' <<'LIST'
-        clang python3 curl util-linux busybox-static cpio dosfstools kmod mtools syslinux
+        clang python3 curl util-linux busybox-static cpio dosfstools kmod mtools
         syslinux-common xz-utils dropbear-bin openssh-client
 LIST
       ;;
       test)
         packages page
         echo libyaml-cpp-dev # The tests of upgrades build older releases, which need it.
+        # Most tests have x86 guests on any machine. QEMU emulates them in either case.
+        if is_amd64; then echo grub-pc-bin; else printf '%s\n' qemu-system-x86 ovmf qemu-user-static g++-x86-64-linux-gnu; fi
         tr -s ' \n' '\n' <<'LIST'
         clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
         libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh
         isc-dhcp-client iperf3 wireguard-go keepalived ansible-core
-        mmdebstrap e2fsprogs fdisk grub-pc-bin grub-common genisoimage isolinux zip jq lintian gcovr
+        mmdebstrap e2fsprogs fdisk grub-common genisoimage isolinux zip jq lintian gcovr
 LIST
       ;;
       lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
@@ -115,6 +122,8 @@ LIST
         nghttp2-client iproute2 iputils-ping nftables
 LIST
       ;;
+      # With these an amd64 machine builds for arm64, and emulates it.
+      arm64) printf '%s\n' g++-aarch64-linux-gnu qemu-user-static qemu-system-arm qemu-efi-aarch64 ;;
       # These are not installed: tests/promtool and tests/mysql unpack them, and use parts.
       unpacked)
         echo mysql-server-core

@@ -12,7 +12,7 @@ from support.cluster import HOSTS, Node, confined
 
 DISK_MIB = 8192  # almost nothing is ever written
 RESERVE_GIB = 1
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
+FAKETIME = f"/usr/lib/{os.uname().machine}-linux-gnu/faketime/libfaketimeMT.so.1"
 
 
 class BreakableNode(Node):

@@ -28,7 +28,7 @@ build() {
     trap 'rm -rf --one-file-system "$scratch"' EXIT
     trap 'exit 130' INT TERM HUP
     (cd "$scratch" && make_image image.qcow2)
-    rm -f "$cache/$name"-*.qcow2
+    rm -f "$cache/$name-"${key//?/?}.qcow2 # This spares longer names that begin with the same word.
     chmod 644 "$scratch/image.qcow2"
     mv "$scratch/image.qcow2" "$image"
   fi
@@ -39,12 +39,13 @@ build() {
   say "$out/$name.qcow2 ($(($(stat -c %s "$image") >> 20)) MiB)"
 }
 
-# The package file of the kernel that Debian ships for clouds now. Sets $kernel_package.
+# The package file of the kernel that Debian ships for clouds now, for this machine. Sets $kernel_package.
 fetch_kernel() {
-  local name try
+  local name try newest
+  newest=linux-image-cloud-$(dpkg --print-architecture)
   ls /var/lib/apt/lists/*_Packages* >/dev/null 2>&1 || apt-get -qq update
   for try in 1 2 3; do
-    name=$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/^ *Depends: *//p' | head -n 1)
+    name=$(apt-cache depends "$newest" | sed -n 's/^ *Depends: *//p' | head -n 1)
     kernel_package=$(find "$cache" -name "${name:-none}_*.deb" | sort | tail -n 1)
     [ -z "$kernel_package" ] || return 0
     say "fetching ${name:-the kernel}"
@@ -54,5 +55,5 @@ fetch_kernel() {
       apt-get -qq update || true
     }
   done
-  die "cannot fetch the package linux-image-cloud-amd64"
+  die "cannot fetch the package $newest"
 }

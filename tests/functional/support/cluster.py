@@ -45,6 +45,8 @@ LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
 HOSTS = ROOT / "tests/hosts/hosts"
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
 SYSTEM_KEY = "functional-tests"
+# Guests are emulated in any case. So they are PCs on every machine, and the tests are the same everywhere.
+X86_GUESTS = {} if os.uname().machine == "x86_64" else {"GUEST_ARCHITECTURE": "amd64"}
 
 # Marks a test or a class as a slow variant. Each feature must keep a real case without this mark.
 slow = unittest.skipUnless(LONG, "a slow variant: SF_LONG=1")
@@ -164,7 +166,7 @@ class Node:
             "STORAGE_PATH": storage, "VIRT_TYPE": "qemu", "CONSOLE_ADDRESS": bed.address(host),
             # Short timeouts and low limits, so that tests can reach them.
             "IMAGE_CHECK_INTERVAL": "2", "IMAGE_MAX_SIZE": "3",
-            "DISK_RESERVE": "1", "RAM_OVERCOMMIT_RATIO": "4", **options}
+            "DISK_RESERVE": "1", "RAM_OVERCOMMIT_RATIO": "4", **X86_GUESTS, **options}
         LOGS.mkdir(parents=True, exist_ok=True)
         bed.hosts("db", "create", self.database)
 
