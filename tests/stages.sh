@@ -29,6 +29,8 @@ upgrade      10  20  -      hosts compiler
 provider     15  15  -      hosts compiler
 life         15  25  -      hosts compiler
 machine      25  25  -      hosts compiler
+arm64        10  25  -      hosts packages:arm64 compiler
+arm64_machine 15 25  -      hosts packages:arm64
 vagrant      45  45  -      hosts packages:vagrant compiler
 installation 20  20  -      hosts
 fresh        80  80  -      hosts
@@ -210,6 +212,18 @@ stage_life() {
 stage_provider() { build "$preset" deb && tests/guests/tiny && tests/package/provider build/"$preset"/shakenfist_*.deb; }
 stage_machine() { build release deb && tests/guests/tiny && tests/package/machine build/release/shakenfist_*.deb; }
 stage_vagrant() { build release deb && tests/package/vagrant build/release/shakenfist_*.deb; }
+stage_arm64_machine() {
+  tests/arm64/cross deb && tests/guests/tiny arm64 && tests/arm64/machine build/arm64/test/shakenfist_*.deb
+}
+
+# Runs the unit tests as arm64 programs, and then nodes of this machine with arm64 guests.
+stage_arm64() {
+  tests/arm64/cross unit
+  build "$preset" functional_programs
+  tests/guests/tiny arm64
+  SF_LONG=1 SF_BUILD=$root/build/$preset tests/functional/run test_arm64
+}
+
 stage_quickstart() { tests/package/quickstart; }
 stage_installation() { tests/package/installation; }
 
