@@ -28,7 +28,7 @@ if(CMAKE_BUILD_TYPE MATCHES "Rel")
                       $<$<OR:$<CXX_COMPILER_ID:GNU>,$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>>:-fstack-clash-protection>
                       $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},aarch64>:-mbranch-protection=standard>
                       $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-fcf-protection>)
-  add_link_options(LINKER:-z,relro,-z,now)
+  add_link_options($<$<NOT:$<PLATFORM_ID:Darwin>>:LINKER:-z,relro,-z,now>)
 endif()
 
 find_program(SF_CCACHE ccache)
@@ -42,14 +42,13 @@ find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(wslay REQUIRED)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 option(SF_CLIENT_ONLY "Build only sf, which needs none of the libraries of a node")
 if(NOT SF_CLIENT_ONLY)
+  find_package(OpenSSL REQUIRED)
   find_package(spdlog REQUIRED)
   find_package(ZLIB REQUIRED)
   find_package(prometheus-cpp REQUIRED COMPONENTS core)
@@ -70,6 +69,9 @@ target_include_directories(sf_options INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(sf_options INTERFACE -pthread -Wall -Wextra -Wpedantic -Wshadow -Wconversion)
 # Parsers compare characters as signed numbers. On arm64, char has no sign by default.
 target_compile_options(sf_options INTERFACE -fsigned-char)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22)
+  target_compile_options(sf_options INTERFACE -Wno-c2y-extensions) # TRY uses __COUNTER__.
+endif()
 
 # Precompiled headers pay only with clang: g++ needs a second to load them. CMake's own have paths of the checkout in
 # them, so a compiler cache would find nothing in another one. These consist of system headers only.
@@ -77,6 +79,9 @@ option(SF_PRECOMPILE "Precompile the headers of libraries; needs clang and -O0")
 
 # sf_precompile(NAME HEADER...): precompiles the common headers and these.
 function(sf_precompile name)
+  if(NOT SF_PRECOMPILE)
+    return()
+  endif()
   find_file(path features.h NO_CACHE REQUIRED) # The source may be any header of the system.
   set_source_files_properties(${path} PROPERTIES LANGUAGE CXX COMPILE_OPTIONS -xc++-header)
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${path})
@@ -128,8 +133,14 @@ function(sf_library name)
     endif()
   endwhile()
   add_library(${name} STATIC ${alone})
-  sf_use_precompiled(${name} sf_headers)
+  if(name MATCHES "^sf_(common|protocols|types|cli)$")
+    sf_part_of_client(${name})
+  else()
+    sf_use_precompiled(${name} sf_headers)
+  endif()
 endfunction()
+
+include(node/cli/one_file.cmake)
 
 # In the order of dependencies: a target may only link targets that are listed above it.
 add_subdirectory(node/base)

@@ -3,7 +3,7 @@
 # Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat.
 #
 #   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
-#                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked
+#                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked, libc++
 #   provision.sh missing [GROUP...]    print those that are not installed
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
@@ -50,7 +50,7 @@ packages() {
       # To build only sf.
       client) tr -s ' \n' '\n' <<'LIST'
         g++ cmake ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
-        libarchive-dev libsodium-dev libssl-dev libwslay-dev libyaml-dev nlohmann-json3-dev
+        libacl1-dev libarchive-dev libsodium-dev libyaml-dev nlohmann-json3-dev
 LIST
       ;;
       build)
@@ -58,7 +58,7 @@ LIST
         tr -s ' \n' '\n' <<'LIST'
         ccache git catch2 libbrotli-dev libcpp-httplib-dev libcpp-jwt-dev libcrypt-dev
         libkainjow-mustache-dev libmsgpack-cxx-dev libmysqlcppconn-dev libnftables-dev libnl-3-dev
-        libnl-nf-3-dev libspdlog-dev libsystemd-dev libuv1-dev libvirt-dev prometheus-cpp-dev zlib1g-dev
+        libnl-nf-3-dev libspdlog-dev libssl-dev libsystemd-dev libuv1-dev libvirt-dev prometheus-cpp-dev zlib1g-dev
 LIST
       ;;
       run)
@@ -95,9 +95,9 @@ LIST
       ;;
       test)
         packages page
-        echo libyaml-cpp-dev # The tests of upgrades build older releases, which need it.
         # Most tests have x86 guests on any machine. QEMU emulates them in either case.
         if is_amd64; then echo grub-pc-bin; else printf '%s\n' qemu-system-x86 ovmf qemu-user-static g++-x86-64-linux-gnu; fi
+        printf '%s\n' libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases, which need them.
         tr -s ' \n' '\n' <<'LIST'
         clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
         libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh
@@ -105,6 +105,8 @@ LIST
         mmdebstrap e2fsprogs fdisk grub-common genisoimage isolinux zip jq lintian gcovr
 LIST
       ;;
+      # tests/package/client installs these in a root of sid.
+      libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
       lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
       # To make the box of Vagrant, also without root.
       box) printf '%s\n' mmdebstrap uidmap fakeroot e2fsprogs fdisk grub-pc-bin grub-common qemu-utils ;;

@@ -8,18 +8,15 @@ namespace sf::api {
 RouteTable AllRoutes() {
   RouteTable table;
   // Uploads come before artifacts, because "upload" is no artifact.
-  for (const auto add : {pages::AddRoutes,      namespaces::AddRoutes,
-                         instances::AddRoutes,  ports::AddRoutes,
-                         snapshots::AddRoutes,  streams::AddRoutes,
-                         usage::AddRoutes,      agent_operations::AddRoutes,
-                         groups::AddRoutes,     networks::AddRoutes,
-                         interfaces::AddRoutes, joins::AddRoutes,
-                         nodes::AddRoutes,      uploads::AddRoutes,
-                         labels::AddRoutes,     named_images::AddRoutes,
-                         artifacts::AddRoutes,  blobs::AddRoutes,
-                         dry_run::AddRoutes,    apply_lock::AddRoutes,
-                         events::AddRoutes,     devices::AddRoutes,
-                         status::AddRoutes}) {
+  for (const auto add :
+       {pages::AddRoutes,        namespaces::AddRoutes,       instances::AddRoutes,
+        ports::AddRoutes,        snapshots::AddRoutes,        streams::AddRoutes,
+        usage::AddRoutes,        agent_operations::AddRoutes, groups::AddRoutes,
+        networks::AddRoutes,     interfaces::AddRoutes,       joins::AddRoutes,
+        nodes::AddRoutes,        uploads::AddRoutes,          labels::AddRoutes,
+        named_images::AddRoutes, artifacts::AddRoutes,        blobs::AddRoutes,
+        dry_run::AddRoutes,      apply_lock::AddRoutes,       events::AddRoutes,
+        devices::AddRoutes,      status::AddRoutes,           client_program::AddRoutes}) {
     add(table);
   }
   return table;

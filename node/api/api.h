@@ -40,6 +40,7 @@ struct ApiOptions {
   ReadCluster cluster = {};
   ReadAuthorities authorities = {};
   bool https = false;
+  std::function<std::string()> public_key = {};  ///< Returns that of the present certificate.
   std::map<std::string, std::string> join_options = {};  ///< with the password of the database
   std::optional<IpAddress> publish_address = {};         ///< of all published ports
   Wake wake = {};

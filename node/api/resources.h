@@ -66,6 +66,9 @@ void AddRoutes(RouteTable& table);
 namespace apply_lock {
 void AddRoutes(RouteTable& table);
 }
+namespace client_program {
+void AddRoutes(RouteTable& table);
+}
 namespace devices {
 void AddRoutes(RouteTable& table);
 }

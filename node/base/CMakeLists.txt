@@ -18,8 +18,8 @@ sf_library(sf_common
   uuid.cc)
 set_source_files_properties(release.cc PROPERTIES COMPILE_DEFINITIONS SF_RELEASE="${SF_RELEASE}")
 target_link_libraries(sf_common
-  PUBLIC sf_options Threads::Threads fmt::fmt nlohmann_json::nlohmann_json
-  PRIVATE PkgConfig::SODIUM)
+  PUBLIC sf_options Threads::Threads sf_fmt nlohmann_json::nlohmann_json
+  PRIVATE sf_sodium)
 if(SF_CLIENT_ONLY)
   return()
 endif()

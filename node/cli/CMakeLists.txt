@@ -52,6 +52,7 @@ sf_library(sf_cli
   program.cc
   progress.cc
   run.cc
+  secret_file.cc
   settings.cc
   ssh.cc
   ssh_command.cc
@@ -69,7 +70,12 @@ sf_library(sf_cli
   verb.cc
   yaml_reader.cc
   yaml_writer.cc)
-target_link_libraries(sf_cli PUBLIC sf_common sf_protocols sf_types PRIVATE PkgConfig::ARCHIVE PkgConfig::SODIUM PkgConfig::YAML)
+target_link_libraries(sf_cli PUBLIC sf_common sf_protocols sf_types PRIVATE sf_archive sf_sodium sf_yaml)
 
-add_executable(sf main.cc)
+add_executable(sf main.cc stamp.cc)
+set_source_files_properties(stamp.cc PROPERTIES COMPILE_DEFINITIONS SF_BUILT_ON="${SF_BUILT_ON}")
 target_link_libraries(sf PRIVATE sf_cli CLI11::CLI11)
+if(SF_ONE_FILE)
+  set_target_properties(sf PROPERTIES SF_LINKS_IN ON)
+  target_link_options(sf PRIVATE -static-libstdc++ -static-libgcc)
+endif()

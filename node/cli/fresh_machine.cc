@@ -58,12 +58,12 @@ Result<json> MachineRequest(const Job& job) {
   return BodyOf(*FindVerb(*FindNoun("instance"), "create"), given);
 }
 
-FreshMachine::FreshMachine(ApiClient& client, Job job, const KeyPair& key, MemoryFile identity)
+FreshMachine::FreshMachine(ApiClient& client, Job job, const KeyPair& key, SecretFile identity)
     : client_(client), job_(std::move(job)), identity_(std::move(identity)), keys_(key.text) {}
 
 Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job job) {
   const KeyPair key = MakeKeyPair("sf-run");
-  MemoryFile identity = TRY(MemoryFile::Make(key.secret));
+  SecretFile identity = TRY(SecretFile::Make(key.secret));
   std::unique_ptr<FreshMachine> machine(
       new FreshMachine(client, std::move(job), key, std::move(identity)));
   const Job& own = machine->job_;
@@ -141,7 +141,7 @@ Result<void> FreshMachine::AwaitBoot() {
 Result<void> FreshMachine::Connect(const std::optional<SshKey>& own_key) {
   ssh_ = TRY(SshSession::Open(client_, guest_,
                               {.user = Text(job_.given, "login"),
-                               .identities = {own_key ? own_key->identity : identity_.Path()},
+                               .identities = {own_key ? own_key->identity : identity_.path()},
                                .patience = job_.silence,
                                .check = [this] { return lease_->Check(); }}));
   if (!own_key || own_key->IsUnprotected()) return {};
@@ -149,7 +149,7 @@ Result<void> FreshMachine::Connect(const std::optional<SshKey>& own_key) {
   const std::string add =
       fmt::format("printf '\\n%s\\n' {} >>.ssh/authorized_keys", ShellQuoted(keys_));
   if (TRY(ssh_->Run(add, {.input = NoInput(), .output = STDERR_FILENO})) == 0)
-    ssh_->UseIdentity(identity_.Path());
+    ssh_->UseIdentity(identity_.path());
   return {};
 }
 
@@ -160,7 +160,7 @@ Result<void> FreshMachine::AddKeysByAgent() {
       fmt::format("SF_LOGIN_USER={}; grep -q \"^$SF_LOGIN_USER:\" /etc/passwd || exit\n{}",
                   ShellQuoted(ssh_->user()), CommandToAddKeys({keys_}));
   TRY(ExecuteByAgent(client_, TextAt(guest_.instance, "uuid"), command));
-  ssh_->UseIdentity(identity_.Path());
+  ssh_->UseIdentity(identity_.path());
   return {};
 }
 

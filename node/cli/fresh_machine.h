@@ -18,7 +18,7 @@ namespace sf::cli {
 Result<nlohmann::json> MachineRequest(const Job& job);
 
 /// Represents a machine that was made or taken for one job, with a session to it. The job logs in
-/// with a key that exists only in the memory of this object.
+/// with a key that ends with this object.
 class FreshMachine {
  public:
   /// Returns when the boot of the machine is complete.
@@ -34,7 +34,7 @@ class FreshMachine {
   const std::string& keys() const { return keys_; }
 
  private:
-  FreshMachine(ApiClient& client, Job job, const KeyPair& key, MemoryFile identity);
+  FreshMachine(ApiClient& client, Job job, const KeyPair& key, SecretFile identity);
 
   Result<void> AddOwnKey();
   Result<nlohmann::json> Create();
@@ -44,7 +44,7 @@ class FreshMachine {
 
   ApiClient& client_;
   const Job job_;
-  const MemoryFile identity_;
+  const SecretFile identity_;
   std::string keys_;
   std::string network_;  ///< This is the machine's own network, which --reach needs.
   Guest guest_;

@@ -2,11 +2,11 @@
 // sf inventory: the instances of a namespace, for Ansible.
 #include <algorithm>
 #include <cctype>
-#include <filesystem>
 
 #include "node/base/text.h"
 #include "node/cli/api_client.h"
 #include "node/cli/guest_login.h"
+#include "node/cli/program.h"
 #include "node/cli/progress.h"
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
@@ -34,7 +34,7 @@ bool IsListed(const json& instance) {
   return !IsEnding(state) && state != InstanceState::kError && !instance["interfaces"].empty();
 }
 
-/// The time for which the inventory waits for `guest`. One without a sign may never give any.
+/// Returns how long the inventory waits for `guest`. One without a sign may never give any.
 std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
   constexpr std::chrono::seconds kForFirstSign{10};
   const json& instance = guest.instance;
@@ -47,7 +47,7 @@ std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
                                                  : client.patience();
 }
 
-/// The instances of the namespace. All that boot are awaited together.
+/// Returns the instances of the namespace. All that boot are awaited together.
 Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
   for (const Backoff waiting;;) {
     std::vector<Guest> guests;
@@ -65,11 +65,9 @@ Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
 
 /// The arguments of ssh contain no key of the API: the sf that ssh starts finds its own.
 json HostVariables(ApiClient& client, const std::string& uuid, const LoginView& facts) {
-  std::error_code ignored;
-  const std::string sf = std::filesystem::read_symlink("/proc/self/exe", ignored);
   std::string words =
       "-o " + ShellQuoted(fmt::format("ProxyCommand={} --namespace {} instance forward %h 22 -",
-                                      ShellQuoted(sf), ShellQuoted(client.name_space())));
+                                      ShellQuoted(OwnPath()), ShellQuoted(client.name_space())));
   const auto key = std::ranges::max_element(
       facts.host_keys, {}, [](const std::string& one) { return one.starts_with("ssh-ed25519"); });
   if (key != facts.host_keys.end()) {

@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
 constexpr std::string_view kEnterWork = "mkdir -p work && cd work";
-/// The time for another node to take over the networks.
+/// Another node needs this time to take over the networks.
 constexpr auto kCopyOutPatience = 20s;
 
 Result<fs::path> ReadOutPath(const std::string& typed) {
@@ -34,7 +34,7 @@ Result<fs::path> ReadOutPath(const std::string& typed) {
   return path;
 }
 
-/// The local files that the job both gets and returns.
+/// Reads the local files that the job both gets and returns.
 Result<FileTree> ReadSentFiles(const Job& job) {
   FileTree sent;
   std::error_code ignored;
@@ -51,19 +51,41 @@ std::string CommandScript(const Job& job) {
   return script + "; exit $?";
 }
 
+/// Offers a text of any size as the input of a program, without a file.
+class PipedText {
+ public:
+  static Result<std::unique_ptr<PipedText>> Start(std::string text) {
+    auto piped = std::make_unique<PipedText>();
+    Pipe pipe = TRY(MakePipe());
+    piped->from_ = std::move(pipe.from);
+    piped->written_ =
+        std::async(std::launch::async, [all = std::move(text), to = std::move(pipe.to)]() mutable {
+          const FileDescriptor closed_afterwards = std::move(to);
+          WriteAll(closed_afterwards.get(), all);
+        });
+    return piped;
+  }
+
+  int descriptor() const { return from_.get(); }
+
+ private:
+  std::future<void> written_;
+  FileDescriptor from_;  // It is closed first, which ends a writer that still waits.
+};
+
 /// The values pass from a second login through a FIFO, so no command line and no disk has them.
 /// Whichever login comes first makes the FIFO, and waits for the other one.
 Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Streams streams) {
   const std::string fifo = ".sf-variables-" + RandomHex(8);
   const std::string make = fmt::format("mkfifo -m 600 {0} 2>/dev/null; test -p {0}", fifo);
-  const MemoryFile values = TRY(MemoryFile::Make(ExportScript(job.variables) + "true\n"));
   std::atomic<bool> has_ended = false;
   const auto check_runs = [&has_ended]() -> Result<void> {
     return has_ended ? Fail(Code::kConflict, "the command has ended") : Result<void>();
   };
   const auto send = [&]() -> Result<void> {
+    const auto values = TRY(PipedText::Start(ExportScript(job.variables) + "true\n"));
     const SshSession::Streams own{
-        .input = values.descriptor(), .output = STDERR_FILENO, .check = check_runs};
+        .input = values->descriptor(), .output = STDERR_FILENO, .check = check_runs};
     if (TRY(ssh.Run(fmt::format("{} && cat >{}", make, fifo), own)) == 0) return {};
     return Fail(Code::kConflict, "the guest could not take the variables");
   };

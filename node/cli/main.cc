@@ -15,6 +15,7 @@
 #include "node/cli/completion.h"
 #include "node/cli/login.h"
 #include "node/cli/perform.h"
+#include "node/cli/program.h"
 #include "node/cli/settings.h"
 #include "node/cli/terminal.h"
 #include "node/cli/typed_words.h"
@@ -40,7 +41,7 @@ Example:
   sf ssh web1
   eval "$(sf completion bash)")~";
 
-/// The titles under which the help lists the verbs of a noun, in this order. The last one gets all
+/// The help lists the verbs of a noun under these titles, in this order. The last one gets all
 /// others.
 constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
     {"Daily",
@@ -56,11 +57,11 @@ constexpr std::string_view kCommonFlags =
 
 constexpr auto kCompletionTimeout = std::chrono::seconds(2);
 
-/// Filled in by CLI11 while it parses.
+/// CLI11 fills this in while it parses.
 struct CommandLine {
   std::vector<std::string> words;
   Flags flags;
-  std::vector<std::string> command;  ///< for a parameter of Type::kCommand
+  std::vector<std::string> command;  ///< A parameter of Type::kCommand gets it.
   bool json = false;
   bool simple = false;
   bool pretty = false;
@@ -68,7 +69,7 @@ struct CommandLine {
   std::string shell;
   std::string login_url, fingerprint, login_name;
 
-  /// The options of one verb.
+  /// Holds the options of one verb.
   struct Typed {
     const Verb* verb;
     CLI::App* app;
@@ -120,7 +121,7 @@ CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
   return option;
 }
 
-/// Whether the help lists it after the common flags. A verb with few flags has only one list.
+/// Tells whether the help lists it after the common flags. A verb with few flags has one list.
 bool IsRare(const Verb& verb, const Parameter& parameter) {
   constexpr std::size_t kFew = 10;
   return verb.parameters.size() > kFew && parameter.IsFlag() &&
@@ -221,13 +222,13 @@ Result<std::string> ReadKey() {
   return key;
 }
 
-/// The value of a switch that was given, as in --confirm or --confirm=false.
+/// Returns the value of a switch that was given, as in --confirm or --confirm=false.
 Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& words) {
   // CLI11 takes an empty value, as of an unset variable, for true.
   const bool empty = std::ranges::count(words, option.get_name() + "=") > 0;
   try {
     if (!empty) return option.as<bool>();
-  } catch (const CLI::ConversionError&) {  // reported below
+  } catch (const CLI::ConversionError&) {  // The code below reports it.
   }
   return Fail(Code::kInvalid, "{} is true or false, and not '{}'", option.get_name(),
               empty ? "" : option.results().back());
@@ -249,7 +250,7 @@ Result<Arguments> Collect(const CommandLine::Typed& typed, const std::vector<std
   return arguments;
 }
 
-int print_error = 0;  // errno of the first failure
+int print_error = 0;  // This is errno of the first failure.
 
 void Print(const std::string& text) {
   const bool all = std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
@@ -304,8 +305,8 @@ std::vector<std::string> NamesAt(const Flags& flags, std::string_view path) {
   return names;
 }
 
-/// `sf complete -- WORD...`, which the completion scripts call. Not done by CLI11, which would
-/// refuse an incomplete command line.
+/// Answers `sf complete -- WORD...`, which the completion scripts call. CLI11 would refuse
+/// an incomplete command line.
 int PrintCandidates(const std::vector<std::string>& words) {
   Flags flags;
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
@@ -355,7 +356,7 @@ int Dispatch(const CLI::App& app, const CommandLine& line) {
     }
     return *done;
   }
-  return kExitUsage;  // not reached: CLI11 requires a verb
+  return kExitUsage;  // This is not reached, because CLI11 requires a verb.
 }
 
 int ReportUsage(const CLI::App& app, const std::vector<std::string>& words,
@@ -393,7 +394,8 @@ void EraseVariables(const CommandLine& line, std::span<char*> arguments) {
 }
 
 int Main(int argc, char** argv) {
-  std::signal(SIGPIPE, SIG_IGN);  // `sf ... | head` is no error
+  std::signal(SIGPIPE, SIG_IGN);  // `sf ... | head` is no error.
+  if (argc > 0) SetOwnName(argv[0]);
   if (argc > 2 && std::string_view(argv[1]) == "complete") {
     return PrintCandidates({argv + 3, argv + argc});
   }
@@ -404,9 +406,9 @@ int Main(int argc, char** argv) {
   line.command = SplitOffCommand(line.words);
   line.words = ToTableWords(line.words);
   try {
-    app.parse(
-        std::vector(line.words.rbegin(), line.words.rend()));  // CLI11 expects the reverse order
-  } catch (const CLI::Success& wish) {                         // --help, --version
+    // CLI11 expects the reverse order.
+    app.parse(std::vector(line.words.rbegin(), line.words.rend()));
+  } catch (const CLI::Success& wish) {  // --help and --version end here.
     return app.exit(wish);
   } catch (const CLI::ParseError& error) {
     return ReportUsage(app, line.words, error);

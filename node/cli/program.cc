@@ -4,9 +4,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,48 +14,57 @@
 #include <filesystem>
 #include <sstream>
 
+#include "node/base/descriptor_flags.h"
 #include "node/base/file.h"
+#include "node/cli/secret_file.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 
 namespace sf::cli {
 
-Result<std::unique_ptr<SecretFile>> SecretFile::Write(const std::string& text,
-                                                      const std::string& ending) {
-  std::error_code error;
-  const auto folder = std::filesystem::temp_directory_path(error);
-  std::string path = (error ? "/tmp" : folder.string()) + "/sf-XXXXXX" + ending;
-  const int file = ::mkstemps(path.data(), static_cast<int>(ending.size()));
-  if (file < 0) return Fail(Code::kInternal, "cannot write {}: {}", path, std::strerror(errno));
-  const auto written = ::write(file, text.data(), text.size());
-  ::close(file);
-  auto secret = std::unique_ptr<SecretFile>(new SecretFile(path));
-  if (written == static_cast<ssize_t>(text.size())) return secret;
-  return Fail(Code::kInternal, "cannot write all of {}", path);
-}
+namespace {
 
-SecretFile::~SecretFile() { ::unlink(path.c_str()); }
+constexpr char kViewer[] = "remote-viewer";
 
-Result<MemoryFile> MemoryFile::Make(std::string_view text) {
-  FileDescriptor file(::memfd_create("sf", MFD_CLOEXEC));
-  if (file.get() < 0 || ::fchmod(file.get(), S_IRUSR | S_IWUSR) != 0 ||
-      !WriteAll(file.get(), text) || ::lseek(file.get(), 0, SEEK_SET) != 0) {
-    return FailErrno("make", "a file in memory");
+const char* own_name = "sf";
+
+/// Finds a program as a shell does. The result is empty if there is none.
+std::filesystem::path FindProgram(const std::string& name) {
+  if (name.find('/') != std::string::npos) return name;
+  const char* const path = std::getenv("PATH");
+  std::istringstream folders(path == nullptr ? "" : path);
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    std::filesystem::path file = std::filesystem::path(folder) / name;
+    std::error_code missing;
+    if (std::filesystem::is_regular_file(file, missing) && ::access(file.c_str(), X_OK) == 0)
+      return file;
   }
-  return MemoryFile(std::move(file));
+  return {};
 }
 
-std::string MemoryFile::Path() const {
-  std::error_code ignored;
-  return fmt::format("{}/fd/{}", std::filesystem::canonical("/proc/self", ignored).string(),
-                     file_.get());
+/// Leaves the process unreaped, so that no other one gets its number while sf may still kill it.
+void AwaitEndOf(pid_t process) {
+  siginfo_t ignored;
+  while (::waitid(P_PID, static_cast<id_t>(process), &ignored, WEXITED | WNOWAIT) != 0 &&
+         errno == EINTR)
+    continue;
+}
+
+}  // namespace
+
+std::unique_lock<std::mutex> HoldProgramStarts() {
+  static std::mutex starts;
+  return std::unique_lock(starts);
 }
 
 Result<Pipe> MakePipe() {
+  const auto no_start = HoldProgramStarts();
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return FailErrno("make", "a pipe");
+  if (::pipe(ends) != 0) return FailErrno("make", "a pipe");
+#ifdef F_SETPIPE_SZ  // A large pipe lets tar and ssh wait less for each other.
   ::fcntl(ends[1], F_SETPIPE_SZ, 1 << 20);
-  return Pipe{FileDescriptor(ends[0]), FileDescriptor(ends[1])};
+#endif
+  return Pipe{FileDescriptor(CloseOnExec(ends[0])), FileDescriptor(CloseOnExec(ends[1]))};
 }
 
 bool WriteAll(int descriptor, std::string_view bytes) {
@@ -73,24 +79,26 @@ bool WriteAll(int descriptor, std::string_view bytes) {
 }
 
 Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& words, int input,
-                                                int output) {
+                                                int output, Group group) {
   std::vector<std::string> copies = words;
   std::vector<char*> arguments;
   for (std::string& word : copies) arguments.push_back(word.data());
   arguments.push_back(nullptr);
   // sf ignores SIGPIPE, which the program would inherit.
   sigset_t signals;
-  ::sigemptyset(&signals);
-  ::sigaddset(&signals, SIGPIPE);
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGPIPE);
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   ::posix_spawnattr_setsigdefault(&attributes, &signals);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
+  const int flags = POSIX_SPAWN_SETSIGDEF | (group == Group::kApart ? POSIX_SPAWN_SETPGROUP : 0);
+  ::posix_spawnattr_setflags(&attributes, static_cast<short>(flags));
   posix_spawn_file_actions_t streams;
   ::posix_spawn_file_actions_init(&streams);
   if (input >= 0) ::posix_spawn_file_actions_adddup2(&streams, input, STDIN_FILENO);
   if (output >= 0) ::posix_spawn_file_actions_adddup2(&streams, output, STDOUT_FILENO);
   pid_t process = 0;
+  const auto alone = HoldProgramStarts();
   const int error =
       ::posix_spawnp(&process, arguments.front(), &streams, &attributes, arguments.data(), environ);
   ::posix_spawnattr_destroy(&attributes);
@@ -108,13 +116,13 @@ Program::~Program() {
 }
 
 Result<int> Program::Wait(const std::function<Result<void>()>& check) {
-  constexpr int kCheckMs = 100;
-  const FileDescriptor ended(static_cast<int>(::syscall(SYS_pidfd_open, process_, 0)));
+  constexpr std::chrono::milliseconds kCheckPeriod{100};
   int status = 0;
   while (::waitpid(process_, &status, WNOHANG) == 0) {
     TRY(check());
-    pollfd readable = {.fd = ended.get(), .events = POLLIN, .revents = 0};
-    ::poll(&readable, 1, kCheckMs);
+    // POSIX cannot wait for a process with a time limit, but it can wait so for a thread.
+    if (!ended_.valid()) ended_ = std::async(std::launch::async, AwaitEndOf, process_);
+    ended_.wait_for(kCheckPeriod);
   }
   process_ = 0;
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
@@ -124,18 +132,16 @@ Result<int> RunProgram(const std::vector<std::string>& words) {
   return TRY(Program::Start(words))->Wait();
 }
 
-namespace {
+void SetOwnName(const char* name) { own_name = name; }
 
-constexpr char kViewer[] = "remote-viewer";
-
-}  // namespace
+std::string OwnPath() {
+  std::error_code error;
+  const auto path = std::filesystem::canonical(FindProgram(own_name), error);
+  return error ? "sf" : path.string();
+}
 
 Result<void> FindViewer(ApiClient& /*client*/, const Arguments& given, nlohmann::json& /*body*/) {
-  const char* const path = std::getenv("PATH");
-  std::istringstream folders(path == nullptr ? "" : path);
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    if (::access((folder + "/" + kViewer).c_str(), X_OK) == 0) return {};
-  }
+  if (!FindProgram(kViewer).empty()) return {};
   return Fail(Code::kInternal,
               "{} is not installed (Debian has it in virt-viewer); `sf instance vdiconsolefile {}`"
               " writes the file for one elsewhere",
@@ -144,8 +150,8 @@ Result<void> FindViewer(ApiClient& /*client*/, const Arguments& given, nlohmann:
 
 Result<void> OpenViewer(ApiClient& /*client*/, const Arguments& /*given*/,
                         const std::string& answer) {
-  const auto file = TRY(SecretFile::Write(answer, ".vv"));
-  if (TRY(RunProgram({kViewer, file->path})) == 0) return {};
+  const SecretFile file = TRY(SecretFile::Make(answer, ".vv"));
+  if (TRY(RunProgram({kViewer, file.path()})) == 0) return {};
   return Fail(Code::kInternal, "{} ended badly", kViewer);
 }
 

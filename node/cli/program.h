@@ -4,10 +4,11 @@
 #include <sys/types.h>
 
 #include <functional>
+#include <future>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "node/base/file_descriptor.h"
@@ -18,38 +19,9 @@
 
 namespace sf::cli {
 
-/// A temporary file that only this user can read. It is deleted with this object, if no program has
-/// done so.
-class SecretFile {
- public:
-  static Result<std::unique_ptr<SecretFile>> Write(const std::string& text,
-                                                   const std::string& ending);
-  ~SecretFile();
-  SecretFile(const SecretFile&) = delete;
-  SecretFile& operator=(const SecretFile&) = delete;
-
-  const std::string path;
-
- private:
-  explicit SecretFile(std::string name) : path(std::move(name)) {}
-};
-
-/// A file that is only in memory, so that nothing is left however sf ends. Only this user can read
-/// it.
-class MemoryFile {
- public:
-  static Result<MemoryFile> Make(std::string_view text = {});
-
-  /// Its position is the beginning of the file, until a program reads from it.
-  int descriptor() const { return file_.get(); }
-  /// Other programs open it by this path. ssh closes the descriptors that it inherits.
-  std::string Path() const;
-
- private:
-  explicit MemoryFile(FileDescriptor file) : file_(std::move(file)) {}
-
-  FileDescriptor file_;
-};
+/// No program starts while the result lives. Hold it from the making of a descriptor until
+/// CloseOnExec(), so that the program of another thread cannot inherit the descriptor.
+std::unique_lock<std::mutex> HoldProgramStarts();
 
 struct Pipe {
   FileDescriptor from, to;
@@ -59,12 +31,16 @@ Result<Pipe> MakePipe();
 /// Waits while `descriptor` is full. After a failure, errno has the cause.
 bool WriteAll(int descriptor, std::string_view bytes);
 
-/// A program of the PATH. It is ended with this object.
+/// Runs a program of the PATH. It is ended with this object.
 class Program {
  public:
+  /// A program that is kApart gets no signal that is sent to the process group of sf.
+  enum class Group { kOfSf, kApart };
+
   /// It has the standard streams of sf, unless `input` or `output` are descriptors.
   static Result<std::unique_ptr<Program>> Start(const std::vector<std::string>& words,
-                                                int input = -1, int output = -1);
+                                                int input = -1, int output = -1,
+                                                Group group = Group::kOfSf);
   explicit Program(pid_t process) : process_(process) {}
   ~Program();
   Program(const Program&) = delete;
@@ -76,12 +52,19 @@ class Program {
 
  private:
   pid_t process_;
+  std::future<void> ended_;
 };
 
 /// Runs a program with this terminal, and waits for its end.
 Result<int> RunProgram(const std::vector<std::string>& words);
 
-/// An error unless remote-viewer is on the PATH. Checked first, because each console file from the
+/// Remembers argv[0] for OwnPath(). Call it before a thread starts.
+void SetOwnName(const char* name);
+
+/// Returns the absolute path of this program, or "sf" if it cannot be found.
+std::string OwnPath();
+
+/// Fails unless remote-viewer is on the PATH. Call it first, because each console file from the
 /// server has a new password and invalidates the previous one.
 Result<void> FindViewer(ApiClient& client, const Arguments& given, nlohmann::json& body);
 

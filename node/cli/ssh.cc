@@ -24,7 +24,7 @@ bool Mentions(const std::string& log, std::string_view text) {
   return log.find(text) != std::string::npos;
 }
 
-/// The last message in a log of ssh that is not for debugging.
+/// Returns the last message in a log of ssh that is not for debugging.
 std::string LastError(const std::string& log) {
   std::string last = "the connection has ended";
   std::istringstream lines(log);
@@ -58,7 +58,7 @@ int NoInput() {
   return nothing.get();
 }
 
-SshSession::SshSession(std::string uuid, MemoryFile known_hosts, bool trusts_first, Options options)
+SshSession::SshSession(std::string uuid, SecretFile known_hosts, bool trusts_first, Options options)
     : uuid_(std::move(uuid)),
       known_hosts_(std::move(known_hosts)),
       trusts_first_(trusts_first),
@@ -68,7 +68,7 @@ Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& g
                                                      Options options) {
   const std::string uuid = TextAt(guest.instance, "uuid");
   if (options.user.empty()) options.user = guest.login.user.value_or("root");
-  MemoryFile known_hosts = TRY(MemoryFile::Make(KnownHosts(uuid, guest.login)));
+  SecretFile known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
   std::unique_ptr<SshSession> session(new SshSession(
       uuid, std::move(known_hosts), guest.login.host_keys.empty(), std::move(options)));
   session->port_ = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0,
@@ -77,12 +77,12 @@ Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& g
   return session;
 }
 
-std::vector<std::string> SshSession::Words(const MemoryFile& log, bool terminal) const {
+std::vector<std::string> SshSession::Words(const SecretFile& log, bool terminal) const {
   std::vector<std::string> words = {
-      "ssh", "-F/dev/null", "-enone", "-E" + log.Path(),
+      "ssh", "-F/dev/null", "-enone", "-E" + log.path(),
       // At a higher level, ssh tells a terminal that its connection to 127.0.0.1 is closed.
       terminal ? "-oLogLevel=ERROR" : "-oLogLevel=DEBUG1", fmt::format("-p{}", port_->port()),
-      "-oHostKeyAlias=" + uuid_, "-oUserKnownHostsFile=" + known_hosts_.Path(),
+      "-oHostKeyAlias=" + uuid_, "-oUserKnownHostsFile=" + known_hosts_.path(),
       "-oGlobalKnownHostsFile=/dev/null", "-oUpdateHostKeys=no",
       trusts_first_ ? "-oStrictHostKeyChecking=accept-new" : "-oStrictHostKeyChecking=yes",
       "-oPreferredAuthentications=publickey", "-oIdentitiesOnly=yes", "-oConnectTimeout=120",
@@ -107,7 +107,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
     if (streams.check) TRY(streams.check());
     return options_.check();
   };
-  const MemoryFile log_file = TRY(MemoryFile::Make());
+  const SecretFile log_file = TRY(SecretFile::Make());
   std::vector<std::string> words = Words(log_file, streams.terminal);
   words.push_back(ForAnyShell(fmt::format("printf '{}'\n{}", kBegun, script)));
   broken_.Take();
@@ -119,7 +119,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
   const int status = TRY(ssh->Wait(check));
   TRY(options_.check());
 
-  const std::string log = ReadWhole(log_file.Path(), kLongestLog).value_or("");
+  const std::string log = ReadWhole(log_file.path(), kLongestLog).value_or("");
   if (!relay.has_begun()) {
     if (status == kSshFailed) return WhyNoLogin(log);
     const std::string_view said = Trimmed(relay.greeting());

@@ -12,6 +12,7 @@
 
 #include "node/cli/guest_login.h"
 #include "node/cli/program.h"
+#include "node/cli/secret_file.h"
 #include "node/cli/streams.h"
 
 namespace sf::cli {
@@ -19,12 +20,12 @@ namespace sf::cli {
 /// ssh ends with this status after its own errors.
 inline constexpr int kSshFailed = 255;
 
-/// A command that has sh run `script`. It means the same to sh, fish and csh, one of which is the
-/// user's login shell.
+/// Returns a command that has sh run `script`. It means the same to sh, fish and csh, one of which
+/// is the user's login shell.
 std::string ForAnyShell(std::string_view script);
 
 /// Runs scripts in an instance with ssh, through the API. It uses none of the user's settings for
-/// ssh, because the guest is not trusted. It leaves no file, however sf ends.
+/// ssh, because the guest is not trusted. It leaves no file, even if sf is killed.
 ///
 /// Thread: Run() may be called by several at once.
 class SshSession {
@@ -34,7 +35,7 @@ class SshSession {
   struct Options {
     std::string user;
     std::vector<std::string> identities;
-    std::chrono::seconds patience{};         ///< For a server that does not let anybody in yet.
+    std::chrono::seconds patience{};         ///< A server may refuse logins this long.
     Check check = &HeldInterruption::Check;  ///< An error ends a script.
   };
   /// Without host keys of `guest`, the first one is trusted. The session takes its connection, and
@@ -45,7 +46,7 @@ class SshSession {
     int input = STDIN_FILENO;
     int output = STDOUT_FILENO;
     bool terminal = false;
-    Check check = {};  ///< For this script only.
+    Check check = {};  ///< It applies only to this script.
   };
   /// Returns the exit status of `script`, which runs once at most. If nobody reads its output any
   /// more, that is the status of a program that SIGPIPE has ended.
@@ -59,22 +60,22 @@ class SshSession {
   const std::string& user() const { return options_.user; }
 
  private:
-  SshSession(std::string uuid, MemoryFile known_hosts, bool trusts_first, Options options);
+  SshSession(std::string uuid, SecretFile known_hosts, bool trusts_first, Options options);
 
-  std::vector<std::string> Words(const MemoryFile& log, bool terminal) const;
+  std::vector<std::string> Words(const SecretFile& log, bool terminal) const;
   /// kNotReady: the script has not begun, and may be tried again.
   Result<int> Try(const std::string& script, const Streams& streams);
   tl::unexpected<Error> WhyNoLogin(const std::string& log);
 
   const std::string uuid_;
-  const MemoryFile known_hosts_;
+  const SecretFile known_hosts_;
   const bool trusts_first_;
   Options options_;
   FirstCause broken_;
   std::unique_ptr<LocalPort> port_;
 };
 
-/// Standard input for a script that reads none.
+/// Returns standard input for a script that reads none.
 int NoInput();
 
 }  // namespace sf::cli

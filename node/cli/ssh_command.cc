@@ -42,7 +42,7 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   Guest guest = TRY(ReachGuest(client, instance));
   const std::string uuid = TextAt(instance, "uuid");
   const bool has_server = guest.server.stream != nullptr;
-  const auto known_hosts = TRY(MemoryFile::Make(KnownHosts(uuid, guest.login)));
+  const auto known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
   const auto port = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0, {}, std::move(guest.server)));
   std::vector<std::string> words = TunnelOptions(*port, uuid);
   words.insert(words.begin(), "ssh");
@@ -50,7 +50,7 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
     words.emplace_back("-oStrictHostKeyChecking=accept-new");
   } else {
     words.insert(words.end(), {"-oStrictHostKeyChecking=yes", "-oUpdateHostKeys=no",
-                               "-oUserKnownHostsFile=" + known_hosts.Path()});
+                               "-oUserKnownHostsFile=" + known_hosts.path()});
   }
   std::string user = Text(given, "login");
   if (user.empty()) user = SplitUser(Text(given, "instance")).user;

@@ -20,6 +20,7 @@
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/cli/program.h"
+#include "node/cli/secret_file.h"
 
 namespace sf::cli {
 namespace {
@@ -47,10 +48,11 @@ std::string WireText(std::string_view text) { return WireNumber(text.size()).app
 
 /// Returns the public keys of the ssh-agent, one per line.
 std::string KeysOfAgent() {
-  const auto listed = MemoryFile::Make();
-  if (std::getenv("SSH_AUTH_SOCK") == nullptr || !listed) return "";
+  if (std::getenv("SSH_AUTH_SOCK") == nullptr) return "";
+  const auto listed = SecretFile::Make();
+  if (!listed) return "";
   const auto program = Program::Start({"sh", "-c", "ssh-add -L 2>&1"}, -1, listed->descriptor());
-  return program && (*program)->Wait() == 0 ? ReadWhole(listed->Path()).value_or("") : "";
+  return program && (*program)->Wait() == 0 ? ReadWhole(listed->path()).value_or("") : "";
 }
 
 }  // namespace

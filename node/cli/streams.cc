@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include <mutex>
 #include <utility>
 
+#include "node/base/descriptor_flags.h"
 #include "node/base/number.h"
 #include "node/cli/program.h"
 #include "node/cli/terminal.h"
@@ -27,13 +27,13 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kPiece = 32 * 1024;
-/// How long a console is read on after the end of an input that is no terminal.
+/// A console is read this long after the end of an input that is no terminal.
 constexpr int kQuietMs = 2000;
 /// Begins the errors of the local end, whose program knows them itself.
 constexpr char kHere[] = "this machine";
 const Parameter kInstance = {"instance", "its name or UUID"};
 
-/// This machine's end of a stream: it learns why the other end has failed.
+/// This is the local end of a stream. It learns why the other end has failed.
 class LocalEnd : public SocketStream {
  public:
   LocalEnd(FileDescriptor socket, LocalPort::Report report)
@@ -57,7 +57,7 @@ Result<std::unique_ptr<ByteStream>> OpenStream(ApiClient& client, const std::str
 }
 
 /// Copies standard input to `socket` until its end, until the escape is typed, or until `stop` is
-/// readable. False if some of it could not be sent.
+/// readable. Returns false if some of it could not be sent.
 bool CopyInput(int socket, int stop, EscapeFilter* escape) {
   std::array<char, kPiece> bytes;
   for (;;) {
@@ -76,7 +76,7 @@ bool CopyInput(int socket, int stop, EscapeFilter* escape) {
   return true;
 }
 
-/// Copies `socket` to standard output until its end. False if that cannot be written.
+/// Copies `socket` to standard output until its end. Returns false if that cannot be written.
 bool CopyOutput(int socket) {
   std::array<char, kPiece> bytes;
   for (;;) {
@@ -87,24 +87,24 @@ bool CopyOutput(int socket) {
   }
 }
 
-/// Connects standard input and output to `stream` until it ends. `escape`: for a console.
+/// Connects standard input and output to `stream` until it ends. Only a console has `escape`.
 Result<void> UseStandardStreams(std::unique_ptr<ByteStream> stream, EscapeFilter* escape) {
   auto [far, near] = TRY(MakeSocketPair());
   ::fcntl(near.get(), F_SETFL, 0);  // These two loops may wait.
   const auto reason = std::make_shared<FirstCause>();
-  Tunnels tunnels;
+  Tunnels tunnels(MakePollWatcher());
   tunnels.Add(std::make_unique<LocalEnd>(std::move(far), std::bind_front(&FirstCause::Set, reason)),
               std::move(stream));
-  const FileDescriptor stop(::eventfd(0, EFD_CLOEXEC));
+  const Bell stop;
   std::thread input([&, socket = near.get()] {
-    if (!CopyInput(socket, stop.get(), escape))
+    if (!CopyInput(socket, stop.descriptor(), escape))
       reason->Set("the instance has not taken all of the input");
     // QEMU closes a console whose reader has ended, and the answer to the last command would be
     // lost.
     bool waits = escape != nullptr && !escape->ended();
     while (waits) {
       const std::uint64_t before = tunnels.bytes();
-      pollfd stopped = {.fd = stop.get(), .events = POLLIN, .revents = 0};
+      pollfd stopped = {.fd = stop.descriptor(), .events = POLLIN, .revents = 0};
       waits = ::poll(&stopped, 1, kQuietMs) == 0 && tunnels.bytes() != before;
     }
     ::shutdown(socket, SHUT_WR);
@@ -118,7 +118,7 @@ Result<void> UseStandardStreams(std::unique_ptr<ByteStream> stream, EscapeFilter
   if (uploads) {
     ::dup2(FileDescriptor(::open("/dev/null", O_WRONLY)).get(), STDOUT_FILENO);
   } else {
-    ::eventfd_write(stop.get(), 1);
+    stop.Ring();
   }
   if (!printed) ::shutdown(near.get(), SHUT_RDWR);
   input.join();
@@ -193,6 +193,11 @@ Result<Outcome> Screen(ApiClient& client, const Arguments& given, Style) {
   return Outcome{};
 }
 
+FileDescriptor Accept(int listener) {
+  const auto no_start = HoldProgramStarts();
+  return FileDescriptor(NonBlocking(CloseOnExec(::accept(listener, nullptr, nullptr))));
+}
+
 Verb StreamVerb(std::string_view name, std::string_view help, std::string_view example,
                 std::vector<Parameter> parameters, Verb::Run run) {
   Verb verb = MakeVerb(name, "POST", "/instances/{instance}/ticket", help, example, Nothing(),
@@ -264,7 +269,7 @@ Result<std::unique_ptr<LocalPort>> LocalPort::Listen(ApiClient& client, std::str
                                                      Report report, GreetedStream first) {
   if (!report)
     report = [](const std::string& why) { fmt::print(stderr, "sf: {}\n", Printable(why)); };
-  FileDescriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  FileDescriptor listener(NonBlocking(OpenSocket(AF_INET, SOCK_STREAM)));
   sockaddr_in address = {};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
@@ -296,16 +301,20 @@ LocalPort::LocalPort(ApiClient& client, std::string instance, std::string to,
       thread_([this] { Serve(); }) {}
 
 LocalPort::~LocalPort() {
-  ::shutdown(listener_.get(), SHUT_RDWR);  // ends accept()
+  closing_.Ring();
   if (thread_.joinable()) thread_.join();
 }
 
 void LocalPort::Serve() {
   for (;;) {
-    FileDescriptor accepted(
-        ::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    std::array<pollfd, 2> inputs = {
+        {{.fd = listener_.get(), .events = POLLIN, .revents = 0},
+         {.fd = closing_.descriptor(), .events = POLLIN, .revents = 0}}};
+    if (::poll(inputs.data(), inputs.size(), -1) < 0 && errno != EINTR) return;
+    if (inputs[1].revents != 0) return;
+    FileDescriptor accepted = Accept(listener_.get());
     if (accepted.get() < 0) {
-      if (errno == EINTR || errno == ECONNABORTED) continue;
+      if (errno == EINTR || errno == EAGAIN || errno == ECONNABORTED) continue;
       return;
     }
     KeepAlive(accepted.get());

@@ -15,14 +15,15 @@
 #include "node/base/file_descriptor.h"
 #include "node/cli/api_client.h"
 #include "node/cli/verb.h"
+#include "node/protocols/bell.h"
 #include "node/protocols/tunnels.h"
 
 namespace sf::cli {
 
-/// console, forward and screen: ways into an instance through the API.
+/// Returns console, forward and screen, which lead into an instance through the API.
 std::vector<Verb> StreamVerbs();
 
-/// Why a stream has ended; empty after a regular end.
+/// Records why a stream has ended. It is empty after a regular end.
 class FirstCause {
  public:
   void Set(std::string_view why) {
@@ -56,7 +57,7 @@ class EscapeFilter {
   bool ended_ = false;
 };
 
-/// A stream to a server that speaks first, and what it has said so far.
+/// Holds a stream to a server that speaks first, and what it has said so far.
 struct GreetedStream {
   std::unique_ptr<ByteStream> stream;
   std::string greeting;
@@ -65,14 +66,14 @@ struct GreetedStream {
 /// Connects to port 22 of an instance. kNotReady: no server answers there.
 Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance);
 
-/// A port of this machine's loopback address. Each connection to it leads to `to` of an instance,
-/// as in POST /instances/{ref}/ticket. The client is used by a thread of this object.
+/// Listens on this machine's loopback address. Each connection leads to `to` of an instance, as
+/// in POST /instances/{ref}/ticket. The client is used by a thread of this object.
 class LocalPort {
  public:
   using Report = std::function<void(const std::string&)>;
 
-  /// `port` 0: any free one. `report` gets the reasons why connections fail; default: they are
-  /// printed. The first connection gets `first`, if that has a stream.
+  /// With `port` 0, it takes any free one. `report` gets the reasons why connections fail; without
+  /// it, they are printed. The first connection gets `first`, if that has a stream.
   static Result<std::unique_ptr<LocalPort>> Listen(ApiClient& client, std::string instance,
                                                    std::string to, std::uint16_t port,
                                                    Report report = {}, GreetedStream first = {});
@@ -96,7 +97,8 @@ class LocalPort {
   const std::uint16_t port_;
   const Report report_;
   GreetedStream first_;
-  Tunnels tunnels_;
+  const Bell closing_;
+  Tunnels tunnels_{MakePollWatcher()};
   std::thread thread_;
 };
 

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <set>
@@ -62,6 +63,19 @@ mode_t Umask() {
   const mode_t mask = ::umask(0);
   ::umask(mask);
   return mask;
+}
+
+/// Knows the formats that nodes unpack: gzip, xz, bzip2, zstd, lz4, lzip and zip. The readers of
+/// libarchive would know them too, but each would add a library to sf.
+bool HasPackersSignature(const fs::path& file) {
+  // The second signature of zstd is a frame that pzstd writes first. lz4 has an older one as well.
+  constexpr std::string_view kSignatures[] = {
+      "\x1F\x8B\x08",     "\xFD\x37zXZ",      "BZh",  "\x28\xB5\x2F\xFD", "\x50\x2A\x4D\x18",
+      "\x04\x22\x4D\x18", "\x02\x21\x4C\x18", "LZIP", "PK\x03\x04"};
+  std::string beginning(8, '\0');
+  std::ifstream(file, std::ios::binary).read(beginning.data(), std::ssize(beginning));
+  return std::ranges::any_of(kSignatures,
+                             [&](std::string_view one) { return beginning.starts_with(one); });
 }
 
 /// Writes the entries of one archive.
@@ -232,16 +246,13 @@ Result<void> CheckDestination(const fs::path& destination) {
 }
 
 bool IsPacked(const fs::path& file) {
+  if (HasPackersSignature(file)) return true;
   const std::unique_ptr<archive, decltype(&archive_read_free)> in(archive_read_new(),
                                                                   &archive_read_free);
-  archive_read_support_filter_all(in.get());
   archive_read_support_format_tar(in.get());
-  archive_read_support_format_zip(in.get());
-  archive_read_support_format_raw(in.get());
   archive_entry* entry = nullptr;
   return archive_read_open_filename(in.get(), file.c_str(), kBlock) == ARCHIVE_OK &&
-         archive_read_next_header(in.get(), &entry) >= ARCHIVE_WARN && entry != nullptr &&
-         (archive_filter_count(in.get()) > 1 || archive_format(in.get()) != ARCHIVE_FORMAT_RAW);
+         archive_read_next_header(in.get(), &entry) >= ARCHIVE_WARN && entry != nullptr;
 }
 
 Result<void> Unpack(int descriptor, const Arrival& arrival) {

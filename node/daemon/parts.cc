@@ -206,6 +206,7 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .cluster = core.view,
            .authorities = core.authorities,
            .https = core.certificates->server() != nullptr,
+           .public_key = [&core] { return core.certificates->public_key(); },
            .join_options = SharedOptions(core.config),
            .publish_address = core.config.publish_address,
            .wake = wake,

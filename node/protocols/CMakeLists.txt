@@ -1,13 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 # The HTTP client, WebSocket, and tunnels between streams of bytes. The daemon and sf use them.
 sf_library(sf_protocols
+  bell.cc
   curl_handle.cc
   http_client.cc
   http_tunnel.cc
   local_api.cc
+  poll_watcher.cc
+  sha1.cc
   socket_stream.cc
-  tcp_port.cc
   tunnels.cc
   unix_address.cc
-  web_socket.cc)
-target_link_libraries(sf_protocols PUBLIC sf_common PRIVATE PkgConfig::CURL PkgConfig::SODIUM OpenSSL::Crypto wslay)
+  web_socket.cc
+  web_socket_frame.cc)
+if(NOT SF_CLIENT_ONLY)
+  # These need Linux. They are in no batch, so that the linker leaves them out of sf.
+  target_sources(sf_protocols PRIVATE epoll_watcher.cc tcp_port.cc)
+endif()
+target_link_libraries(sf_protocols PUBLIC sf_common PRIVATE PkgConfig::CURL sf_sodium)

@@ -11,6 +11,7 @@
 #include <optional>
 #include <utility>
 
+#include "node/base/descriptor_flags.h"
 #include "node/base/text.h"
 #include "node/protocols/curl_handle.h"
 #include "node/protocols/unix_address.h"
@@ -25,8 +26,8 @@ struct FreeSlist {
 };
 using Slist = std::unique_ptr<curl_slist, FreeSlist>;
 
-/// The state of one exchange for libcurl's callbacks. They are noexcept, because no exception may
-/// cross C code.
+/// Holds the state of one exchange for libcurl's callbacks. They are noexcept, because no exception
+/// may cross C code.
 struct Exchange {
   const HttpClient::OnHead& on_head;
   const HttpClient::Sink& sink;
@@ -40,10 +41,10 @@ struct Exchange {
   std::uint64_t received = 0;
   bool head_given = false;
   bool body_unwanted = false;
-  std::string refusal = {};              ///< set if one of our limits ended the transfer
-  std::optional<Error> sink_error = {};  ///< set if the sink ended it
-  std::optional<Error> refused = {};     ///< the guard's last error, for an address or a request
-  bool connecting = false;               ///< to an address that the guard has accepted
+  std::string refusal = {};              ///< It is set if one of our limits ended the transfer.
+  std::optional<Error> sink_error = {};  ///< It is set if the sink ended the transfer.
+  std::optional<Error> refused = {};     ///< This is the guard's last error.
+  bool connecting = false;               ///< The guard has accepted an address.
 
   void GiveHead() {
     if (std::exchange(head_given, true)) return;
@@ -94,7 +95,7 @@ int OnProgress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) no
   return static_cast<const Exchange*>(context)->stop.stop_requested() ? 1 : 0;
 }
 
-/// The host of `url` as libcurl parses it, so that both always mean the same host.
+/// Returns the host of `url` as libcurl parses it, so that both always mean the same host.
 std::string HostOf(const char* url) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
   char* host = nullptr;
@@ -136,7 +137,7 @@ curl_socket_t OnOpenSocket(void* context, curlsocktype, curl_sockaddr* to) noexc
   auto& exchange = *static_cast<Exchange*>(context);
   if (address.empty() || !Guarded(exchange, std::move(address))) return CURL_SOCKET_BAD;
   exchange.connecting = true;
-  return ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+  return OpenSocket(to->family, to->socktype, to->protocol);
 }
 
 /// A connection that exists already, especially to a proxy, can be used for other hosts as well.
@@ -151,7 +152,9 @@ Result<Slist> ToSlist(const HttpHeaders& headers) {
   Slist list;
   for (const auto& [name, value] : headers) {
     const std::string line = fmt::format("{}: {}", name, value);
-    const auto is_control = [](char c) { return (c >= 0 && c < 0x20) || c == 0x7f; };
+    const auto is_control = [](char c) {
+      return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
+    };
     if (std::any_of(line.begin(), line.end(), is_control)) {
       return Fail(Code::kInvalid, "the request header {} holds a control byte", name);
     }
@@ -226,7 +229,7 @@ struct HttpClient::Implementation : CurlHandle {
       }
       return Fail(ToCode(code), "{} {}: {}", method, WithoutCredentials(url), cause);
     }
-    exchange.GiveHead();  // an answer without a body
+    exchange.GiveHead();  // The answer may have no body.
     return std::move(exchange.head);
   }
 };
@@ -253,12 +256,14 @@ Result<HttpResponse> HttpClient::Request(const HttpRequest& request) {
   self.Set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
   auto dead_after_ms = static_cast<unsigned>(request.dead_after.count());
   if (dead_after_ms > 0) {
+#ifdef TCP_USER_TIMEOUT
     const curl_sockopt_callback limit = [](void* ms, curl_socket_t socket, curlsocktype) {
       ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, ms, sizeof(unsigned));
       return CURL_SOCKOPT_OK;
     };
     self.Set(CURLOPT_SOCKOPTFUNCTION, limit);
     self.Set(CURLOPT_SOCKOPTDATA, &dead_after_ms);
+#endif
     for (const auto option : {CURLOPT_TCP_KEEPALIVE, CURLOPT_TCP_KEEPIDLE, CURLOPT_TCP_KEEPINTVL})
       self.Set(option, 1L);
   }

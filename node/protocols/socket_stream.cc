@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "node/base/descriptor_flags.h"
+
 namespace sf {
 namespace {
 
@@ -64,18 +66,21 @@ Result<bool> SocketStream::End(std::string_view /*why*/) {
 
 Result<std::pair<FileDescriptor, FileDescriptor>> MakeSocketPair() {
   std::array<int, 2> ends = {};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+  if (::socketpair(AF_UNIX, SOCK_STREAM | kSocketCloseOnExec, 0, ends.data()) != 0) {
     return Fail(Code::kInternal, "cannot create a pair of sockets: {}",
                 std::generic_category().message(errno));
   }
+  for (const int end : ends) NonBlocking(CloseOnExec(end));
   return std::pair(FileDescriptor(ends[0]), FileDescriptor(ends[1]));
 }
 
 void KeepAlive(int socket) {
   const int on = 1;
-  const int idle_s = 30;
   ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+#ifdef TCP_KEEPIDLE
+  const int idle_s = 30;
   ::setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+#endif
   ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 

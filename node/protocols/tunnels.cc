@@ -2,10 +2,7 @@
 #include "node/protocols/tunnels.h"
 
 #include <poll.h>
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
 
-#include <array>
 #include <utility>
 
 #include "node/base/check.h"
@@ -18,18 +15,11 @@ using std::chrono::steady_clock;
 constexpr std::uint64_t kWakeKey = 0;
 /// So many pieces are copied for a pair before the others have their turn.
 constexpr int kTurn = 16;
-/// How long a client may take to close its side after the target has ended.
+/// A client may take this long to close its side after the target has ended.
 constexpr std::chrono::seconds kFarewell{10};
 constexpr int kSweepMs = 1000;
 
-bool Watch(const FileDescriptor& epoll, int descriptor, std::uint64_t key) {
-  // Edge-triggered: a stream is read until there is nothing, so nothing has to be changed here for
-  // as long as it is open.
-  epoll_event event{.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data = {.u64 = key}};
-  return ::epoll_ctl(epoll.get(), EPOLL_CTL_ADD, descriptor, &event) == 0;
-}
-
-/// False for a peer that sends no more, but may still read.
+/// Returns false for a peer that sends no more, but may still read.
 bool HasHungUp(const ByteStream& stream) {
   pollfd state = {.fd = stream.descriptor(), .events = 0, .revents = 0};
   return ::poll(&state, 1, 0) > 0;
@@ -37,11 +27,9 @@ bool HasHungUp(const ByteStream& stream) {
 
 }  // namespace
 
-Tunnels::Tunnels(std::chrono::milliseconds ping_period)
-    : ping_period_(ping_period),
-      epoll_(::epoll_create1(EPOLL_CLOEXEC)),
-      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  SF_CHECK(Watch(epoll_, wake_.get(), kWakeKey));
+Tunnels::Tunnels(std::unique_ptr<Watcher> watcher, std::chrono::milliseconds ping_period)
+    : ping_period_(ping_period), watcher_(std::move(watcher)) {
+  SF_CHECK(watcher_->Add(kWakeKey, {{{.descriptor = wake_.descriptor(), .read = true}, {}}}));
   thread_ = std::thread([this] { Run(); });
 }
 
@@ -55,7 +43,7 @@ void Tunnels::Add(std::unique_ptr<ByteStream> client, std::unique_ptr<ByteStream
     new_.push_back({std::move(client), std::move(target), std::move(held)});
     ++open_;
   }
-  ::eventfd_write(wake_.get(), 1);
+  wake_.Ring();
 }
 
 void Tunnels::Stop(const std::string& why) {
@@ -64,24 +52,14 @@ void Tunnels::Stop(const std::string& why) {
     const std::lock_guard lock(mutex_);
     stopped_ = why;
   }
-  ::eventfd_write(wake_.get(), 1);
+  wake_.Ring();
   thread_.join();
 }
 
 void Tunnels::Run() {
-  std::array<epoll_event, 64> events;
   for (;;) {
-    const int timeout = !ready_.empty() ? 0 : !pairs_.empty() ? kSweepMs : -1;
-    const int count =
-        ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), timeout);
-    for (int i = 0; i < count; ++i) {
-      const Key key = events[static_cast<std::size_t>(i)].data.u64;
-      if (key == kWakeKey) {
-        TakeNew();
-      } else {
-        ready_.insert(key);
-      }
-    }
+    watcher_->Wait(!ready_.empty() ? 0 : !pairs_.empty() ? kSweepMs : -1, ready_);
+    if (ready_.erase(kWakeKey) > 0) TakeNew();
     if (const std::lock_guard lock(mutex_); !stopped_.empty()) {
       for (auto& [key, pair] : pairs_) {
         if (pair.target) (void)pair.client->End(stopped_);
@@ -90,14 +68,19 @@ void Tunnels::Run() {
       return;
     }
     PingIdle();
-    // Also those whose time may be over.
+    // The time of an ending pair may be over, so those get a turn as well.
     std::set<Key> now = std::exchange(ready_, {});
     now.insert(ending_.begin(), ending_.end());
     for (const Key key : now) {
       const auto found = pairs_.find(key);
-      if (found == pairs_.end() || Work(key, found->second)) continue;
+      if (found == pairs_.end()) continue;
+      if (Work(key, found->second)) {
+        watcher_->Change(key, WishesOf(found->second));
+        continue;
+      }
       --open_;
       pairs_.erase(found);
+      watcher_->Remove(key);
       ending_.erase(key);
     }
   }
@@ -112,8 +95,7 @@ void Tunnels::PingIdle() {
 }
 
 void Tunnels::TakeNew() {
-  eventfd_t ignored;
-  ::eventfd_read(wake_.get(), &ignored);
+  wake_.Silence();
   std::vector<Pair> taken;
   {
     const std::lock_guard lock(mutex_);
@@ -121,8 +103,7 @@ void Tunnels::TakeNew() {
   }
   for (Pair& pair : taken) {
     const Key key = next_++;
-    if (!Watch(epoll_, pair.client->descriptor(), key) ||
-        !Watch(epoll_, pair.target->descriptor(), key)) {
+    if (!watcher_->Add(key, WishesOf(pair))) {
       (void)pair.client->End("the node has no memory left for this");
       --open_;
       continue;
@@ -130,6 +111,16 @@ void Tunnels::TakeNew() {
     pairs_.emplace(key, std::move(pair));
     ready_.insert(key);
   }
+}
+
+Watcher::Wishes Tunnels::WishesOf(const Pair& pair) {
+  if (!pair.target) return {{{.descriptor = pair.client->descriptor(), .read = true}, {}}};
+  const auto wish = [](const ByteStream& stream, const Way& from, const Way& to) {
+    return Watcher::Wish{.descriptor = stream.descriptor(),
+                         .read = from.bytes.empty() && !from.read_end,
+                         .write = !to.bytes.empty() || (to.read_end && !to.told_end)};
+  };
+  return {wish(*pair.client, pair.up, pair.down), wish(*pair.target, pair.down, pair.up)};
 }
 
 bool Tunnels::Work(Key key, Pair& pair) {

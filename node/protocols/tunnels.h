@@ -11,9 +11,10 @@
 #include <thread>
 #include <vector>
 
-#include "node/base/file_descriptor.h"
 #include "node/base/metrics.h"
+#include "node/protocols/bell.h"
 #include "node/protocols/byte_stream.h"
+#include "node/protocols/watcher.h"
 
 namespace sf {
 
@@ -26,10 +27,11 @@ namespace sf {
 /// Thread: any.
 class Tunnels {
  public:
-  /// The reason that clients get when this object is destroyed.
+  /// Clients get this reason when this object is destroyed.
   static constexpr char kClosed[] = "the program has ended";
 
-  explicit Tunnels(std::chrono::milliseconds ping_period = std::chrono::seconds(20));
+  explicit Tunnels(std::unique_ptr<Watcher> watcher = MakeEpollWatcher(),
+                   std::chrono::milliseconds ping_period = std::chrono::seconds(20));
   ~Tunnels();
   Tunnels(const Tunnels&) = delete;
   Tunnels& operator=(const Tunnels&) = delete;
@@ -41,48 +43,49 @@ class Tunnels {
   void Stop(const std::string& why);
 
   const Count& open() const { return open_; }
-  /// In both directions since the start.
+  /// Counts both directions since the start.
   const Count& bytes() const { return bytes_; }
 
  private:
-  using Key = std::uint64_t;
+  using Key = Watcher::Key;
   using Time = std::chrono::steady_clock::time_point;
 
-  /// One direction of a pair.
+  /// Holds one direction of a pair.
   struct Way {
-    std::string bytes = {};  ///< read, but not written yet
+    std::string bytes = {};  ///< These were read, and are not written yet.
     bool read_end = false;
     bool told_end = false;
-    bool quiet = false;  ///< nothing was written since the last PingIdle()
+    bool quiet = false;  ///< Nothing was written since the last PingIdle().
   };
   struct Pair {
     std::unique_ptr<ByteStream> client;
-    std::unique_ptr<ByteStream> target;  ///< null: it has failed
+    std::unique_ptr<ByteStream> target;  ///< It is null if it has failed.
     std::shared_ptr<void> held;
-    Way up = {};  ///< from the client
+    Way up = {};  ///< This way begins at the client.
     Way down = {};
-    Time until = Time::max();  ///< for the client's end, after that of the target
+    Time until = Time::max();  ///< After the target's end, the client has this long.
   };
 
   void Run();
   void TakeNew();
   void PingIdle();
-  /// Copies what is there. False if the pair has ended.
+  /// Copies what is there. Returns false if the pair has ended.
   bool Work(Key key, Pair& pair);
-  /// Whether there may be more to do at once.
+  /// Returns whether there may be more to do at once.
   Result<bool> Copy(ByteStream& from, ByteStream& to, Way& way);
   static bool Discard(Pair& pair);
+  static Watcher::Wishes WishesOf(const Pair& pair);
 
   const std::chrono::milliseconds ping_period_;
-  FileDescriptor epoll_;
-  FileDescriptor wake_;
-  std::mutex mutex_;  // protects the next two
+  const std::unique_ptr<Watcher> watcher_;
+  const Bell wake_;
+  std::mutex mutex_;  // It protects the next two members.
   std::vector<Pair> new_;
-  std::string stopped_;  // why; empty while running
+  std::string stopped_;  // The reason is empty while the thread runs.
   Count open_ = 0;
   Count bytes_ = 0;
 
-  // Of the thread:
+  // Only the thread uses these members.
   std::map<Key, Pair> pairs_;
   std::set<Key> ready_;
   std::set<Key> ending_;

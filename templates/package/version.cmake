@@ -3,6 +3,7 @@
 #   SF_RELEASE          0.2.0+g1a2b3c4, which the programs print
 #   SF_PACKAGE_VERSION  0.2.0+20261225031244.560.g1a2b3c4~debian12
 #   SF_PACKAGE_DATE     the time of the commit, as a Debian changelog has it
+#   SF_BUILT_ON         Debian 12, the system of the build
 # The time of the commit orders packages, because archives and shallow clones cannot count commits. The count
 # orders commits of the same second. Sources without any commit give plain 0.2.0, which sorts lowest.
 
@@ -13,7 +14,7 @@ function(sf_git variable)
   return(PROPAGATE ${variable})
 endfunction()
 
-block(PROPAGATE SF_RELEASE SF_PACKAGE_VERSION SF_PACKAGE_DATE)
+block(PROPAGATE SF_RELEASE SF_PACKAGE_VERSION SF_PACKAGE_DATE SF_BUILT_ON)
   if(EXISTS ${PROJECT_SOURCE_DIR}/.git)
     sf_git(commit log -1 --no-show-signature "--format=%ct %H")
     sf_git(count rev-list --count HEAD)
@@ -39,4 +40,11 @@ block(PROPAGATE SF_RELEASE SF_PACKAGE_VERSION SF_PACKAGE_DATE)
   # A package needs the libraries of the system that built it.
   cmake_host_system_information(RESULT system QUERY DISTRIB_ID DISTRIB_VERSION_ID)
   string(APPEND SF_PACKAGE_VERSION ~ ${system})
+
+  cmake_host_system_information(RESULT name QUERY DISTRIB_NAME)
+  cmake_host_system_information(RESULT version QUERY DISTRIB_VERSION_ID)
+  if(NOT version) # Debian's testing and sid have no number.
+    cmake_host_system_information(RESULT version QUERY DISTRIB_VERSION_CODENAME)
+  endif()
+  string(REPLACE " GNU/Linux" "" SF_BUILT_ON "${name} ${version}")
 endblock()

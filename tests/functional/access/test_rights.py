@@ -20,7 +20,8 @@ from support.three_nodes import ThreeNodes
 
 PUBLIC = {("GET", "/livez"), ("GET", "/readyz"), ("GET", "/healthz"), ("GET", "/authority"),
           ("GET", "/"), ("GET", "/ui"), ("GET", "/ui/{file}"), ("GET", "/ui/lib/{path}"), ("GET", "/metrics"),
-          ("GET", "/openapi.json"), ("POST", "/auth"), ("POST", "/join"), ("GET", "/streams/{ticket}")}
+          ("GET", "/openapi.json"), ("POST", "/auth"), ("POST", "/join"), ("GET", "/streams/{ticket}"),
+          ("GET", "/client/sf")}
 # Routes for the namespace system only. A route in neither set is for any client with a token.
 ADMIN = {
     ("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"), ("GET", "/blobs"),

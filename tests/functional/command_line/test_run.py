@@ -25,11 +25,15 @@ def content(folder):
 
 class Run(RunTest):
     def test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing(self):
-        killed = self.start(self.empty, "--memory", "128", "--name", "killed")
+        secrets = self.here / "secrets"
+        secrets.mkdir()
+        killed = self.start(self.empty, "--memory", "128", "--name", "killed", TMPDIR=str(secrets))
         orphan = self.wait_created("killed")
+        self.assertEqual([True], [b"PRIVATE KEY" in file.read_bytes() for file in secrets.glob("*/*")])
         waiting = self.start(self.empty, "--memory", "128", "--name", "waiting")
         killed.kill()
         killed_at = time.monotonic()
+        wait_for(lambda: not any(secrets.iterdir()), 10, "the key of the killed job is deleted")
         renewed = self.wait_created("waiting")
         events = self.client.events(renewed["uuid"])
 

@@ -32,7 +32,7 @@ class CommandLine(SfTest):
             viewer.chmod(0o755)
             self.sf("instance", "vdiconsole", "seen", PATH=f"{folder}:/bin", TMPDIR=folder)
             self.assertRegex(seen.read_text(), r"\A600\n\[virt-viewer\]\n(.*\n)*password=\S+\n")
-            self.assertEqual([], list(pathlib.Path(folder).glob("*.vv")))
+            self.assertEqual([], list(pathlib.Path(folder).rglob("*.vv")))
             viewer.write_text("#!/bin/sh\nexit 3\n")
             self.assertIn("ended badly", self.fails(REFUSED, "instance", "vdiconsole", "seen",
                                                     PATH=f"{folder}:/bin"))

@@ -17,9 +17,9 @@ namespace {
 using namespace std::string_literals;
 
 std::string OutputOf(const std::vector<std::string>& words) {
-  const MemoryFile output = MemoryFile::Make().value();
+  const SecretFile output = SecretFile::Make().value();
   REQUIRE(Program::Start(words, NoInput(), output.descriptor()).value()->Wait() == 0);
-  return ReadWhole(output.Path()).value();
+  return ReadWhole(output.path()).value();
 }
 
 TEST_CASE("ForAnyShell: a variable with every byte arrives, and the login shell sees plain text") {
@@ -40,10 +40,40 @@ TEST_CASE("CommandToAddKeys: a shell adds them as they are") {
   CHECK(OutputOf({"sh", "-c", print}) == "\n" + quoted + "\nother\n");
 }
 
+TEST_CASE("SecretFile: only its owner can reach it, and it ends with its object") {
+  namespace fs = std::filesystem;
+  fs::path path;
+  {
+    const SecretFile file = SecretFile::Make("secret", ".vv").value();
+    path = file.path();
+    CHECK(path.extension() == ".vv");
+    CHECK(ReadSecret(path) == "secret");
+    CHECK(fs::status(path.parent_path()).permissions() == fs::perms::owner_all);
+  }
+  CHECK_FALSE(Exists(path));
+}
+
+TEST_CASE("Program: an error of the check ends the wait, and the object ends the program") {
+  const auto program = Program::Start({"sleep", "600"}).value();
+  int checks = 0;
+  const auto status = program->Wait([&checks]() -> Result<void> {
+    if (++checks < 2) return {};
+    return Fail(Code::kConflict, "enough");
+  });
+  CHECK(status.error().message == "enough");
+}
+
+TEST_CASE("OwnPath: finds the program as the shell has found it") {
+  SetOwnName("sh");
+  CHECK(std::filesystem::equivalent(OwnPath(), "/bin/sh"));
+  SetOwnName("/nonexistent/sf");
+  CHECK(OwnPath() == "sf");
+}
+
 TEST_CASE("MakeKeyPair: OpenSSH reads the private key, and finds the public one in it") {
   const KeyPair key = MakeKeyPair(GENERATE("sf-run"s, "a comment of another length"s));
-  const MemoryFile file = MemoryFile::Make(key.secret).value();
-  CHECK(OutputOf({"ssh-keygen", "-y", "-f", file.Path()}) == key.text + "\n");
+  const SecretFile file = SecretFile::Make(key.secret).value();
+  CHECK(OutputOf({"ssh-keygen", "-y", "-f", file.path()}) == key.text + "\n");
 }
 
 TEST_CASE("SshKey: knows whether ssh would ask for a passphrase") {

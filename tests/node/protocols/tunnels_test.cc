@@ -16,6 +16,11 @@
 namespace sf {
 namespace {
 
+/// Makes the test case run twice: as in the daemon, and as in sf.
+std::unique_ptr<Watcher> EachWatcher() {
+  return GENERATE(true, false) ? MakeEpollWatcher() : MakePollWatcher();
+}
+
 /// The outer ends of two streams that are connected by `tunnels`.
 struct Ends {
   explicit Ends(Tunnels& tunnels, std::shared_ptr<void> held = nullptr) {
@@ -58,7 +63,7 @@ void Send(const FileDescriptor& to, std::string_view bytes) {
 }  // namespace
 
 TEST_CASE("Tunnels: an idle WebSocket gets pings") {
-  Tunnels tunnels(std::chrono::milliseconds(1));
+  Tunnels tunnels(EachWatcher(), std::chrono::milliseconds(1));
   auto left = MakeSocketPair().value();
   auto right = MakeSocketPair().value();
   auto client = std::make_unique<SocketStream>(std::move(left.second), "client");
@@ -68,7 +73,7 @@ TEST_CASE("Tunnels: an idle WebSocket gets pings") {
 }
 
 TEST_CASE("Tunnels: much passes both ways at once") {
-  Tunnels tunnels;
+  Tunnels tunnels(EachWatcher());
   const Ends ends(tunnels);
   std::string much(8 << 20, '\0');
   for (std::size_t i = 0; i < much.size(); ++i) much[i] = static_cast<char>(i % 251);
@@ -84,7 +89,7 @@ TEST_CASE("Tunnels: much passes both ways at once") {
 }
 
 TEST_CASE("Tunnels: a direction that ends leaves the other open") {
-  Tunnels tunnels;
+  Tunnels tunnels(EachWatcher());
   auto held = std::make_shared<int>();
   const Ends ends(tunnels, held);
   Send(ends.client, "question");
@@ -117,7 +122,7 @@ TEST_CASE("Tunnels: the client learns why the target has failed") {
   std::string why;
   auto pair = MakeSocketPair().value();
   {
-    Tunnels tunnels;
+    Tunnels tunnels(EachWatcher());
     FileDescriptor refused = ConnectTcp("127.0.0.1", 1).value();  // nobody listens there
     tunnels.Add(std::make_unique<Client>(std::move(pair.second), why),
                 std::make_unique<SocketStream>(std::move(refused), "web1: port 1"));
@@ -145,7 +150,7 @@ TEST_CASE("Tunnels: a target that has closed could say why before") {
       return SocketStream::End(why);
     }
   };
-  Tunnels tunnels;
+  Tunnels tunnels(EachWatcher());
   auto left = MakeSocketPair().value();
   auto right = MakeSocketPair().value();
   Send(left.first, "a question");
@@ -156,8 +161,29 @@ TEST_CASE("Tunnels: a target that has closed could say why before") {
   CHECK(Receive(left.first, 100) == "not here");
 }
 
+TEST_CASE("PollWatcher: a hang-up is reported once, and a wish as long as it is met") {
+  const auto watcher = MakePollWatcher();
+  const auto is_ready = [&watcher] {
+    std::set<Watcher::Key> ready;
+    watcher->Wait(0, ready);
+    return ready.contains(7);
+  };
+  auto ends = MakeSocketPair().value();
+  REQUIRE(watcher->Add(7, {{{.descriptor = ends.first.get()}, {}}}));
+  Send(ends.second, "unread");
+  CHECK_FALSE(is_ready());
+  ends.second = FileDescriptor();
+  CHECK(is_ready());
+  CHECK_FALSE(is_ready());
+  watcher->Change(7, {{{.descriptor = ends.first.get(), .read = true}, {}}});
+  CHECK(is_ready());
+  CHECK(is_ready());
+  watcher->Remove(7);
+  CHECK_FALSE(is_ready());
+}
+
 TEST_CASE("Tunnels: those that end tell their clients") {
-  Tunnels tunnels;
+  Tunnels tunnels(EachWatcher());
   const Ends ends(tunnels);
   Send(ends.client, "x");
   CHECK(Receive(ends.target, 1) == "x");

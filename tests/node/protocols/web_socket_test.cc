@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/protocols/web_socket.h"
 
+#include "node/base/text.h"
+#include "node/protocols/sha1.h"
 #include "node/protocols/socket_stream.h"
 #include "tests/catch.h"
 
@@ -61,6 +63,48 @@ TEST_CASE("WebSocket: the accept key is that of RFC 6455, section 1.3") {
   CHECK(WebSocket::AcceptKey("dGhlIHNhbXBsZSBub25jZQ==") == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
   CHECK(WebSocket::MakeKey().size() == 24);
   CHECK(WebSocket::MakeKey() != WebSocket::MakeKey());
+}
+
+TEST_CASE("Sha1: the digests are those of the examples of FIPS 180") {
+  const auto digest = [](const std::string& text) {
+    const std::string bytes = Sha1(text);
+    return ToHex({reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size()});
+  };
+  CHECK(digest("abc") == "a9993e364706816aba3e25717850c26c9cd0d89d");
+  CHECK(digest("abcdbcdecdefdefgefghfghighijhijkijkljklmklmnlmnomnopnopq") ==
+        "84983e441c3bd26ebaae4aa1f95129e5e54670f1");
+  CHECK(digest(std::string(1'000'000, 'a')) == "34aa973cd4c4daa4f61eeb2bdbad27316534016f");
+}
+
+TEST_CASE("WebSocket: a long masked frame may be cut anywhere") {
+  const std::size_t piece = GENERATE(1U, 3U, 13U, 4099U);
+  constexpr std::string_view kMask = "\x01\x80\xff\x55";
+  std::string plain(65536, '\0');
+  std::string frame = std::string("\x82\xff\0\0\0\0\0\x01\0\0", 10).append(kMask);
+  for (std::size_t i = 0; i < plain.size(); ++i) {
+    plain[i] = static_cast<char>(i % 251);
+    frame += static_cast<char>(plain[i] ^ kMask[i % 4]);
+  }
+  Peer server(WebSocket::Side::kServer);
+  std::string read;
+  for (std::size_t at = 0; at < frame.size(); at += piece) {
+    server.content.arrived = frame.substr(at, piece);
+    read += server.Read();
+  }
+  const bool is_whole = read == plain;
+  CHECK(is_whole);
+}
+
+TEST_CASE("WebSocket: a head with a wrong length is refused") {
+  using namespace std::string_literals;
+  // These are a long ping, a ping in parts, two lengths in too many bytes, and a negative length.
+  const std::string head = GENERATE("\x89\x7e\x01\0"s, "\x09\0"s, "\x82\x7e\0\x7d"s,
+                                    "\x82\x7f\0\0\0\0\0\0\xff\xff"s, "\x82\x7f\x80\0\0\0\0\0\0\0"s);
+  Peer client(WebSocket::Side::kClient);
+  client.content.arrived = head;
+  client.Read();
+  REQUIRE_FALSE(client.last);
+  CHECK(client.last.error().code == Code::kInvalid);
 }
 
 TEST_CASE("WebSocket: bytes pass in both directions, whatever their number") {
