@@ -59,6 +59,9 @@ export async function call(method, path, body, as = "json") {
 /** The address of this page at `node`, or else here. */
 export const pageUrl = (node) => `${node ?? BASE}/ui`;
 
+/** This is the address of the API, as this browser reaches it. */
+export const apiUrl = BASE;
+
 export const get = (path, as) => call("GET", path, undefined, as);
 
 /** A connection to an instance. `at` is the path in its ticket. */

@@ -3,6 +3,7 @@
 
 import { Live, reports } from "./api.js";
 import { showArtifact } from "./artifacts.js";
+import { showClient } from "./client.js";
 import { showCluster } from "./cluster.js";
 import { button, decoded, h, link, morph, svg } from "./dom.js";
 import { showEvents } from "./events.js";
@@ -33,6 +34,8 @@ const VIEWS = {
     icon: "M14.5 8a6.5 6.5 0 1 1-13 0 6.5 6.5 0 0 1 13 0zM8 4.5V8l2.5 1.8" },
   cluster: { title: "Status", show: showCluster,
     icon: "M1 8.5h3l2-6 4 11 2-5h3" },
+  client: { title: "Get sf", show: showClient,
+    icon: "M1.5 2.5h13v11h-13zM4.5 6l2.5 2-2.5 2M8.5 10.5h3" },
 };
 
 const main = document.getElementById("main");

@@ -71,6 +71,14 @@ class Invited(InBrowser, SfTest):
                 self.browser.wait_texts(".who span", [self.client.namespace])
                 self.browser.click("Log out")
 
+    def test_without_https_the_command_for_sf_pins_nothing_and_the_page_warns(self):
+        self.follow(self.invite(self.client, "--link"))
+        self.browser.click("Get sf")
+        self.browser.wait_text("This address has no HTTPS")
+        self.assertEqual([f"curl -f -o sf {self.node.url}/client/sf && chmod +x sf",
+                          f"./sf login {self.node.url} --namespace {self.client.namespace}"],
+                         self.browser.texts("main code"))
+
     def test_a_read_only_key_sees_no_button_that_it_cannot_use(self):
         browser, student = self.browser, self.new_namespace()
         network = student.call("POST", "/networks", {"name": "lan", "netblock": "auto", "provide_dns": True})["uuid"]

@@ -73,6 +73,9 @@ class InBrowser:
         self.browser.new_page()
         self.browser.call("Storage.clearDataForOrigin", origin=self.asked().url, storageTypes="local_storage")
         self.browser.screen(1280)
+        self.open_page()
+
+    def open_page(self):
         self.browser.open(f"{self.asked().url}/ui")
         self.browser.wait_text("Log in")
 
