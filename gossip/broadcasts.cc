@@ -233,7 +233,7 @@ void Broadcasts::PayDebts(const NodeId& about, Rumour& rumour, Round& round) con
 /// If more members than the children were told and none has answered, this node itself is cut off.
 /// It then ends up telling everyone, so it makes fewer attempts.
 int Broadcasts::TriesFor(const Rumour& rumour, const Member& member) const {
-  if (member.said.state == MemberState::kUnreachable) return 2;
+  if (IsSilent(member.said)) return 2;
   const bool many = rumour.debts.size() + rumour.settled.size() > config_.fan_out;
   return many && !rumour.answered ? config_.orphaned_at : config_.push_tries;
 }

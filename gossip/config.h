@@ -43,11 +43,20 @@ struct Config {
   /// dead. 2 s - 60 s.
   Duration dead_after_min = milliseconds(2800);
   Duration dead_after_max = milliseconds(4200);
-  /// The same if the member's kernel still answers: a stopped or starved process. >=
-  /// dead_after_max.
+  /// A member whose kernel still answers is frozen: its process is stopped or starved. It stays
+  /// suspect for the first time, because most such processes run again soon, and is dead after the
+  /// second, which must not be below dead_after_max.
+  Duration frozen_unreachable_after = seconds(3);
   Duration frozen_after = milliseconds(6500);
+  /// These times replace them if the member has raised its incarnation within `slow_for`, which
+  /// shows that it is slow and not stopped. The network services must leave a frozen node within 14
+  /// s, so the second time must not be above 10 s.
+  Duration slow_unreachable_after = seconds(9);
+  Duration slow_dead_after = seconds(10);
+  Duration slow_for = minutes(1);
   /// A tick that is later than this means that this node itself was stopped. It then accuses nobody
-  /// of silence. Must be below the ping timeout. 20 - 200 ms.
+  /// of silence, and gives no verdict until it has run for this long. Must be below the ping
+  /// timeout. 20 - 200 ms.
   Duration oversleep = milliseconds(100);
 
   // ---- dissemination --------------------------------------------------------------------------

@@ -19,7 +19,9 @@ constexpr Duration kLate = milliseconds(500);
 constexpr Duration kInTouch = milliseconds(1500);
 constexpr std::size_t kMaxGreeted = 8;
 
-bool Lives(const Member& member) { return member.said.state <= MemberState::kSuspect; }
+bool Lives(const Member& member) {
+  return member.said.state <= MemberState::kSuspect && !IsSilent(member.said);
+}
 bool IsGone(const Member& member) { return member.said.state >= MemberState::kDead; }
 
 }  // namespace

@@ -93,13 +93,27 @@ Output Gossip::Tick(Time now) {
 }
 
 // A node that was stopped has not heard anybody, and all its timers expire at once. That says
-// nothing about the others, so it accuses nobody, and extends suspicions by that time.
+// nothing about the others, so it accuses nobody, and extends suspicions by that time. Its socket
+// holds old accusations in front of their refutations, so it reads them all before any verdict.
 void Gossip::Wake(Time now) {
   if (next_tick_ == Time::max() || now <= next_tick_ + config_.oversleep) return;
   ++counters_.overslept;
   prober_.AbandonAll();
   membership_.Postpone(now - next_tick_);
+  membership_.WithholdVerdicts(now + config_.oversleep);
   health_.Worsen(1);
+  AdmitLateness(now - next_tick_, now);
+}
+
+// A node that was late enough to fail a probe raises its incarnation even if no probe came, so the
+// others know that it is slow before a longer wait. After a longer wait, they have suspected it.
+// A node whose name may be taken must not do this: it would displace the node that has the name.
+void Gossip::AdmitLateness(Duration late, Time now) {
+  if (late < config_.ping_timeout + config_.indirect_timeout) return;
+  if (late >= config_.frozen_unreachable_after || now < next_admission_) return;
+  if (rival_ || name_taken_ || Departed() || membership_.ring().size() == 1) return;
+  RaiseIncarnation(self().said.incarnation, now);
+  answered_ahead_ = true;
 }
 
 Output Gossip::Finish(Time now) {
@@ -270,7 +284,9 @@ Statement Gossip::OwnTestimony(const Member& accused, Evidence evidence) const {
 void Gossip::Accuse(const NodeId& name, Evidence evidence, Time now) {
   const Member* const accused = membership_.Find(name);
   if (accused == nullptr || accused == &self() || accused->said.state >= MemberState::kDead) return;
-  if (accused->said.witnesses.size() >= kEnoughWitnesses) return;
+  // The end of a frozen process is news, however many witnesses there are.
+  const bool ended = evidence == Evidence::kGone && IsFrozen(accused->said);
+  if (accused->said.witnesses.size() >= kEnoughWitnesses && !ended) return;
   const Statement testimony = OwnTestimony(*accused, evidence);
   if (Believe(testimony, now) != Outcome::kNews) return;
   outbox_.Add(accused->said.address, Tell{testimony, accused->said.name});

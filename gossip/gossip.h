@@ -117,6 +117,7 @@ class Gossip {
   };
 
   void Wake(Time now);
+  void AdmitLateness(Duration late, Time now);
   Output Finish(Time now);
   bool Departed() const { return self().said.state == MemberState::kLeft; }
 
@@ -136,6 +137,8 @@ class Gossip {
   Outcome Believe(const Statement& heard, Time now);
   Outcome AnswerTo(const Statement& about_self, Time now);
   void Refute(Incarnation accused_at, Time now);
+  void RaiseIncarnation(Incarnation above, Time now);
+  void ReportRefutation();
   void TickRival(Time now);
   void OnRivalAck(const Ack& ack, BootId boot);
   void Accuse(const NodeId& name, Evidence evidence, Time now);
@@ -172,6 +175,8 @@ class Gossip {
   std::vector<Address> seeds_;
   std::optional<Rival> rival_;
   bool name_taken_ = false;
+  bool answered_ahead_ = false;  // AdmitLateness() has answered suspicions that are still unread.
+  Time next_admission_ = Time::min();
   Time clock_zero_;             // local time at which the cluster's clock was 0
   Duration probed_until_ = {};  // time of the cluster's clock
   Time next_join_ = Time::max();

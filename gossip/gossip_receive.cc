@@ -152,6 +152,10 @@ Outcome Gossip::Believe(const Statement& heard, Time now) {
 Outcome Gossip::AnswerTo(const Statement& about_self, Time now) {
   const Statement& own = self().said;
   const auto order = Compare(about_self, own);
+  const bool just_answered = about_self.state == MemberState::kSuspect &&
+                             about_self.boot == own.boot &&
+                             about_self.incarnation + 1 == own.incarnation;
+  if (answered_ahead_ && just_answered) ReportRefutation();
   if (order < 0) return Outcome::kStale;
   if (order == 0 || Departed()) return Outcome::kKnown;
   if (about_self.boot == own.boot) {
@@ -169,11 +173,21 @@ Outcome Gossip::AnswerTo(const Statement& about_self, Time now) {
 }
 
 void Gossip::Refute(Incarnation accused_at, Time now) {
-  ++counters_.refutations;
-  membership_.SaySelf(std::max(accused_at, self().said.incarnation) + 1, MemberState::kAlive);
+  RaiseIncarnation(accused_at, now);
+  ReportRefutation();
+}
+
+void Gossip::RaiseIncarnation(Incarnation above, Time now) {
+  membership_.SaySelf(std::max(above, self().said.incarnation) + 1, MemberState::kAlive);
   last_change_ = now;
-  events_.push_back({Event::Kind::kRefuted, self().said});
+  next_admission_ = now + config_.slow_for / 2;
   broadcasts_.Spread(self().said, {}, {}, now);
+}
+
+void Gossip::ReportRefutation() {
+  answered_ahead_ = false;
+  ++counters_.refutations;
+  events_.push_back({Event::Kind::kRefuted, self().said});
 }
 
 /// Informs a sender that this node believes to be silent or gone, or knows in another life.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -18,8 +19,8 @@ using Duration = std::chrono::microseconds;
 /// A moment of the caller's monotonic clock. Clocks of different nodes are never compared.
 using Time = std::chrono::time_point<std::chrono::steady_clock, Duration>;
 
-/// Counts how often a member has refuted what others say about it (SWIM, section 4.2). Only the
-/// member itself raises it.
+/// Counts how often a member has refuted what others say about it (SWIM, section 4.2), or has
+/// admitted that it was late. Only the member itself raises it.
 using Incarnation = std::uint64_t;
 
 /// New at each start: tells a member that restarted without memory from one that was only silent.
@@ -37,7 +38,7 @@ struct Address {
 enum class MemberState : std::uint8_t {
   kAlive,
   kSuspect,      ///< A member found it silent, and it has not refuted that yet.
-  kUnreachable,  ///< Two members found it silent. Fast: no new instances go there.
+  kUnreachable,  ///< Two members found it silent. No new instances go there.
   kDead,         ///< It stayed silent. Slow: another node may take over its duties.
   kLeft,         ///< It announced that it left.
 };
@@ -72,6 +73,22 @@ struct Statement {
   std::vector<Witness> witnesses = {};  ///< of a suspicion; at most kMaxWitnesses, all different
   bool operator==(const Statement&) const = default;
 };
+
+/// Returns whether two members have found it silent. Unlike `unreachable`, this holds at once for a
+/// frozen member, so that no duty waits for it.
+inline bool IsSilent(const Statement& said) {
+  return said.state == MemberState::kUnreachable ||
+         (said.state == MemberState::kSuspect && said.witnesses.size() >= 2);
+}
+
+/// Returns whether the process exists but does not answer. It may have ended since a witness found
+/// it frozen, so one refused connection outweighs all accepted ones.
+inline bool IsFrozen(const Statement& said) {
+  const auto found = [&said](Evidence evidence) {
+    return std::ranges::find(said.witnesses, evidence, &Witness::evidence) != said.witnesses.end();
+  };
+  return found(Evidence::kFrozen) && !found(Evidence::kGone);
+}
 
 /// The state as it is sent to other nodes.
 constexpr MemberState OnWire(MemberState state) {
@@ -109,12 +126,13 @@ struct Announcements {
 
 /// This node's record of one member. Every node has one for each of up to ten thousand members.
 struct Member {
-  Statement said;              ///< its state is this node's own verdict
-  std::uint64_t place = 0;     ///< Hash(name): its position on the ring and its bucket
-  Time since = {};             ///< when it entered this state
-  Time suspected = {};         ///< when this node first heard of the current suspicion
-  Duration round_trip = {};    ///< of the last answered probe; 0: none yet
-  std::uint64_t complete = 0;  ///< all versions of its items up to this one are known
+  Statement said;                 ///< its state is this node's own verdict
+  std::uint64_t place = 0;        ///< Hash(name): its position on the ring and its bucket
+  Time since = {};                ///< when it entered this state
+  Time suspected = {};            ///< when this node first heard of the current suspicion
+  Time slow_until = Time::min();  ///< A suspicion before this time is judged with more patience.
+  Duration round_trip = {};       ///< of the last answered probe; 0: none yet
+  std::uint64_t complete = 0;     ///< all versions of its items up to this one are known
   std::unique_ptr<Announcements> announced = nullptr;  ///< null: nothing announced
 
   const std::map<std::uint32_t, Item>& items() const {

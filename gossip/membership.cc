@@ -16,6 +16,8 @@ constexpr std::size_t kMaxBeyond = 256;
 
 bool MayAnswer(MemberState state) { return state < MemberState::kDead; }
 
+bool IsSlow(const Member& member) { return member.suspected < member.slow_until; }
+
 Event::Kind ChangeKind(MemberState before, const Statement& now, bool new_life) {
   if (now.state == MemberState::kLeft) return Event::Kind::kLeft;
   if (now.state == MemberState::kSuspect) {
@@ -105,11 +107,15 @@ Outcome Membership::AddWitnesses(Member& member, const Statement& heard,
   Alter(member, [&] {
     std::vector<Witness>& known = member.said.witnesses;
     for (const Witness& witness : heard.witnesses) {
-      if (known.size() >= kMaxWitnesses) break;
-      const auto same = [&witness](const Witness& other) { return other.name == witness.name; };
-      if (std::ranges::any_of(known, same)) continue;
-      known.push_back(witness);
-      added = true;
+      const auto same = std::ranges::find(known, witness.name, &Witness::name);
+      if (same == known.end() && known.size() < kMaxWitnesses) {
+        known.push_back(witness);
+        added = true;
+      } else if (same != known.end() && witness.evidence == Evidence::kGone &&
+                 IsFrozen(member.said)) {
+        same->evidence = Evidence::kGone;
+        added = true;
+      }
     }
   });
   if (!added) return Outcome::kKnown;
@@ -122,11 +128,13 @@ void Membership::Replace(Member& member, const Statement& heard, Time now,
                          std::vector<Event>& events) {
   const MemberState before = member.said.state;
   const bool new_life = heard.boot != member.said.boot;
+  if (heard.incarnation > member.said.incarnation) member.slow_until = now + config_.slow_for;
   Alter(member, [&] {
     member.said = heard;
     member.said.state = before;
     member.suspected = now;
     if (new_life) {
+      member.slow_until = Time::min();
       member.complete = 0;
       member.announced.reset();
     }
@@ -201,12 +209,20 @@ std::size_t Membership::WitnessesNeeded() const {
   return std::max<std::size_t>(1, std::min(config_.witnesses, alive_));
 }
 
+/// Returns when a suspect with enough witnesses becomes unreachable. Only a frozen one gets time.
+Time Membership::UnreachabilityOf(const Member& member) const {
+  if (!IsFrozen(member.said)) return Time::min();
+  return member.suspected +
+         (IsSlow(member) ? config_.slow_unreachable_after : config_.frozen_unreachable_after);
+}
+
 // Lifeguard's dynamic suspicion timeout (section IV-B): witnesses shorten it. With k possible and c
 // actual confirmations beyond those required, it is max - (max - min) * log(c + 1) / log(k + 1).
 Time Membership::DeathOf(const Member& member) const {
   const std::vector<Witness>& witnesses = member.said.witnesses;
-  const auto frozen = [](const Witness& w) { return w.evidence == Evidence::kFrozen; };
-  if (std::ranges::any_of(witnesses, frozen)) return member.suspected + config_.frozen_after;
+  if (IsFrozen(member.said)) {
+    return member.suspected + (IsSlow(member) ? config_.slow_dead_after : config_.frozen_after);
+  }
   const std::size_t needed = WitnessesNeeded();
   const std::size_t possible = std::max(needed, std::min(kEnoughWitnesses, alive_)) - needed;
   if (possible == 0) return member.suspected + config_.dead_after_min;
@@ -222,7 +238,8 @@ Time Membership::JudgementOf(const Member& member) const {
   if (!MayAnswer(member.said.state)) return member.since + config_.tombstone;
   const bool accused = member.said.state != MemberState::kAlive;
   if (!accused || member.said.witnesses.size() < WitnessesNeeded()) return Time::max();
-  return member.said.state == MemberState::kSuspect ? Time::min() : DeathOf(member);
+  const bool suspect = member.said.state == MemberState::kSuspect;
+  return std::max(suspect ? UnreachabilityOf(member) : DeathOf(member), withheld_until_);
 }
 
 void Membership::PlanJudgement() {
@@ -241,6 +258,11 @@ void Membership::PlanJudgement(const Member& changed) {
 
 void Membership::Postpone(Duration slept) {
   for (const auto& [name, member] : accused_) member->suspected += slept;
+  PlanJudgement();
+}
+
+void Membership::WithholdVerdicts(Time until) {
+  withheld_until_ = until;
   PlanJudgement();
 }
 

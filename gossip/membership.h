@@ -50,6 +50,8 @@ class Membership {
   Time next_judgement() const { return next_judgement_; }
   /// This node was stopped for `slept` and heard nobody, so this time does not count as silence.
   void Postpone(Duration slept);
+  /// No member becomes unreachable or dead before this time.
+  void WithholdVerdicts(Time until);
 
   void NoteRoundTrip(const NodeId& name, Duration round_trip);
 
@@ -80,6 +82,7 @@ class Membership {
   bool Keep(Member& owner, const Item& item, std::vector<Event>& events);
   bool JudgeOne(Member& member, Time now, std::vector<Event>& events);
   std::size_t WitnessesNeeded() const;
+  Time UnreachabilityOf(const Member& member) const;
   Time DeathOf(const Member& member) const;
   Time JudgementOf(const Member& member) const;
   void PlanJudgement();
@@ -95,6 +98,7 @@ class Membership {
   std::map<NodeId, Member*> accused_;  // suspect or unreachable
   std::set<std::pair<Time, NodeId>> graves_;
   Time next_judgement_ = Time::max();
+  Time withheld_until_ = Time::min();
 };
 
 }  // namespace sf::gossip

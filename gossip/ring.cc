@@ -39,7 +39,7 @@ std::vector<const Member*> Ring::Targets(const Member& self, std::uint64_t round
   const std::size_t shift = 1 + Mix(round) % (size() - 1);
   for (std::size_t prober = *index + size(); prober > *index; --prober) {
     const bool own_turn = prober == *index + size();
-    if (!own_turn && at(prober).said.state != MemberState::kUnreachable) break;
+    if (!own_turn && !IsSilent(at(prober).said)) break;
     const Member& target = at(prober + shift);
     if (&target != &self) targets.push_back(&target);
   }

@@ -28,7 +28,7 @@ class Ring {
   const Member& at(std::size_t index) const { return *members_[index % members_.size()]; }
 
   /// The members that `self` probes in this round. In each round, every member is the target of
-  /// exactly one other. `self` also takes the turns of unreachable members just before it, so that
+  /// exactly one other. `self` also takes the turns of silent members just before it, so that
   /// no probe is missing after the loss of a rack, or on the small side of a partition.
   std::vector<const Member*> Targets(const Member& self, std::uint64_t round) const;
 

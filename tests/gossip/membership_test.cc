@@ -70,6 +70,51 @@ TEST_CASE("Membership: a process whose kernel still answers has more time") {
   CHECK(table.Judged(Duration(1)) == MemberState::kDead);
 }
 
+TEST_CASE("Membership: a frozen member stays suspect for a while, and longer if it is slow") {
+  Table table;
+  const auto freeze = [&table](Incarnation incarnation, Duration unreachable, Duration dead) {
+    for (const char* witness : {"a", "b"}) {
+      table.Hear(Suspect(incarnation, witness, Evidence::kFrozen));
+    }
+    CHECK(table.Judged(unreachable - Duration(1)) == MemberState::kSuspect);
+    CHECK(table.Judged(Duration(1)) == MemberState::kUnreachable);
+    CHECK(table.Judged(dead - unreachable - Duration(1)) == MemberState::kUnreachable);
+    CHECK(table.Judged(Duration(1)) == MemberState::kDead);
+  };
+  const Config& config = table.config;
+  freeze(1, config.frozen_unreachable_after, config.frozen_after);
+  table.Hear(Alive(2));
+  freeze(2, config.slow_unreachable_after, config.slow_dead_after);
+  table.Hear(Alive(3));
+  table.now += config.slow_for;
+  freeze(3, config.frozen_unreachable_after, config.frozen_after);
+}
+
+TEST_CASE("Membership: a slow member whose host falls silent is unreachable at once") {
+  Table table;
+  table.Hear(Alive(2));
+  for (const char* witness : {"a", "b", "c"}) table.Hear(Suspect(2, witness));
+  CHECK(table.Judged(Duration(0)) == MemberState::kUnreachable);
+  CHECK(table.Judged(table.config.dead_after_min) == MemberState::kDead);
+}
+
+TEST_CASE("Membership: a frozen member is unreachable as soon as a witness finds it gone") {
+  Table table;
+  for (const char* witness : {"a", "b"}) table.Hear(Suspect(1, witness, Evidence::kFrozen));
+  CHECK(table.Hear(Suspect(1, "a", Evidence::kGone)) == Outcome::kNews);
+  CHECK(table.Hear(Suspect(1, "a", Evidence::kGone)) == Outcome::kKnown);
+  CHECK(table.Hear(Suspect(1, "a", Evidence::kFrozen)) == Outcome::kKnown);
+  CHECK(table.Judged(Duration(0)) == MemberState::kUnreachable);
+}
+
+TEST_CASE("Membership: a verdict that was withheld is given afterwards") {
+  Table table;
+  table.members.WithholdVerdicts(table.now + seconds(1));
+  for (const char* witness : {"a", "b"}) table.Hear(Suspect(1, witness));
+  CHECK(table.Judged(seconds(1) - Duration(1)) == MemberState::kSuspect);
+  CHECK(table.Judged(Duration(1)) == MemberState::kUnreachable);
+}
+
 TEST_CASE("Membership: time for which this node was stopped does not count as silence") {
   Table table;
   for (const char* witness : {"a", "b", "c"}) table.Hear(Suspect(1, witness));
