@@ -53,7 +53,7 @@ class Kind:
     is_ours: bool = False
 
 
-@dataclass
+@dataclass(eq=False)
 class Member:
     index: int
     process: subprocess.Popen

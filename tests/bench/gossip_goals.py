@@ -81,6 +81,8 @@ GOALS = (
     Goal("G15", "starved: all see all again", "ms", "starved_heal", worst),
     Goal("G15", "starved: unreachable", "count", "starved_unreachable", sum, of_theirs=0.02),
     Goal("G15", "starved: dead", "count", "starved_dead", sum, of_theirs=0.02),
+    Goal("G15", "starved: verdicts by the starved", "count", "by_starved_unreachable", sum, 0),
+    Goal("G15", "starved: verdicts on the others", "count", "on_fed_unreachable", sum, 0),
 )
 # Goals for members that all live in one process.
 SHARED_GOALS = (

@@ -191,11 +191,11 @@ def mass_death(cluster, _):
 
 def wrong_since(cluster, mark, name, about=None, by=None):
     """Adds the number of wrong verdicts since `mark`. With `about` or `by`, only the verdicts
-    on or by one member count."""
+    on or by these members count."""
     with cluster.lock:
         wrong = [each for each in cluster.wrong[mark:]
-                 if (about is None or each[2] == about.index)
-                 and (by is None or each[1] == by.index)]
+                 if (about is None or cluster.members[each[2]] in about)
+                 and (by is None or cluster.members[each[1]] in by)]
     for verdict, word in (("F", "unreachable"), ("D", "dead")):
         cluster.sample(f"{name}_{word}", sum(each[3] == verdict for each in wrong))
 
@@ -239,16 +239,16 @@ def stop(cluster, seconds, times):
         woken = time.monotonic_ns()
         time.sleep(seconds if times > 1 else 2)
     heal(cluster, "stop", woken)
-    wrong_since(cluster, mark, "stop", about=member)
-    wrong_since(cluster, mark, "woken", by=member)
+    wrong_since(cluster, mark, "stop", about=[member])
+    wrong_since(cluster, mark, "woken", by=[member])
 
 
 def starve(clusters, lengths):
     """A fifth of each cluster shares one processor with busy processes that
     have a much higher priority."""
     marks = [len(cluster.wrong) for cluster in clusters]
-    slow = [member for cluster in clusters
-            for member in random.sample(cluster.living()[1:], cluster.size // 5)]
+    chosen = [random.sample(cluster.living()[1:], cluster.size // 5) for cluster in clusters]
+    slow = [member for members in chosen for member in members]
     pin(slow, {0})
     burners = [subprocess.Popen(["taskset", "--cpu-list", "0", "nice", "-n", "-15", "sh", "-c",
                                  "while :; do :; done"]) for _ in range(BURNERS)]
@@ -258,9 +258,11 @@ def starve(clusters, lengths):
         burner.wait()
     pin(slow, set(range(os.cpu_count())))
     fed = time.monotonic_ns()
-    for cluster, mark in zip(clusters, marks):
+    for cluster, mark, starved in zip(clusters, marks, chosen):
         heal(cluster, "starved", fed)
         wrong_since(cluster, mark, "starved")
+        wrong_since(cluster, mark, "by_starved", by=starved)
+        wrong_since(cluster, mark, "on_fed", about=[m for m in cluster.living() if m not in starved])
 
 
 def pin(members, processors):
