@@ -117,6 +117,7 @@ json CreateBody(const ContainerSpec& spec) {
             {"Tmpfs", {{"/run", ""}, {"/tmp", ""}}},
             {"RestartPolicy", {{"Name", "no"}}},
             {"PidsLimit", kMaxPids},
+            {"CgroupParent", spec.slice},
             {"LogConfig",
              {{"Type", "json-file"}, {"Config", {{"max-size", "1m"}, {"max-file", "2"}}}}}}}};
 }

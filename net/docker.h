@@ -20,6 +20,8 @@ struct ContainerSpec {
   std::vector<std::string> command = {};            ///< appended to the image's entrypoint
   std::map<std::string, std::string> folders = {};  ///< of the host, by their path inside
   std::vector<std::string> capabilities = {};
+  /// Under systemd, the container runs in this slice. If it is empty, Docker chooses one.
+  std::string slice = {};
 };
 
 struct Container {

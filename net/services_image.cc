@@ -83,13 +83,15 @@ std::vector<std::string> PingCommand(const NetworkId& network, IpAddress address
 }
 
 ContainerSpec ServicesContainer(const std::string& image, const std::string& folder) {
-  return {.name = "shakenfist-services",
-          .image = image,
-          .command = {},
-          .folders = {{ServicesFolder::kInContainer, folder}},
-          // For namespaces and links. dnsmasq needs raw sockets, low ports, and to set its user.
-          .capabilities = {"NET_ADMIN", "SYS_ADMIN", "NET_RAW", "NET_BIND_SERVICE", "SETUID",
-                           "SETGID"}};
+  return {
+      .name = "shakenfist-services",
+      .image = image,
+      .command = {},
+      .folders = {{ServicesFolder::kInContainer, folder}},
+      // For namespaces and links. dnsmasq needs raw sockets, low ports, and to set its user.
+      .capabilities = {"NET_ADMIN", "SYS_ADMIN", "NET_RAW", "NET_BIND_SERVICE", "SETUID", "SETGID"},
+      // The package gives this slice more weight than all guests have.
+      .slice = "shakenfist.slice"};
 }
 
 }  // namespace sf::net
