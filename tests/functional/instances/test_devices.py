@@ -16,7 +16,7 @@ BRIDGE = "0000:00:01.0"
 DRIVER = "test+unix:///default"
 
 
-class Devices(ThreeNodes):
+class DevicesInAMadeUpSysfs(ThreeNodes):
     """Only the first node has devices."""
 
     prefix, port = "pci", 18800

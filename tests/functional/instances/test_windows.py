@@ -17,7 +17,7 @@ echo STARTS=$(dd bs=64 count=1 <&3 2>/dev/null | od -An -tu1 -j 29 -N 1).
 """
 
 
-class Windows(SfTest):
+class LinuxInPlaceOfWindows(SfTest):
     def has_tpm_state(self, uuid):
         return uuid in self.bed.run("h1", "ls", "/var/lib/libvirt/swtpm")
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The contract with sf-client 0.7.5 as a table: each method, path and status that it promises, and
-the required content of the answer. {names} stand for objects that test_contract.py creates, or that
+the required content of the answer. {names} stand for objects that test_imitated_contract.py creates, or that
 an earlier row has kept."""
 
 import collections

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of sf-client 0.7.5 for artifacts and blobs. test_commands.py has the others."""
+"""The commands of sf-client 0.7.5 for artifacts and blobs. test_imitated_commands.py has the others."""
 
 import hashlib
 
 from support import disk_images
 from support.sf_client_lines import (print_artifact, print_artifact_row, print_blob)
 from support.shapes import check_artifact
-from clients.test_commands import CommandTest
+from clients.test_imitated_commands import CommandTest
 
 
 class Artifacts(CommandTest):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The contract with sf-client 0.7.5, row by row (contract_rows.py). The calls go to the node that
-hosts the instance, and to one that does not. test_commands.py tests whole commands."""
+hosts the instance, and to one that does not. test_imitated_commands.py tests whole commands."""
 
 import json
 import urllib.parse
