@@ -256,13 +256,13 @@ Finding CheckHttps(const Config& config) {
   const auto certificates = Certificates::Read(config);
   if (!certificates) {
     return {"HTTPS", Verdict::kFailed, certificates.error().message,
-            "give the API what docs/security.md says below HTTPS"};
+            "set the options as docs/https.md describes them"};
   }
   if ((*certificates)->server() == nullptr) return {"HTTPS", Verdict::kOk, "plain HTTP", ""};
   const std::string concern = (*certificates)->Concern();
   if (concern.empty()) return {"HTTPS", Verdict::kOk, "the certificate can be used", ""};
   return {"HTTPS", Verdict::kNote, "the certificate: " + concern,
-          "renew it: see HTTPS in docs/security.md"};
+          "renew it: see docs/https.md"};
 }
 
 Finding CheckMeshNic(const Config& config) {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Alerts about a Shaken Fist cluster, for Prometheus: name this file under `rule_files`. They take
 # the nodes to be scraped by a job called "shakenfist", as docs/operating.md has it.
-# Each says what to do, and which row of the table in docs/failures.md is about it.
+# Each says what to do, and which row of the tables in docs/failures.md is about it.
 # severity: "page" is for now, "ticket" for the next working day.
 groups:
   - name: shakenfist
@@ -34,7 +34,7 @@ groups:
           summary: "no node serves DHCP, NAT and floating addresses"
           description: "If the database is away, bring it back: without it nobody may take over.
             Else the log of each node says why it cannot serve; as a rule Docker is away."
-          row: "Docker stops on the network services node"
+          row: "Docker stops on the network node"
 
       - alert: ShakenFistTwoNetworkServices
         expr: sum(shakenfist_network_services_serving) > 1
@@ -44,7 +44,7 @@ groups:
           summary: "{{ $value }} nodes serve the networks, each its side of a cut"
           description: "The nodes do not hear each other. `sf-node members` on each says whom it sees;
             mend the network between them."
-          row: "that node is cut off from the others and from the database"
+          row: "the network node is cut off from the others and from the database"
 
       - alert: ShakenFistDatabaseAway
         expr: shakenfist_database_up == 0 or shakenfist_database_writable == 0
@@ -54,7 +54,7 @@ groups:
           summary: "the database does not answer {{ $labels.instance }}"
           description: "What runs goes on; writes are refused. Start the database, or make room for
             it, or mend the way to it; nodes catch up by themselves."
-          row: "MySQL is away"
+          row: "the database is away"
 
       - alert: ShakenFistNothingReconciled
         expr: increase(shakenfist_reconcile_passes_total{result="planned"}[5m]) == 0
@@ -81,7 +81,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} gets no full-size frame back from a living node"
           description: "Their guests lose packets. `sf status` names the nodes and the likely cause."
-          row: "The mesh loses frames between two nodes"
+          row: "the mesh loses frames between two nodes"
 
       - alert: ShakenFistPublicPortClosed
         expr: shakenfist_public_ports_problem == 1
@@ -90,7 +90,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer a public port"
           description: "Clients that call this node do not reach the guest. `sf status` names the port and the cause."
-          row: "A program of a node listens on a public port"
+          row: "a program of a node listens on a public port"
 
       - alert: ShakenFistFlowTableFull
         expr: shakenfist_host_flows > 0.9 * shakenfist_host_flows_limit
@@ -99,7 +99,7 @@ groups:
         annotations:
           summary: "The table of connections on {{ $labels.instance }} is nearly full"
           description: "Raise net.netfilter.nf_conntrack_max there, or lower GUEST_FLOWS."
-          row: "Guests fill the host's table of connections"
+          row: "guests fill the kernel's table of connections"
 
       - alert: ShakenFistCannotServeNetworks
         expr: shakenfist_network_services_capable == 0
@@ -109,7 +109,7 @@ groups:
           summary: "{{ $labels.instance }} cannot serve the networks"
           description: "It cannot take over if the serving node fails. Start Docker there; `sudo sf-node check`
             names other causes."
-          row: "Docker stops on the network services node"
+          row: "Docker stops on the network node"
 
       - alert: ShakenFistNetworksNotServed
         expr: shakenfist_network_services_failed_networks > 0
@@ -229,7 +229,7 @@ groups:
           summary: "{{ $labels.instance }} has set {{ $value }} disks or files aside"
           description: "They are deleted after seven days. `sudo sf-node lost-found` there lists,
             exports and deletes them."
-          row: "disks or files have no row"
+          row: "the database does not know a disk or file"
 
       - alert: ShakenFistBackupMissing
         expr: shakenfist_backup_missing > 0
@@ -238,7 +238,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no backup of the database from today"
           description: "`journalctl -u sf-node` there says why the daily backup failed."
-          row: "MySQL loses its data"
+          row: "the database loses its data"
 
       - alert: ShakenFistGuestsEmulated
         expr: shakenfist_emulation{reason="no_kvm"} > 0

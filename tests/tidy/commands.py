@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks that tests run each command of the manual. A test either reads a section and runs its
-commands, or does the same in its own words."""
+commands, or does the same in its own words. A session, which shows output, must be of the first kind."""
 
 import re
 
+# This test types all sessions of the pages that it names.
+SESSIONS = "tests/functional/command_line/test_manual_sessions.py"
 # Section -> the test that runs its commands. The test contains the section's name.
 FOLLOWED = {
     "Try it": "tests/package/quickstart",
-    "The first hour": "tests/functional/command_line/test_manual.py",
     "A first instance with curl": "tests/functional/command_line/test_manual.py",
     "A day with sf": "tests/functional/command_line/test_sf.py",
     "sf-client": "tests/functional/command_line/test_manual.py",
@@ -15,62 +16,50 @@ FOLLOWED = {
     "Ansible": "tests/functional/command_line/test_apply.py",
     "CI jobs": "tests/functional/instances/test_cloud_init.py",
     "Images by name": "tests/functional/command_line/test_build.py",
-    "A class": "tests/functional/command_line/test_apply.py",
+    "A class with prepared labs": "tests/functional/command_line/test_apply.py",
     "A web service": "tests/functional/command_line/test_apply.py",
     "Three rented servers": "tests/package/provider",
     "Floating addresses on your own LAN": "tests/package/provider",
     "A first file": "tests/functional/command_line/test_lab_files.py",
     "A namespace as a file": "tests/functional/command_line/test_apply.py",
-    "HTTPS": "tests/functional/access/test_tls.py",
+    "Certificates of your own": "tests/functional/access/test_tls.py",
     "Backup and restore": "tests/functional/database/test_backup.py",
     "The sources": "tests/package/installation",
     "The first machine": "tests/package/installation",
+    "What setup does": "tests/package/cluster",
+    "Copies of the database": "tests/package/database",
     "Only the command line": "tests/package/installation",
     "Upgrades": "tests/functional/releases/test_upgrade.py",
 }
 # Part of any other command -> the file that does the same, and the words there.
 DONE = {
     "tests/run": (".ci/run", "tests/run"),
+    "vagrant/quickstart": ("tests/package/quickstart", "vagrant/quickstart --stop"),
     "sf node devices": ("tests/functional/instances/test_devices.py", 'sf("node", "devices")'),
     "sf instance create win": ("tests/functional/instances/test_windows.py", '"--windows"'),
     "sf login": ("tests/functional/command_line/test_sf.py", '"login"'),
-    "sf events": ("tests/functional/command_line/test_status.py", '"--since"'),
-    "sf namespace invite": ("tests/functional/access/test_tls.py", '"invite"'),
     "curl -LO https://cloud.debian.org": ("tests/guests/debian", "cloud"),
     "sf instance create shell": ("tests/functional/command_line/test_ssh.py", "sf instance create box"),
     "sf instance create web1 1 2G": ("tests/functional/command_line/test_sf.py", '"2G"'),
     "sf instance create box": ("tests/functional/command_line/test_rebuild.py", '"create", "box"'),
     "sf run": ("tests/functional/command_line/test_run.py", '"--in", "source", "--out"'),
     "sf namespace limit": ("tests/functional/command_line/test_sf.py", '"namespace", "limit"'),
-    "--delete-after": ("tests/functional/command_line/test_sf.py", '"--delete-after"'),
-    "sf instance delete-after": ("tests/functional/command_line/test_sf.py", '"instance", "delete-after"'),
     "sf instance publish": ("tests/functional/command_line/test_sf_networks.py", '"instance", "publish"'),
     "sf-node setup --publish": ("tests/package/provider", "sf-node setup --publish"),
     "sf namespace public-ports": ("tests/functional/networks/test_public_ports.py", '"namespace", "public-ports"'),
     "sf-node database close": ("tests/package/provider", "sf-node database close"),
     "sf-node database admit": ("tests/package/provider", "sf-node database admit"),
     "sf group create": ("tests/functional/instances/test_groups.py", 'sf("create"'),
-    "sf group show": ("tests/functional/instances/test_groups.py", 'sf("show"'),
-    "sf group set": ("tests/functional/instances/test_groups.py", 'sf("set"'),
-    "sf group roll": ("tests/functional/instances/test_groups.py", 'sf("roll"'),
-    "sf group undo": ("tests/functional/instances/test_groups.py", 'sf("undo"'),
     "sf group publish": ("tests/functional/instances/test_groups.py", 'sf("publish"'),
-    "sf group take": ("tests/functional/instances/test_groups.py", 'sf("take"'),
     "sf ssh": ("tests/functional/command_line/test_ssh.py", "sf ssh box"),
-    "/auth/namespaces/team1/trust": ("tests/functional/access/test_trust.py", "/trust\""),
     "sf artifact upload": ("tests/functional/command_line/test_sf_files.py", '"artifact", "upload"'),
     "sf artifact show golden": ("tests/functional/command_line/test_sf_files.py", '"artifact", "show", "gold"'),
     "sf image add debian": ("tests/functional/images/test_image_names.py", '"image", "add"'),
     "sf label set": ("tests/functional/command_line/test_sf_files.py", '"label", "set"'),
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
-    "sf instance execute": ("tests/functional/instances/test_agent.py", 'sf("instance", "execute"'),
-    "sf instance upload": ("tests/functional/instances/test_agent.py", 'sf("instance", "upload"'),
-    "sf instance download": ("tests/functional/instances/test_agent.py", 'sf("instance", "download"'),
     "cmake --preset dev": ("tests/stages.sh", "build \"$preset\" unit_tests"),
     "vagrant/provision.sh install": ("tests/run", "vagrant/provision.sh install"),
     "sf-node encrypt": ("tests/package/line", "sf-node encrypt {part}"),
-    "sf network create ci": ("tests/functional/command_line/test_run.py", '"--reach"'),
-    "sf network reach": ("tests/functional/command_line/test_run.py", '"network", "reach"'),
     "sf-node lost-found": ("tests/functional/database/test_lost_found.py", '"lost-found", "export"'),
     "sf-node check": ("tests/functional/nodes/test_lifecycle.py", 'tool("check"'),
     "sf-node bootstrap-system-key": ("tests/functional/support/cluster.py", 'tool("bootstrap-system-key"'),
@@ -86,18 +75,19 @@ DONE = {
     "sf-node members": ("tests/functional/nodes/test_cluster.py", 'tool("members"'),
 }
 
-COMMAND = re.compile(r"    (?:\$ |sudo |\w+=\S+ )*"
+COMMAND = re.compile(r"    (?:sudo |\w+=\S+ )*"
                      r"(?:sf|sf-node|sf-client|curl|cmake|apt|openssl|journalctl|systemctl|vagrant/\w+|tests/run)\b")
 
 
 def shown(pages):
-    """Yields (page, line, section, command) for each command in an indented block."""
+    """Yields (page, line, section, command) for each command in an indented block. That of a session begins with $."""
     for page, text in pages.items():
-        heading = ""
+        heading, in_session = "", False
         for number, line in enumerate(text.split("\n"), 1):
+            in_session = line.startswith("    $ ") or (in_session and line[:4] in ("", "    "))
             if line.startswith("#"):
                 heading = line.lstrip("# ")
-            elif COMMAND.match(line):
+            elif line.startswith("    $ ") or (COMMAND.match(line) and not in_session):
                 yield page, number, heading, line.strip()
 
 
@@ -107,6 +97,10 @@ def check_commands(pages, read):
     sections, done = set(), set()
     for page, number, heading, command in shown(pages):
         sections.add(heading)
+        if command.startswith("$ "):
+            if heading not in FOLLOWED and f'page("{page.removeprefix("docs/")}")' not in read(SESSIONS):
+                yield page, number, f"no test checks the output of '{command}': see tests/tidy/commands.py"
+            continue
         words = [words for words in DONE if words in command]
         done.update(words)
         if heading not in FOLLOWED and not words:

@@ -50,7 +50,7 @@ std::string SettingsText(const Config& config) {
 /// whose disk is busy may lag by 256 changes, instead of 16, before it holds up the others.
 std::string ReplicationText(const std::string& ip, int weight) {
   return fmt::format(
-      "# Copies on other hosts: see docs/operating.md.\n"
+      "# Copies on other hosts: see docs/database.md.\n"
       "binlog_format=ROW\n"
       "innodb_autoinc_lock_mode=2\n"
       "wsrep_on=ON\n"

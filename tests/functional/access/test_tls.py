@@ -24,7 +24,7 @@ UNREACHABLE = 5  # sf's exit status
 
 def manual_commands():
     """The commands that make the authority, and those for the certificate of n1 at 192.0.2.11."""
-    authority, node = re.split(r"(?m)^(?=openssl .* -CA )", examples("HTTPS")[0])
+    authority, node = re.split(r"(?m)^(?=openssl .* -CA )", examples("Certificates of your own")[0])
     return authority, node
 
 

@@ -69,6 +69,7 @@ class Apply(ApplyTest):
         self.assertEqual(["created"] * 4, [one["state"] for one in self.client.call("GET", "/instances")])
         self.assertEqual(NOTHING, self.apply(LAB))
         self.assertEqual("nothing to change\n", self.shell(*manual.examples("A namespace as a file")))
+        self.assertEqual("nothing to change\n", manual.session(manual.section("A namespace as a file"))[-1][1])
         exported = self.file.read_text()
         for encoding in ("utf-16", "utf-8-sig"):
             self.assertEqual(NOTHING, self.apply(exported.replace("\n", "\r\n").encode(encoding)))
@@ -166,7 +167,7 @@ class Recipes(ApplyTest):
         return scripts
 
     def test_a_class(self):
-        begin, reset = self.recipe("A class", "lab.yaml", self.empty)
+        begin, reset = self.recipe("A class with prepared labs", "lab.yaml", self.empty)
         self.assertEqual((3, 2), (begin.count("\n"), reset.count("\n")))
         self.addCleanup(self.admin.call, "DELETE", "/auth/namespaces/ann")
         self.addCleanup(self.shell, reset.splitlines()[0], self.admin)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the examples of the manual as they are printed there, except for the URL of the image.
-test_sf.py runs the examples on the page about sf."""
+test_sf.py runs the script on the page about sf, and test_manual_sessions.py the examples that show output."""
 
 import os
 import pathlib
@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 
 from support.case import NodeTest, guest
-from support.cluster import SF, SUPPORT, slow, wait_for
+from support.cluster import SF, SUPPORT, wait_for
 from support.manual import examples
 
 IMAGE = "http://example.com/debian.qcow2"
@@ -17,14 +17,11 @@ STAND_IN = SUPPORT / "sf_client_stand_in.py"
 
 
 class Manual(NodeTest):
-    def run_shell(self, script, client, **files):
-        """Runs a script of the manual in a folder with only these files, with the settings of
-        `client`. Returns its output."""
+    def run_shell(self, script, client):
+        """Runs a script of the manual in an empty folder, with the settings of `client`. Returns its output."""
         url = self.images.offer(self.path("debian.qcow2"), guest("tiny"))
         with tempfile.TemporaryDirectory() as folder:
             (pathlib.Path(folder) / "sf-client").symlink_to(STAND_IN)
-            for name, data in files.items():
-                (pathlib.Path(folder) / name).write_bytes(data)
             done = subprocess.run(
                 ["bash", "-eo", "pipefail", "-c", script.replace(IMAGE, url)], cwd=folder,
                 env={"PATH": f"{os.environ['PATH']}:{folder}:{SF.parent}",
@@ -33,24 +30,6 @@ class Manual(NodeTest):
                 stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=240)
         self.assertEqual(0, done.returncode, f"{done.stdout}{done.stderr}\n{self.node.tail()}")
         return done.stdout
-
-    @slow
-    def test_the_first_hour(self):
-        """The cluster has the same objects as after the quickstart."""
-        def artifacts():
-            return {one["uuid"] for one in self.admin.call("GET", "/artifacts") if one["namespace"] == "system"}
-        before = artifacts()
-        self.addCleanup(lambda: [self.admin.call("DELETE", f"/artifacts/{uuid}") for uuid in artifacts() - before])
-        upload = self.admin.call("POST", "/upload")["uuid"]
-        self.admin.request("POST", f"/upload/{upload}", guest("tiny"),
-                           {"Content-Type": "application/octet-stream"})
-        made = self.admin.call("POST", "/artifacts/upload/tiny", {"upload_uuid": upload})
-        self.admin.call("POST", "/label/tiny", {"blob_uuid": made["blob_uuid"]})
-        shown = self.run_shell("".join(examples("The first hour")), self.admin, **{"disk.qcow2": guest("tiny")})
-        for expected in ("bytes from", "10.20.0.12", "instance placed on", "TINY", "web4: done"):
-            self.assertIn(expected, shown)
-        self.assertEqual(set(), {"web1", "web2", "web3", "web4"} & {
-            one["name"] for one in self.admin.call("GET", "/instances") if one["namespace"] == "system"})
 
     def test_a_first_instance_with_curl(self):
         settings, *script = "".join(examples("A first instance with curl")).splitlines(True)
@@ -61,13 +40,13 @@ class Manual(NodeTest):
         uuid = [one["uuid"] for one in found if one["namespace"] == "system"][-1]
         self.admin.wait(uuid, "deleted", 30)
 
-    def test_sf_client(self):
+    def test_an_imitated_sf_client(self):
         shown = self.run_shell("".join(examples("sf-client")), self.client)
         for expected in (",web1,", "10.0.0.20", "instance created", "vda"):
             self.assertIn(expected, shown)
         self.assertEqual([], self.client.call("GET", "/instances"))
 
-    def test_ansible(self):
+    def test_imitated_ansible_verbs(self):
         client = self.new_namespace()
         shown = self.run_shell("".join(examples("Its modules for Ansible")), client)
         self.assertEqual(["true", "true", "false", "true"],
@@ -95,7 +74,7 @@ class Manual(NodeTest):
         return {key: int(value) if value.isdigit() else value == "true" if value in (
             "true", "false") else value.strip('"') for key, value in values.items()}
 
-    def test_terraform(self):
+    def test_an_imitated_terraform(self):
         """Makes the calls with which the provider applies the example, and then destroys it."""
         kinds = self.resources()
         self.assertEqual({"network", "instance", "float"}, set(kinds))

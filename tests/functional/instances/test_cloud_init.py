@@ -7,7 +7,7 @@ import re
 import shlex
 
 from support import manual
-from support.cluster import LONG, ROOT, slow, wait_for
+from support.cluster import LONG, slow, wait_for
 from support.debian_case import DebianTest
 
 CONFIG = """#cloud-config
@@ -102,7 +102,7 @@ class Debian13(DebianTest):
     def test_cp_and_scp_copy_both_ways(self):
         (self.folder / "owner/site").mkdir()
         (self.folder / "owner/site/data").write_bytes(os.urandom(COPIED))
-        proxy = re.search(r"    Host \*\.sf\n(    .*\n)+", (ROOT / "docs/instances.md").read_text())[0]
+        proxy = manual.examples("scp, rsync and Ansible")[0]
         (self.folder / "owner/config").write_text(proxy)
         self.shell("""sf cp site box:/tmp
             scp -q -F config -i .ssh/work -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \\

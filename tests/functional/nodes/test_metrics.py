@@ -14,7 +14,7 @@ import subprocess
 from support import disk_images
 from support.case import NodeTest
 from support.cluster import ROOT, slow, wait_for
-from support.manual import section
+from support.manual import page, section
 from support.openapi import Description
 
 BOARD = ROOT / "templates/monitoring/grafana.json"
@@ -255,7 +255,7 @@ class Metrics(NodeTest):
     def test_each_alert_is_valid_and_has_a_test_and_a_row_in_the_manual(self):
         self.promtool("check", "rules", str(ALERTS))
         tried = ALERTS_TEST.read_text()
-        rows = section("Failures")
+        rows = page("failures.md")
         for alert in re.findall(r"- alert: (\w+)", ALERTS.read_text()):
             self.assertIn(f'alertname="{alert}"', tried)
         for row in re.findall(r'row: "(.*)"', ALERTS.read_text()):
