@@ -132,12 +132,13 @@ FOLDERS = ("node", "gossip", "compute", "net", "images", "templates", "tests", "
 def main():
     root = pathlib.Path(__file__).resolve().parents[2]
     files = tracked(root)
+    pages = {path: (root / path).read_text() for path in files if path.endswith(".md")}
     found = [*check_folders(files), *(f for path in files for f in check_path(root, path)),
-             *(f for path in files if path.endswith(".md")
-               for f in check_names(path, (root / path).read_text(), files)),
-             *check_commands({path: (root / path).read_text() for path in files
+             *(f for path, text in pages.items() for f in check_names(path, text, files)),
+             *check_commands({path: text for path, text in pages.items()
                               if re.fullmatch(r"(README|docs/.*)\.md", path)}, reader(root)),
-             *check_anchors({path: (root / path).read_text() for path in files if path.endswith(".md")})]
+             *check_anchors(pages), *check_contents(pages),
+             *(f for path in files for f in check_mentions(path, text_of(root / path), pages))]
     found.sort()
     for path, line, message in found:
         print(f"{path}:{line}: {message}")
@@ -164,6 +165,10 @@ def tracked(root):
 def reader(root):
     """Returns a function that reads a file. It returns an empty text if there is no such file."""
     return lambda path: (root / path).read_text() if (root / path).is_file() else ""
+
+
+def text_of(path):
+    return path.read_text(errors="replace")
 
 
 def check_path(root, path):
@@ -206,6 +211,26 @@ def check_anchors(pages):
                 target = os.path.normpath(pathlib.PurePath(path).parent / page) if page else path
                 if anchor not in anchors.get(target, ()):
                     yield path, number, f"{target} has no heading '#{anchor}'"
+
+
+def check_contents(pages):
+    """Checks that the README lists each page of the manual."""
+    for path in pages:
+        if path.startswith("docs/") and not re.search(rf"(?m)^\| \[.*\]\({path}\) \|", pages["README.md"]):
+            yield path, 1, "the table in README.md has no row for this page"
+
+
+def check_mentions(path, text, pages):
+    """Checks that pages of the manual exist if a message or a comment names them, also with a heading in quotes."""
+    if path in pages or path == "tests/tidy/check_test.py":
+        return
+    for mention in re.finditer(r"""(?:\\?"([A-Z][^"\\\n]*)\\?" in )?(?<![\w/])(docs/[\w-]+\.md)""", text):
+        heading, page = mention.groups()
+        number = text.count("\n", 0, mention.start()) + 1
+        if page not in pages:
+            yield path, number, f"there is no page '{page}'"
+        elif heading and f"# {heading}\n" not in pages[page]:
+            yield path, number, f"{page} has no heading '{heading}'"
 
 
 def check_file(path, text):

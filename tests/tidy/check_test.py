@@ -84,11 +84,27 @@ class Rules(unittest.TestCase):
         pages = {"README.md": "[a](docs/a.md#so-it-is)\n[b](docs/a.md#gone)\n", "docs/a.md": "## So, it is\n[c](#so-it-is)\n"}
         self.assertEqual([("README.md", 2, "docs/a.md has no heading '#gone'")], list(check.check_anchors(pages)))
 
+    def test_a_page_that_a_message_names_is_there(self):
+        pages = {"docs/a.md": "## By hand\n"}
+        self.assertEqual([], list(check.check_mentions("x.cc", 'say("see \\"By hand\\" in docs/a.md");', pages)))
+        self.assertEqual([("x.cc", 1, "there is no page 'docs/b.md'"), ("x.cc", 2, "docs/a.md has no heading 'Gone'")],
+                         list(check.check_mentions("x.cc", '// docs/b.md\n"see \\"Gone\\" in docs/a.md"', pages)))
+
+    def test_the_readme_lists_each_page(self):
+        pages = {"README.md": "[B](docs/b.md)\n| [A](docs/a.md) | Why? |\n", "docs/a.md": "", "docs/b.md": ""}
+        self.assertEqual(["docs/b.md"], [path for path, _, _ in check.check_contents(pages)])
+
+    def test_output_that_is_shown_is_checked_by_a_test(self):
+        pages = {"docs/a.md": "    $ sf-node check\n    Type this:\n\n    sudo sf-node join\n"}
+        with unittest.mock.patch.multiple(commands, FOLLOWED={}, DONE={}):
+            self.assertEqual([], list(commands.check_commands(pages, lambda path: 'manual.page("a.md")')))
+            self.assertEqual([1], [line for _, line, _ in commands.check_commands(pages, lambda path: "")])
+
     def test_commands_that_are_shown_are_run_by_a_test(self):
         followed, done = {"Days": "tests/day.py"}, {"sf-node check": ("tests/x.py", 'tool("check"')}
         files = {"tests/day.py": "examples('Days')", "tests/x.py": 'tool("check")'}
         right = ("## Days\n\n    sf instance list\n    curl … /x\n\n## Nodes\n\n"
-                 "    $ sf-node check       # now\n    NAME  ADDRESS\n\nand `sf-node gone`\n")
+                 "    sf-node check       # now\n    NAME  ADDRESS\n\nand `sf-node gone`\n")
 
         def found(text, **other):
             with unittest.mock.patch.multiple(commands, FOLLOWED=followed, DONE=done):
