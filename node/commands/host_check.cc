@@ -261,8 +261,7 @@ Finding CheckHttps(const Config& config) {
   if ((*certificates)->server() == nullptr) return {"HTTPS", Verdict::kOk, "plain HTTP", ""};
   const std::string concern = (*certificates)->Concern();
   if (concern.empty()) return {"HTTPS", Verdict::kOk, "the certificate can be used", ""};
-  return {"HTTPS", Verdict::kNote, "the certificate: " + concern,
-          "renew it: see docs/https.md"};
+  return {"HTTPS", Verdict::kNote, "the certificate: " + concern, "renew it: see docs/https.md"};
 }
 
 Finding CheckMeshNic(const Config& config) {
