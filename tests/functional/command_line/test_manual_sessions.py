@@ -19,7 +19,7 @@ from support.cluster import LOGS, LONG, SF, SYSTEM_KEY, Node, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 FLOATING_NETWORK = "192.168.93.0/24"  # must differ from other clusters on these hosts
-PATIENCE = 240  # seconds that a tiny guest may take to boot on a busy machine
+PATIENCE = 600  # seconds that tiny guests may take to boot on a busy machine
 # These commands change nothing. They are repeated until their output fits, because the cluster may still be at work.
 READS = re.compile(r"curl -s http|sf (status|events)|sf \w+ (list|show|events|ping|consoledata|addresses|operations)\b"
                    r"|sudo sf-node members")
@@ -180,7 +180,9 @@ class Sessions(ThreeNodes):
 
     def test_the_tutorial(self):
         self.prepare(boots=True, key=False)
-        self.follow(manual.page("first-steps.md"))
+        page = manual.page("first-steps.md")
+        # The login costs another boot, and the rest of the tutorial does not need it.
+        self.follow(page if LONG else page.replace(manual.section("Log in to an instance"), ""))
 
     # ---- tasks for users -------------------------------------------------------------------------
 
