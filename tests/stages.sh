@@ -26,6 +26,7 @@ fuzz          2   4  -      compiler
 api_fuzz      2   2  -      hosts compiler
 chaos         4   4  -      hosts compiler
 upgrade      10  20  -      hosts compiler
+client       15  20  -      hosts compiler
 provider     15  15  -      hosts compiler
 life         15  25  -      hosts compiler
 machine      25  25  -      hosts compiler
@@ -207,6 +208,13 @@ stage_life() {
   build "$preset" deb
   # shellcheck disable=SC2086  # a list of words
   tests/package/life build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)" ${SF_SEEDS:-1 2 3}
+}
+
+stage_client() {
+  build "$preset" functional_programs
+  tests/guests/tiny
+  tests/package/client roots "build/$preset/node/cli/sf"
+  tests/package/client compilers
 }
 
 stage_provider() { build "$preset" deb && tests/guests/tiny && tests/package/provider build/"$preset"/shakenfist_*.deb; }
