@@ -99,9 +99,9 @@ json PciWindowMb(const DomainSpec& spec) {
 /// Each device of a virt machine needs a port, and ports cannot be added while it runs. libvirt
 /// would leave only one free for a NIC that is plugged in later.
 json PciePorts(const DomainSpec& spec) {
-  // The template has eight other devices: two controllers, channels, video, two inputs, the source
-  // of entropy and the balloon.
-  constexpr std::size_t kOtherDevices = 8;
+  // The other devices are two controllers, the channels, the video card, the tablet, the source of
+  // entropy and the balloon.
+  constexpr std::size_t kOtherDevices = 7;
   constexpr std::size_t kSparePorts = 4;
   const std::size_t count = kOtherDevices + spec.disks.size() + spec.interfaces.size() +
                             spec.pci_devices.size() + kSparePorts;
@@ -176,7 +176,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"nvram", uefi ? spec.nvram : ""},
       {"disks", Disks(spec)},
       {"has_scsi", HasBus(spec, Bus::kScsi)},
-      {"has_usb", HasBus(spec, Bus::kUsb) || spec.windows},
+      {"has_usb", HasBus(spec, Bus::kUsb) || spec.windows || platform.has_usb_keyboard},
       {"interfaces", Interfaces(spec)},
       {"console_address", spec.console.address},
       {"console_port", spec.console.port},

@@ -11,7 +11,9 @@ constexpr Platform kAmd64 = {.packages = "qemu-system-x86 and ovmf",
                              .usual_machine = Machine::kPc,
                              .express_machine = Machine::kQ35,
                              .has_bios = true,
+                             .has_usb_keyboard = false,
                              .usual_video = "cirrus",
+                             .least_memory_mb = 0,
                              .most_nvram_bytes = std::size_t{8} << 20,
                              .missing = {}};
 
@@ -27,7 +29,9 @@ constexpr Platform kArm64 = {.packages = "qemu-system-arm and qemu-efi-aarch64",
                              .usual_machine = Machine::kVirt,
                              .express_machine = Machine::kVirt,
                              .has_bios = false,
+                             .has_usb_keyboard = true,
                              .usual_video = "virtio",
+                             .least_memory_mb = 256,
                              // The file has 64 MB, and a snapshot appends a mark to it.
                              .most_nvram_bytes = (std::size_t{64} << 20) + 1024,
                              .missing = kMissingOnArm64};

@@ -26,8 +26,11 @@ struct Platform {
   Machine usual_machine;
   Machine express_machine;  ///< This one has PCI Express.
   bool has_bios;            ///< Without a BIOS, all guests boot by UEFI.
+  bool has_usb_keyboard;
   /// Takes the place of cirrus, which released clients send whenever their user names no card.
   std::string_view usual_video;
+  /// With less memory, the firmware cannot load even a small Linux.
+  std::int64_t least_memory_mb;
   /// Limits the file with the variables of UEFI.
   std::size_t most_nvram_bytes;
   std::span<const MissingFeature> missing;

@@ -177,8 +177,8 @@
     {{#pcie_ports}}
     <controller type='pci' index='{{.}}' model='pcie-root-port'/>
     {{/pcie_ports}}
-    <!-- Unlike a PC, this machine has no keyboard of its own. -->
-    <input type='keyboard' bus='virtio'/>
+    <!-- Unlike a PC, this machine has no keyboard of its own. Its firmware knows only this kind. -->
+    <input type='keyboard' bus='usb'/>
     {{/arm64}}
 
     <!-- The node has made the device, with rules on it of what the guest may send (guest.nft), and

@@ -125,7 +125,7 @@ LIST
 LIST
       ;;
       # With these an amd64 machine builds for arm64, and emulates it.
-      arm64) printf '%s\n' g++-aarch64-linux-gnu qemu-user-static qemu-system-arm qemu-efi-aarch64 ;;
+      arm64) printf '%s\n' g++-aarch64-linux-gnu qemu-user-static qemu-system-arm qemu-efi-aarch64 ipxe-qemu ;;
       # These are not installed: tests/promtool and tests/mysql unpack them, and use parts.
       unpacked)
         echo mysql-server-core

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/architecture_fit.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "compute/device_names.h"
@@ -77,11 +78,27 @@ Result<void> NameDisks(Instance& wanted) {
 
 std::string MachineName(const InstanceSpec& spec) { return std::string(ToString(MachineOf(spec))); }
 
-void WarnOfForeignImage(Architecture architecture, const InstanceSpec& spec,
-                        std::vector<std::string>& warnings) {
+InstanceSettings AsGiven(Architecture architecture, InstanceSettings settings) {
+  const compute::Platform& platform = compute::PlatformOf(architecture);
+  settings.uefi = settings.uefi || !platform.has_bios;
+  if (settings.video.model == compute::kUsualVideo) settings.video.model = platform.usual_video;
+  return settings;
+}
+
+void WarnOfNoBoot(Architecture architecture, const InstanceSpec& spec,
+                  std::vector<std::string>& warnings) {
+  const auto boots = std::ranges::find_if(
+      spec.disks, [](const DiskSpec& disk) { return !disk.base.value_or("").empty(); });
+  if (boots == spec.disks.end()) return;
+  const std::int64_t least = compute::PlatformOf(architecture).least_memory_mb;
+  if (spec.memory_mb < least) {
+    warnings.push_back(fmt::format(
+        "with less than {} MB of memory, the firmware of {} may fail to load the kernel", least,
+        ToString(architecture)));
+  }
   const Architecture other =
       architecture == Architecture::kAmd64 ? Architecture::kArm64 : Architecture::kAmd64;
-  const std::string base = Lowered(spec.disks.front().base.value_or(""));
+  const std::string base = Lowered(boots->base.value_or(""));
   if (!Mentions(base, other) || Mentions(base, architecture)) return;
   warnings.push_back(
       fmt::format("by its name, the image is for {}; it would not boot, because this cluster runs "

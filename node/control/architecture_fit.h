@@ -20,9 +20,12 @@ Result<void> NameDisks(Instance& wanted);
 /// Returns pc, q35 or virt.
 std::string MachineName(const InstanceSpec& spec);
 
-/// Adds a warning if the name of the first disk's image tells that it is for another architecture.
-/// Such a guest stays in its firmware, and prints no error.
-void WarnOfForeignImage(Architecture architecture, const InstanceSpec& spec,
-                        std::vector<std::string>& warnings);
+/// Returns the settings as a guest of this architecture gets them, with its defaults filled in.
+InstanceSettings AsGiven(Architecture architecture, InstanceSettings settings);
+
+/// Adds a warning if the guest would stay in its firmware, where nothing reports an error: it has
+/// too little memory, or the name of its image tells of another architecture.
+void WarnOfNoBoot(Architecture architecture, const InstanceSpec& spec,
+                  std::vector<std::string>& warnings);
 
 }  // namespace sf::control

@@ -11,6 +11,7 @@
 #include "images/ssh_keys.h"
 #include "images/user_data.h"
 #include "node/base/text.h"
+#include "node/control/architecture_fit.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
 
@@ -20,8 +21,8 @@ namespace {
 using nlohmann::json;
 
 /// Returns the settings as the guest gets them.
-json MeaningOf(const Instance& instance) {
-  InstanceSettings settings = instance.spec;
+json MeaningOf(const Instance& instance, Architecture architecture) {
+  InstanceSettings settings = AsGiven(architecture, instance.spec);
   const std::string given_keys = settings.ssh_key.value_or("");
   const auto keys = images::ReadSshKeys(given_keys).value_or(std::vector{given_keys});
   if (settings.ssh_key) settings.ssh_key = fmt::format("{}", fmt::join(keys, "\n"));
@@ -139,8 +140,8 @@ Instance AsRequested(Instance instance) {
 
 std::vector<Difference> Compare(const Instance& is, const Instance& wanted, ImageNames names) {
   std::vector<Difference> differences;
-  const json before = MeaningOf(is);
-  json after = MeaningOf(wanted);
+  const json before = MeaningOf(is, is.spec.architecture);
+  json after = MeaningOf(wanted, is.spec.architecture);
   after["agent"] = wanted.spec.agent.value_or(is.spec.has_agent);
   after["hyperv"] = wanted.spec.hyperv.value_or(is.spec.has_hyperv);
   for (const auto& field : before.items())

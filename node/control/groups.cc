@@ -213,6 +213,7 @@ std::vector<Difference> CompareMemberRequests(Context& context, const Group& is,
                                               const Instance& wanted,
                                               const std::vector<Instance>& members) {
   Instance before = ParseMember(is, is.wanted).value_or(Instance());
+  before.spec.architecture = context.architecture;
   (void)FindNetworks(context, before.spec);  // A network that is gone counts as another one.
   // If the old request left a choice open, only its members can tell whether they match.
   before.spec.has_agent = before.spec.agent.value_or(wanted.spec.agent.value_or(false));

@@ -180,7 +180,7 @@ Result<std::string> CommandToAddKeys(const std::string& ssh_key) {
 
 void WarnOfIgnored(Architecture architecture, const InstanceSpec& spec,
                    std::vector<std::string>& warnings) {
-  WarnOfForeignImage(architecture, spec, warnings);
+  WarnOfNoBoot(architecture, spec, warnings);
   if (!spec.has_config_drive() && (spec.ssh_key || spec.user_data)) {
     warnings.emplace_back("ssh_key and user_data have no effect, because configdrive is none");
   }

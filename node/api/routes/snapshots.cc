@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/snapshot: requests become rows, and the instance's node copies the disks.
 #include "node/api/resources.h"
+#include "node/control/architecture_fit.h"
 #include "node/control/instance_create.h"
 
 namespace sf::api::snapshots {
@@ -20,7 +21,8 @@ std::vector<std::string> Wanted(const Instance& instance, bool all,
     const bool wanted = device ? disk.device == *device : all || devices.empty();
     if (wanted) devices.push_back(disk.device);
   }
-  if (instance.spec.uefi && (device ? *device == kNvram : all)) devices.emplace_back(kNvram);
+  const bool has_nvram = control::AsGiven(instance.spec.architecture, instance.spec).uefi;
+  if (has_nvram && (device ? *device == kNvram : all)) devices.emplace_back(kNvram);
   return devices;
 }
 

@@ -2,6 +2,7 @@
 """Boots arm64 guests, which QEMU emulates. The stage arm64 installs what they need."""
 
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -76,7 +77,7 @@ class Arm64(ThreeNodes):
                  "the guest has five NICs", lambda: self.here.history(self.first))
 
     def test_a_snapshot_boots_on_the_other_node_with_the_same_variables(self):
-        uuid = self.create("source", self.nodes[0], uefi=True)
+        uuid = self.create("source", self.nodes[0])
         self.addCleanup(self.here.delete, uuid)
         self.here.wait_console(uuid, "TINY BOOTED", BOOT)
         taken = self.here.call("POST", f"/instances/{uuid}/snapshot", {"all": True})
@@ -94,6 +95,17 @@ class Arm64(ThreeNodes):
         screen = dict(line.split("=", 1) for line in
                       self.here.call("GET", f"/instances/{self.first}/vdiconsolehelper").splitlines() if "=" in line)
         self.assertTrue(viewers.lets_in(screen["type"], screen["host"], int(screen["port"]), screen["password"]))
+
+    def test_the_firmware_takes_the_keys_of_the_screen(self):
+        uuid = self.second(disk=[{"size": 1}])
+        self.here.wait_console(uuid, "UEFI Interactive Shell", BOOT)
+        node = self.nodes[1]
+        domain = node.domain(uuid)
+
+        def has_typed():
+            node.virsh("send-key", domain, "KEY_Z")
+            return "zzz" in re.sub(r"\x1b\[[0-9;]*[A-Za-z]", "", self.here.console(uuid))
+        wait_for(has_typed, BOOT, "the firmware's shell shows the keys", lambda: self.here.console(uuid))
 
     def test_each_model_of_nic_and_a_usb_disk_can_start(self):
         models = ("e1000", "e1000e", "rtl8139", "ne2k_pci", "pcnet", "vmxnet3")

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "node/control/differences.h"
 #include "node/control/instance_request.h"
 #include "tests/catch.h"
 
@@ -53,12 +54,31 @@ TEST_CASE("FitToArchitecture: arm64 refuses what only a PC has, with the field a
   CHECK_THAT(refused.error().message, Contains("on arm64, because "));
 }
 
-TEST_CASE("WarnOfForeignImage: warns only if the name has the other architecture alone") {
+TEST_CASE("Compare: a request that names the defaults of arm64 replaces nothing there") {
+  const auto differences = [](Architecture architecture) {
+    const auto wanted =
+        Fitted(architecture, R"({"uefi": true, "video": {"model": "virtio", "memory": 16384}})");
+    return Compare(*Fitted(architecture, "{}"), *wanted, ImageNames::kSameWordsSameImage).size();
+  };
+  CHECK(differences(Architecture::kArm64) == 0);
+  CHECK(differences(Architecture::kAmd64) == 2);
+}
+
+TEST_CASE("WarnOfNoBoot: only the firmware of arm64 needs more than 128 MB") {
+  const InstanceSpec spec = Fitted(Architecture::kAmd64, R"({"memory": 128})")->spec;
+  std::vector<std::string> warnings;
+  WarnOfNoBoot(Architecture::kAmd64, spec, warnings);
+  CHECK(warnings.empty());
+  WarnOfNoBoot(Architecture::kArm64, spec, warnings);
+  CHECK_THAT(warnings.at(0), Contains("less than 256 MB"));
+}
+
+TEST_CASE("WarnOfNoBoot: warns only if the name has the other architecture alone") {
   const auto warns = [](Architecture architecture, const char* base) {
     InstanceSpec spec;
-    spec.disks = {{.base = base}};
+    spec.disks = {{.size_gb = 8}, {.base = base}};
     std::vector<std::string> warnings;
-    WarnOfForeignImage(architecture, spec, warnings);
+    WarnOfNoBoot(architecture, spec, warnings);
     return !warnings.empty();
   };
   CHECK(warns(Architecture::kArm64, "https://images/debian-13-generic-amd64.qcow2"));
