@@ -218,7 +218,8 @@ MemberView Cluster::Show(const gossip::Member& member) const {
   view.self = view.name == settings_.self;
   view.address = member.said.address;
   view.state = member.said.state;
-  view.since = ToEpoch(member.since);
+  // Gossip notes only changes, and this node has been alive since its start.
+  view.since = ToEpoch(std::max(member.since, started_));
   view.incarnation = member.said.incarnation;
   view.witnesses = member.said.witnesses;
   if (!view.witnesses.empty()) view.suspected_at = ToEpoch(member.suspected);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <filesystem>
 #include <functional>
@@ -112,6 +113,8 @@ class Cluster {
   std::unique_ptr<RoleKeeper> role_;
   std::uint64_t received_ = 0;
   std::set<gossip::Address> remembered_;
+  const gossip::Time started_ =
+      std::chrono::time_point_cast<gossip::Duration>(std::chrono::steady_clock::now());
   std::map<NodeId, std::uint32_t> mesh_ips_;  ///< of the present nodes
   bool publish_due_ = false;
   bool wake_due_ = false;

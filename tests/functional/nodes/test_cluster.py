@@ -8,6 +8,8 @@ import time
 from support.cluster import Node, slow, wait_for
 from support.three_nodes import ThreeNodes
 
+LOADED = time.time()
+
 
 class Trio(ThreeNodes):
     """Each test begins with three healthy nodes. A test that breaks a
@@ -42,6 +44,8 @@ class Trio(ThreeNodes):
         self.assertTrue(lines[0].startswith("NAME"), done.stdout)
         self.assertEqual(1 + len(self.nodes), len(lines), done.stdout)
         self.assertRegex(done.stdout, r"(?m)^trio-2 \* .* alive ")
+        own = self.members(self.nodes[1])[self.nodes[1].name]
+        self.assertGreater(own["since"], LOADED, "the daemon has started after this module was loaded")
         secret = self.nodes[1].storage / "local_api.json"
         self.assertEqual(0o600, secret.stat().st_mode & 0o777)
 
