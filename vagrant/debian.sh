@@ -15,6 +15,8 @@ is_foreign() { [ "$1" != "$(dpkg --print-architecture)" ]; }
 emulate() {
   local name
   name=qemu-$(kernel_name "$1")
+  # QEMU's default processor signs each return address, which takes very long to emulate.
+  [ "$1" != arm64 ] || export QEMU_CPU=cortex-a72
   if ! is_foreign "$1" || [ -e "/proc/sys/fs/binfmt_misc/$name" ]; then return; fi
   # shellcheck disable=SC2016  # the inner shell expands these
   exec unshare --mount sh -ec 'mount -t binfmt_misc binfmt_misc /proc/sys/fs/binfmt_misc
