@@ -420,9 +420,8 @@ std::vector<ConfigOption> NetworkOptions() {
 std::vector<ConfigOption> InstanceOptions() {
   return {
       {"GUEST_ARCHITECTURE", "NAME",
-       "amd64 or arm64. It must be the same on all nodes. Guests are emulated if it is not that "
-       "of\n"
-       "this host.",
+       "amd64 or arm64. Guests are emulated if it is not that of this host. A cluster refuses a\n"
+       "node that has another one than its first node.",
        std::string(ToString(kHostArchitecture)), SetGuestArchitecture},
       {"VIRT_TYPE", "TYPE",
        "kvm, qemu (emulation), or auto: kvm if a test guest runs with it on this host.", "auto",
