@@ -10,6 +10,11 @@
 #define SF_ARCHITECTURE "unknown"
 #endif
 
+// CMake defines this, but the linter reads the files of this folder as one.
+#ifndef SF_BUILT_ON
+#define SF_BUILT_ON "unknown"
+#endif
+
 namespace sf::cli {
 
 // sf needs the C library and the libcurl of the system that has built it, or newer ones.

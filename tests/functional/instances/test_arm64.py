@@ -89,7 +89,8 @@ class Arm64(ThreeNodes):
         self.here.wait_console(self.second(image=disk, uefi=True, nvram_template=variables), "TINY BOOTS=2", BOOT)
 
     def test_the_console_and_the_screen_work(self):
-        self.assertIn("42 is the answer", self.sf("instance", "console", "first", typed="echo $((6 * 7)) is the answer\n"))
+        said = self.sf("instance", "console", "first", typed="echo $((6 * 7)) is the answer\n")
+        self.assertIn("42 is the answer", said)
         blob = self.here.call("GET", f"/instances/{self.first}/screenshot")
         self.assertEqual(b"\x89PNG", self.here.request("GET", f"/blobs/{blob}/data").data[:4])
         screen = dict(line.split("=", 1) for line in
