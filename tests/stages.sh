@@ -9,12 +9,12 @@ stage_table() {
   cat <<'TABLE'
 format        0   0  -      program:clang-format
 tidy          0   0  -      program:/usr/bin/python3
-build         0   7  -      compiler
+build         0   8  -      compiler
 unit          1   1  pure   compiler program:qemu-img program:isoinfo
 sim           1   1  pure   compiler
-host          2   2  hosts  hosts compiler
-package       3   3  hosts  hosts compiler
-functional   10  10  hosts  hosts compiler
+host          4   4  hosts  hosts compiler
+package       4   4  hosts  hosts compiler
+functional   15  15  hosts  hosts compiler
 quickstart    1   4  -      hosts
 lint          8   8  -      apt packages:lint compiler
 cppcheck      3   3  -      packages:lint program:cppcheck
@@ -30,8 +30,8 @@ client       15  20  -      hosts compiler
 provider     15  15  -      hosts compiler
 life         15  25  -      hosts compiler
 machine      25  25  -      hosts compiler
-arm64        10  25  -      hosts packages:arm64 compiler
-arm64_machine 15 25  -      hosts packages:arm64
+arm64         4  20  -      hosts packages:arm64 compiler
+arm64_machine 12 25  -      hosts packages:arm64
 vagrant      45  45  -      hosts packages:vagrant compiler
 installation 20  20  -      hosts
 fresh        80  80  -      hosts
