@@ -88,7 +88,7 @@ Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Stream
         .input = values->descriptor(), .output = STDERR_FILENO, .check = check_runs};
     if (TRY(ssh.Run(fmt::format("{} && cat >{}", make, fifo), own)) == 0) return {};
     return Fail(Code::kConflict, "the guest could not take the variables");
-  };
+  };  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses destructors after TRY.
   const std::shared_future<Result<void>> sent = std::async(std::launch::async, send).share();
   streams.check = [&sent] {
     return sent.wait_for(0s) == std::future_status::ready ? sent.get() : Result<void>();
