@@ -5,6 +5,7 @@
 sf_library(sf_common
   address_block.cc
   file.cc
+  fingerprint.cc
   host_name.cc
   json_text.cc
   netblock.cc

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <string>
 
+#include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"

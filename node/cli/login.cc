@@ -2,12 +2,11 @@
 #include "node/cli/login.h"
 
 #include <fmt/ranges.h>
-#include <sodium.h>
 
 #include <algorithm>
-#include <array>
 
 #include "node/base/file.h"
+#include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"
 #include "node/base/text.h"
@@ -56,13 +55,6 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
 }
 
 }  // namespace
-
-std::string FingerprintOf(const std::string& authorities) {
-  std::array<unsigned char, crypto_hash_sha256_BYTES> digest = {};
-  crypto_hash_sha256(digest.data(), reinterpret_cast<const unsigned char*>(authorities.data()),
-                     authorities.size());
-  return ToHex(digest);
-}
 
 std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std::string>& nodes) {
   std::vector<std::string> urls = settings.others;

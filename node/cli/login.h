@@ -24,9 +24,6 @@ Result<std::string> UseLogin(const std::string& name, const Environment& environ
 /// `sf logout`: forgets the login `name`, or the present one. No other login takes its place.
 Result<std::string> LogOut(const std::string& name, const Environment& environment);
 
-/// As sha256sum prints it for the file.
-std::string FingerprintOf(const std::string& authorities);
-
 /// The URLs of `settings`, and those of the other nodes. A key for HTTPS is never sent without it.
 /// Behind a tunnel, the nodes' addresses may belong to other machines.
 std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std::string>& nodes);

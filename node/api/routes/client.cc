@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // /client: each node offers its own sf.
-#include <sodium.h>
-
-#include <array>
 #include <filesystem>
 #include <string>
 
 #include "node/api/resources.h"
 #include "node/api/routes/client_file.h"
-#include "node/base/text.h"
+#include "node/base/fingerprint.h"
 
 namespace sf::api::client_program {
 namespace {
@@ -17,14 +14,6 @@ ClientFile& OwnClient() {
   std::error_code ignored;
   static ClientFile file(std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path());
   return file;
-}
-
-/// `sf login --fingerprint` compares this with the answer of GET /authority.
-std::string Sha256Of(const std::string& authorities) {
-  std::array<unsigned char, crypto_hash_sha256_BYTES> digest = {};
-  crypto_hash_sha256(digest.data(), reinterpret_cast<const unsigned char*>(authorities.data()),
-                     authorities.size());
-  return ToHex(digest);
 }
 
 Answer Describe(Context& api, const Call& call) {
@@ -37,7 +26,7 @@ Answer Describe(Context& api, const Call& call) {
   if (api.https && call.request.Header("X-Forwarded-For").empty()) {
     answer["public_key"] = api.public_key();
     const auto authorities = api.authorities();
-    if (!authorities->empty()) answer["fingerprint"] = Sha256Of(*authorities);
+    if (!authorities->empty()) answer["fingerprint"] = FingerprintOf(*authorities);
   }
   return Json(answer);
 }
