@@ -150,7 +150,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
   }
   const bool kvm = spec.virt_type == VirtType::kKvm;
   const Platform& platform = PlatformOf(spec.architecture);
-  const bool uefi = spec.uefi || !platform.has_bios;
+  const bool uefi = platform.BootsByUefi(spec.uefi);
   const json values = {
       {"amd64", spec.architecture == Architecture::kAmd64},
       {"arm64", spec.architecture == Architecture::kArm64},
@@ -184,7 +184,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"vdi_type", spec.vdi_type == VdiType::kVnc ? "vnc" : "spice"},
       {"vdi_address", spec.vdi.address},
       {"vdi_port", spec.vdi.port},
-      {"video_model", spec.video_model == kUsualVideo ? platform.usual_video : spec.video_model},
+      {"video_model", platform.VideoFor(spec.video_model)},
       {"video_memory_kib", spec.video_memory_kib},
       {"side_channels", SideChannels(spec)},
   };

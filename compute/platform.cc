@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "compute/domain_spec.h"
+
 namespace sf::compute {
 namespace {
 
@@ -37,6 +39,10 @@ constexpr Platform kArm64 = {.packages = "qemu-system-arm and qemu-efi-aarch64",
                              .missing = kMissingOnArm64};
 
 }  // namespace
+
+std::string_view Platform::VideoFor(std::string_view asked) const {
+  return asked == kUsualVideo ? usual_video : asked;
+}
 
 std::string_view Platform::WhyNot(Feature feature) const {
   const auto found = std::ranges::find(missing, feature, &MissingFeature::feature);

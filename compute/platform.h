@@ -38,6 +38,8 @@ struct Platform {
   Machine MachineFor(bool needs_pci_express) const {
     return needs_pci_express ? express_machine : usual_machine;
   }
+  bool BootsByUefi(bool asks_for_uefi) const { return asks_for_uefi || !has_bios; }
+  std::string_view VideoFor(std::string_view asked) const;
   /// Returns an empty text if the platform has the feature.
   std::string_view WhyNot(Feature feature) const;
 };

@@ -19,5 +19,5 @@ sf_library(sf_control
   password.cc
   scheduler.cc
   upgrade_check.cc)
-target_link_libraries(sf_control PUBLIC sf_model sf_store sf_cluster_view sf_compute sf_images
+target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

@@ -4,20 +4,16 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "compute/device_names.h"
 #include "compute/domain_spec.h"
 #include "compute/platform.h"
 #include "node/base/text.h"
+#include "node/model/machine.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
 namespace {
 
 using compute::Feature;
-
-compute::Machine MachineOf(const InstanceSpec& spec) {
-  return compute::PlatformOf(spec.architecture).MachineFor(spec.needs_pci_express());
-}
 
 struct WantedFeature {
   Feature feature;
@@ -58,30 +54,12 @@ Result<void> FitToArchitecture(Architecture architecture, Instance& wanted) {
   return NameDisks(wanted);
 }
 
-Result<void> NameDisks(Instance& wanted) {
-  const InstanceSpec& spec = wanted.spec;
-  std::vector<compute::DiskRequest> requests;
-  for (std::size_t i = 0; i < spec.disks.size(); ++i) {
-    const auto bus = compute::ParseBus(spec.disks[i].bus.value_or(""));
-    if (!bus) return Blame(fmt::format("disk[{}].bus", i), bus.error());
-    const bool is_cd = wanted.disks[i].type == "cdrom";
-    requests.push_back({*bus, is_cd ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
-  }
-  const auto layout = compute::AssignDevices(requests, MachineOf(spec), spec.has_config_drive());
-  if (!layout) return InField("disk", tl::unexpected(layout.error()));
-  for (std::size_t i = 0; i < layout->disks.size(); ++i) {
-    wanted.disks[i].device = layout->disks[i].name;
-    wanted.disks[i].bus = ToString(layout->disks[i].bus);
-  }
-  return {};
-}
-
 std::string MachineName(const InstanceSpec& spec) { return std::string(ToString(MachineOf(spec))); }
 
 InstanceSettings AsGiven(Architecture architecture, InstanceSettings settings) {
   const compute::Platform& platform = compute::PlatformOf(architecture);
-  settings.uefi = settings.uefi || !platform.has_bios;
-  if (settings.video.model == compute::kUsualVideo) settings.video.model = platform.usual_video;
+  settings.uefi = platform.BootsByUefi(settings.uefi);
+  settings.video.model = std::string(platform.VideoFor(settings.video.model));
   return settings;
 }
 

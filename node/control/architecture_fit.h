@@ -14,9 +14,6 @@ namespace sf::control {
 /// Returns kInvalid, with the field and the reason, if it asks for what the architecture lacks.
 Result<void> FitToArchitecture(Architecture architecture, Instance& wanted);
 
-/// Gives the disks of `wanted` the names and the buses that they have in its machine.
-Result<void> NameDisks(Instance& wanted);
-
 /// Returns pc, q35 or virt.
 std::string MachineName(const InstanceSpec& spec);
 

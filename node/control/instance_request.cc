@@ -14,6 +14,7 @@
 #include "node/base/text.h"
 #include "node/control/architecture_fit.h"
 #include "node/control/metadata.h"
+#include "node/model/machine.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
 

@@ -7,3 +7,7 @@ sf_library(sf_model
   interface.cc
   node_record.cc)
 target_link_libraries(sf_model PUBLIC sf_base sf_types)
+
+# This is a library of its own, so that the database's code does not depend on libvirt.
+sf_library(sf_machine machine.cc)
+target_link_libraries(sf_machine PUBLIC sf_model sf_compute)

@@ -29,4 +29,4 @@ sf_library(sf_reconcile
   snapshot_taker.cc
   wanted_networks.cc)
 target_link_libraries(sf_reconcile
-  PUBLIC sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)
+  PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

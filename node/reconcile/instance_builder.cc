@@ -19,6 +19,7 @@
 #include "node/base/number.h"
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
+#include "node/model/machine.h"
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/nvram.h"
 #include "node/types/side_channels.h"
@@ -62,21 +63,6 @@ images::ConfigDriveInterface ToDriveInterface(const Interface& interface, const 
   if (network.provide_nat) drive.gateway = ToString(network.netblock.gateway());
   if (network.HasResolver()) drive.search_domain = kGuestDomain;
   return drive;
-}
-
-compute::Machine MachineOf(const InstanceSpec& spec) {
-  return compute::PlatformOf(spec.architecture).MachineFor(spec.needs_pci_express());
-}
-
-Result<compute::DeviceLayout> LayoutOf(const Instance& instance) {
-  const InstanceSpec& spec = instance.spec;
-  std::vector<compute::DiskRequest> requests;
-  for (std::size_t i = 0; i < spec.disks.size(); ++i) {
-    requests.push_back(
-        {TRY(compute::ParseBus(spec.disks[i].bus.value_or(""))),
-         instance.disks[i].type == "cdrom" ? compute::DiskType::kCdrom : compute::DiskType::kDisk});
-  }
-  return compute::AssignDevices(requests, MachineOf(spec), spec.has_config_drive());
 }
 
 /// Empty for a network without DNS and NAT.
@@ -221,11 +207,7 @@ Result<void> InstanceBuilder::FitDisks(Instance& instance, const Images& images)
   }
   TRY(store_.instances.ClaimDisk(instance, disk_gb));
   if (!has_new_cd) return {};
-  const compute::DeviceLayout layout = TRY(LayoutOf(instance));
-  for (std::size_t i = 0; i < layout.disks.size(); ++i) {
-    instance.disks[i].device = layout.disks[i].name;
-    instance.disks[i].bus = ToString(layout.disks[i].bus);
-  }
+  TRY(NameDisks(instance));
   return store_.instances.RecordDevices(instance);
 }
 

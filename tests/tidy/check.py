@@ -32,6 +32,8 @@ INCLUDES = (
     ("node/process/", ("node/process/", "node/base/")),
     ("node/protocols/", ("node/protocols/", "node/base/")),
     ("node/types/", ("node/types/", "node/base/")),
+    ("node/model/machine.", ("node/model/", "compute/device_names.h", "compute/platform.h", "node/types/",
+                             "node/base/")),
     ("node/model/", ("node/model/", "node/types/", "node/base/")),
     ("node/store/", ("node/store/", "node/model/", "node/types/", "node/base/")),
     ("node/http/", ("node/http/", "node/protocols/", "node/types/error.h", "node/base/")),
