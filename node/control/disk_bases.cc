@@ -3,10 +3,12 @@
 
 #include <utility>
 
+#include "compute/platform.h"
 #include "images/image_ref.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
 #include "node/control/image_names.h"
+#include "node/types/codec.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -93,15 +95,17 @@ std::uint64_t LastSizeOf(store::Store& store, const Caller& caller, const Namesp
 }
 
 // A label without a namespace is in that of the instance, because its node looks it up again.
-Result<void> CheckNvramTemplate(store::Store& store, const Caller& caller,
-                                const InstanceSpec& spec) {
+Result<void> CheckNvramTemplate(Context& context, const Caller& caller, const InstanceSpec& spec) {
   if (!spec.nvram_template) return {};
   auto ref = TRY(images::ParseImageRef(*spec.nvram_template));
   auto& image = std::get<images::StoredImage>(ref);
   if (image.namespace_name.empty()) image.namespace_name = spec.name_space.value;
-  const auto blob = FindBase(store, caller, image);
-  if (blob) return {};
-  return Blame("nvram_template", blob.error());
+  const auto blob = FindBase(context.store, caller, image);
+  if (!blob) return Blame("nvram_template", blob.error());
+  const std::size_t most = compute::PlatformOf(context.architecture).most_nvram_bytes;
+  if (std::cmp_less_equal(blob->size, most)) return {};
+  return WrongField("nvram_template", "has {} bytes, but the variables of UEFI have at most {}",
+                    blob->size, most);
 }
 
 Result<void> CheckFits(const InstanceDisk& disk, const Blob& image) {
@@ -225,7 +229,7 @@ Result<void> ResolveBases(Context& context, const Caller& caller, Instance& want
                                       : LastSizeOf(context.store, caller, spec.name_space, disk);
     wanted.disk_gb += DiskGb(disk, bytes) + SpareGb(wanted, i);
   }
-  return CheckNvramTemplate(context.store, caller, spec);
+  return CheckNvramTemplate(context, caller, spec);
 }
 
 Result<void> CheckImages(Context& context, const Instance& wanted) {

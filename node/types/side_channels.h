@@ -21,10 +21,14 @@ inline bool HasAgentChannel(const std::vector<std::string>& side_channels) {
 
 /// Returns the virtio-serial ports of an instance with these side channels: one for each name, and
 /// that of the agent if only its alias is named.
-inline std::vector<std::string> SerialPorts(std::vector<std::string> side_channels) {
-  if (HasAgentChannel(side_channels) && std::ranges::count(side_channels, kAgentChannel) == 0)
-    side_channels.emplace_back(kAgentChannel);
-  return side_channels;
+inline std::vector<std::string> SerialPorts(const std::vector<std::string>& side_channels) {
+  std::vector<std::string> ports;
+  const auto add = [&ports](const std::string& name) {
+    if (std::ranges::count(ports, name) == 0) ports.push_back(name);
+  };
+  std::ranges::for_each(side_channels, add);
+  if (HasAgentChannel(side_channels)) add(kAgentChannel);
+  return ports;
 }
 
 }  // namespace sf

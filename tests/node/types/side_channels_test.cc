@@ -17,5 +17,9 @@ TEST_CASE("Side channels: either name gives the port of the agent, once") {
   CHECK(SerialPorts({"log"}) == Channels{"log"});
 }
 
+TEST_CASE("Side channels: a name that is given twice is one port, because QEMU refuses two") {
+  CHECK(SerialPorts(Channels{"log", "data", "log"}) == Channels{"log", "data"});
+}
+
 }  // namespace
 }  // namespace sf
