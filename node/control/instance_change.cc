@@ -30,6 +30,16 @@ Result<void> CheckIsInNoGroup(const Instance& instance) {
               instance.spec.name);
 }
 
+/// An answer names these fields differently. Sent back as it is, it would ask for no interfaces.
+Result<void> CheckIsNoAnswer(const json& body) {
+  const Fields fields(body);
+  for (const auto& [shown, asked] : {std::pair("disk_spec", "disk"), {"interfaces", "network"}}) {
+    if (fields.Any(shown) != nullptr && fields.Any(asked) == nullptr)
+      return WrongField(shown, "is a field of answers; in a request, its name is {}", asked);
+  }
+  return {};
+}
+
 bool HasNewLifetime(const std::vector<Difference>& differences) {
   return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
 }
@@ -54,8 +64,8 @@ bool MayRun(const Instance& old) {
          (old.was_built() && (old.power_wanted || old.power_state != "off"));
 }
 
-/// The successor of a running guest stays on its node if there is room. It may leave only if that
-/// node can report when the guest has stopped.
+/// The successor stays on its node if there is room, unless the old instance has failed there. That
+/// of a running guest may leave only if the node can report when the guest has stopped.
 Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance wanted,
                                  bool all_nodes_know) {
   const bool may_leave =
@@ -85,7 +95,7 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
   const bool keeps_devices = !old.devices.list.empty() && !wanted.spec.devices.empty();
   if (keeps_devices && !std::ranges::all_of(ranked, is_elsewhere))
     std::erase_if(ranked, is_elsewhere);
-  if (MayRun(old)) {
+  if (MayRun(old) || old.state != InstanceState::kError) {
     std::stable_partition(ranked.begin(), ranked.end(), std::not_fn(is_elsewhere));
   }
   return placement;
@@ -241,6 +251,7 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
   TRY(CheckIsInNoGroup(instance));
   if (IsEnding(instance.state))
     return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
+  TRY(CheckIsNoAnswer(request.body));
   ChangeView change;
   const auto done = [&]() -> Result<void> {
     const Instance wanted = TRY(ParseInstanceRequest(

@@ -31,12 +31,13 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
   if (wanted.empty()) return FirstFree(session, network);
   const Netblock& block = network.netblock;
   const auto address = IpAddress::Parse(wanted);
-  if (address && !block.Contains(*address)) {
+  if (!address) return Fail(Code::kInvalid, "{:.40} is not an IPv4 address", wanted);
+  if (!block.Contains(*address)) {
     return Fail(Code::kInvalid,
                 "{} cannot be given to an instance in {}, network {}: it is outside that block",
                 wanted, ToString(block), network.uuid);
   }
-  if (!address || !block.IsForInstances(*address)) {
+  if (!block.IsForInstances(*address)) {
     return Fail(Code::kInvalid,
                 "{:.40} cannot be given to an instance in {}, network {}: the first two addresses "
                 "and the last one are reserved",

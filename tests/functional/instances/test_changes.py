@@ -157,6 +157,26 @@ class Changes(ThreeNodes):
         rebuilt = self.client.wait(self.client.call("POST", "/instances/box/rebuild")["uuid"], "created")
         self.assertEqual([first, second], [one["disks"][0]["blob_uuid"] for one in (replaced, rebuilt)])
 
+    def test_the_successor_of_a_stopped_guest_stays_although_another_node_has_more_room(self):
+        node = self.create(BOX)["node"]
+        self.create({**BOX, "name": "neighbour", "cpus": 8, "placed_on": node})
+        self.client.call("POST", "/instances/box/poweroff")
+        change = self.put({**BOX, "memory": 65, "replace": True}).json
+        self.assertEqual(node, self.client.wait(change["uuid"], "created")["node"])
+
+    def test_an_answer_that_is_sent_back_does_not_cost_the_disks(self):
+        self.client.call("POST", "/networks", FRONT)
+        shown = {**self.create({**BOX, "network": [{"network_uuid": "front"}]}), "replace": True}
+        self.assertEqual((400, "invalid", "disk_spec"), self.refusal(self.put(shown)))
+        shown["disk"] = shown["disk_spec"]
+        self.assertEqual((400, "invalid", "interfaces"), self.refusal(self.put(shown)))
+        self.assertEqual(("unchanged", []), self.verdict({**shown, "network": shown["interfaces"]}))
+
+    def test_a_mistyped_address_is_called_so(self):
+        self.client.call("POST", "/networks", FRONT)
+        request = {**BOX, "network": [{"network_uuid": "front", "address": "10.47.5"}]}
+        self.assertIn("10.47.5 is not an IPv4 address", self.client.refused(400, "POST", "/instances", request))
+
     def test_on_another_node_the_successor_waits_for_the_old_guest(self):
         here, there = self.nodes
         old = self.create({**BOX, "placed_on": there.name})
