@@ -71,10 +71,23 @@ Result<void> CheckDryRun(const json& known, const Call& call) {
   return {};
 }
 
+/// Refuses a misspelt end of a key, because the key would then last for ever.
+Result<void> CheckExpiry(const json& known, const json& body) {
+  if (!known.contains("expires_in")) return {};
+  for (const auto& [name, value] : body.items()) {
+    if (known.contains(name) || value.is_null() || !LettersOf(name).starts_with("expir")) continue;
+    return WrongField(name.substr(0, kLongestName),
+                      "is unknown; send expires_in with seconds from now, or expiry with seconds "
+                      "since 1970");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> CheckFieldNames(const json& known, Call& call) {
   if (call.request.method != "GET") TRY(CheckDryRun(known, call));
+  TRY(CheckExpiry(known, call.body));
   for (const char* const field : {"read_only", "dry_run"}) {
     if (known.contains(field)) Respell(field, call.body);
   }
