@@ -25,6 +25,12 @@ Result<bool> HasArrived(const json& object, Until until) {
               cause.empty() ? "" : ": " + cause);
 }
 
+/// A trusted namespace may create an instance in another one, but may not look at it afterwards.
+bool IsOutOfSight(const ApiClient& client, const json& object) {
+  const std::string& own = client.settings().name_space;
+  return own != "system" && own != TextAt(object, "namespace");
+}
+
 /// Polls `path`, and stores the last answer in `answer`. Continues if the server does not answer
 /// for a while, because its node may be restarting.
 Result<void> Wait(ApiClient& client, const std::string& path, Until until, std::string& answer) {
@@ -44,6 +50,10 @@ Result<void> Wait(ApiClient& client, const std::string& path, Until until, std::
     if (next) {
       answer = *std::move(next);
     } else if (next.error().code == Code::kNotFound && until == Until::kDeleted) {
+      return {};
+    } else if (next.error().code == Code::kNotFound && IsOutOfSight(client, object)) {
+      Warn(fmt::format("{} is being made in {}; only that namespace sees when it is ready",
+                       TextAt(object, "name"), TextAt(object, "namespace")));
       return {};
     } else if (next.error().code != Code::kUnavailable) {
       return tl::unexpected(std::move(next).error());

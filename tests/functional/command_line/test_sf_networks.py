@@ -52,6 +52,15 @@ class Networks(SfTest):
         self.sf("instance", "float", "shop", "--ports", "all")
         self.assertIsNone(self.client.show("shop")["interfaces"][0]["open_ports"])
 
+    def test_a_create_in_a_trusting_namespace_succeeds_although_it_cannot_be_watched(self):
+        own, friend = self.client.namespace, self.new_namespace()
+        self.sf("namespace", "add-trust", own, friend.namespace)
+        done = self.run_sf("instance", "create", "gift", "1", "128", "-d", "1", "--namespace", own, client=friend)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertEqual(f"sf: warning: gift is being made in {own}; only that namespace sees when it is ready\n",
+                         done.stderr)
+        self.client.wait(self.client.show("gift")["uuid"], "created")
+
     def test_trust_addresses_and_another_interface(self):
         own, friend = self.client.namespace, self.new_namespace().namespace
         self.assertIn(friend, self.sf("namespace", "add-trust", own, friend))
