@@ -154,13 +154,18 @@ Result<Namespace> Resolve(Context& api, const Call& call) {
   return space;
 }
 
+/// Answers with the namespace, and with what it uses of its quota.
+Answer WithUse(Context& api, const NamespaceId& name) {
+  json view = View(TRY(api.store.namespaces.Find(name)));
+  view["used"] = TRY(api.store.namespaces.Use(name));
+  return Json(view);
+}
+
 Answer Show(Context& api, const Call& call) {
   const NamespaceId name(call.names.at(0));
   if (!call.caller.Manages(name)) return Fail(Code::kNotFound, "namespace {:.63} not found", name);
   // Also for a deleted one: clients that wait for the deletion read this state.
-  json view = View(TRY(api.store.namespaces.Find(name)));
-  view["used"] = TRY(api.store.namespaces.Use(name));
-  return Json(view);
+  return WithUse(api, name);
 }
 
 Answer Delete(Context& api, const Call& call) {
@@ -192,14 +197,14 @@ Answer SetLimits(Context& api, const Call& call) {
   if (!limits.empty()) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
   if (limits.contains("devices")) TRY(api.store.nodes.CheckAllKnow(store::kDeviceSchema));
   TRY(api.store.namespaces.SetLimits(space.name, limits));
-  return Json(View(TRY(api.store.namespaces.Find(space.name))));
+  return WithUse(api, space.name);
 }
 
 Answer SetReach(Context& api, const Call& call) {
   const NamespaceId name = TRY(Resolve(api, call)).name;
   TRY(api.store.namespaces.SetReach(name, TRY(networks::ReadReach(api, call))));
   api.wake(api.cluster()->role.holder);
-  return Json(View(TRY(api.store.namespaces.Find(name))));
+  return WithUse(api, name);
 }
 
 Answer SetPublicPorts(Context& api, const Call& call) {
@@ -207,7 +212,7 @@ Answer SetPublicPorts(Context& api, const Call& call) {
   const auto ports = PortRanges::Parse(TRY(Fields(call.body).Required("ports")));
   if (!ports) return InField("ports", tl::unexpected(ports.error()));
   TRY(api.store.namespaces.SetPublicPorts(name, ports->Text()));
-  return Json(View(TRY(api.store.namespaces.Find(name))));
+  return WithUse(api, name);
 }
 
 /// A key that replaces another one has its rights, unless the call names others.
@@ -261,7 +266,7 @@ Answer Trust(Context& api, const Call& call) {
     return Fail(Code::kForbidden, "the namespace system trusts nobody else");
   }
   if (other != kSystemNamespace && other != name) TRY(api.store.namespaces.Trust(name, other));
-  return Json(View(TRY(api.store.namespaces.Find(name))));
+  return WithUse(api, name);
 }
 
 Answer EndTrust(Context& api, const Call& call) {
@@ -272,7 +277,7 @@ Answer EndTrust(Context& api, const Call& call) {
     return Fail(Code::kForbidden, "every namespace trusts system");
   }
   TRY(api.store.namespaces.EndTrust(name, other));
-  return Json(View(TRY(api.store.namespaces.Find(name))));
+  return WithUse(api, name);
 }
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
