@@ -201,7 +201,11 @@ json Answers(const Route& route, const json& words) {
   const bool reads = route.method == "GET" && route.access != Access::kControl;
   if (route.access != Access::kPublic && !reads) errors.insert(403);  // for a read-only key
   json answers = {{"200", Answer(words)}};
-  if (words.contains("dry_run")) answers["200"]["x-dry-run"] = Schema(words["dry_run"]);
+  if (words.contains("dry_run")) {
+    // A choice of two schemas would make each real answer awkward in a generated client.
+    answers["200"]["description"] = "Done. With dry_run, the answer has the schema in x-dry-run.";
+    answers["200"]["x-dry-run"] = Schema(words["dry_run"]);
+  }
   if (words.contains("etag")) {
     answers["200"]["headers"]["ETag"]["schema"]["type"] = "string";
     answers["304"]["description"] = "Nothing has changed since the ETag in If-None-Match.";
