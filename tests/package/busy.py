@@ -100,9 +100,9 @@ def try_busy(node, watcher, address, storage):
     print(f"         {ended - began:.0f} s, guests had {share:.0%} of {cores} cores; reads: "
           f"median {1000 * times[len(times) // 2]:.1f} ms, p99 {1000 * p99:.1f} ms, longest {1000 * times[-1]:.1f} ms")
 
-    check("the guests had most of the processor time", share > 0.5, share)
     now = node.run(VERDICTS)[1], watcher.run(VERDICTS).stdout
     check("no node was called unreachable", now == verdicts, now)
     after = services(node, watcher, url)
     check("the network services have stayed", after == before, f"{before}\n{after}")
+    check("the guests had most of the processor time", share > 0.5, share)
     check(f"99 % of the reads took under {1000 * SLOW_SECONDS:.0f} ms", p99 < SLOW_SECONDS, p99)
