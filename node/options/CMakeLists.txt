@@ -6,5 +6,6 @@ sf_library(sf_config
   config_options.cc
   host_facts.cc
   option_names.cc
+  option_values.cc
   sql_url.cc)
 target_link_libraries(sf_config PUBLIC sf_base sf_images PRIVATE sf_net CLI11::CLI11)

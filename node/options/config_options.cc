@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/options/config_options.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
-#include <array>
-#include <type_traits>
-#include <utility>
 
 #include "node/base/number.h"
 #include "node/base/option_text.h"
@@ -14,70 +9,14 @@
 #include "node/base/reserved_netblocks.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
+#include "node/options/option_values.h"
 
 namespace sf {
+namespace options {
 namespace {
 
-using Setter = decltype(ConfigOption::set);
-
-template <class T, class Owner = Config>
-using Member = T Owner::*;
-
-constexpr std::size_t kNameLimit = 63;
 constexpr std::uint64_t kKibibyte = 1 << 10;
 constexpr std::uint64_t kMebibyte = 1 << 20;
-
-template <class T>
-Result<T> ParseNumber(const std::string& text, T low, T high) {
-  const auto value = ToNumber<T>(text);
-  if (!value || !(*value >= low && *value <= high)) {
-    return Fail(Code::kInvalid, "'{}' is not a {}number from {} to {}", text,
-                std::is_integral_v<T> ? "whole " : "", low, high);
-  }
-  return *value;
-}
-
-/// A size in units of `unit` bytes, or with its own unit: 2048, 2G. The member has the number of
-/// units, or with `unit` as `scale` the bytes.
-template <class T>
-Setter Size(Member<T> member, T low, T high, std::uint64_t unit, std::uint64_t scale = 1) {
-  return [=](Config& config, const std::string& text) -> Result<void> {
-    const auto size = ToSize(text, unit);
-    config.*member = TRY(ParseNumber<T>(size ? std::to_string(*size) : text, low, high)) * scale;
-    return {};
-  };
-}
-
-template <class T>
-Setter Number(Member<T> member, std::type_identity_t<T> low, std::type_identity_t<T> high,
-              std::type_identity_t<T> scale = 1) {
-  return [=](Config& config, const std::string& text) -> Result<void> {
-    config.*member = TRY(ParseNumber<T>(text, low, high)) * scale;
-    return {};
-  };
-}
-
-Setter Seconds(Member<std::chrono::seconds> member, int low, int high) {
-  return [=](Config& config, const std::string& text) -> Result<void> {
-    config.*member = std::chrono::seconds(TRY(ParseNumber<int>(text, low, high)));
-    return {};
-  };
-}
-
-template <class T>
-Setter Choice(Member<T> member, std::vector<std::pair<std::string, T>> choices) {
-  return [=](Config& config, const std::string& text) -> Result<void> {
-    std::string known;
-    for (const auto& [name, value] : choices) {
-      if (name == Lowered(text)) {
-        config.*member = value;
-        return {};
-      }
-      known += (known.empty() ? "" : ", ") + name;
-    }
-    return Fail(Code::kInvalid, "'{}' is not one of {}", text, known);
-  };
-}
 
 Result<void> SetGuestArchitecture(Config& config, const std::string& text) {
   const auto architecture = text.empty() ? kHostArchitecture : ReadArchitecture(Lowered(text));
@@ -86,74 +25,11 @@ Result<void> SetGuestArchitecture(Config& config, const std::string& text) {
   return {};
 }
 
-Setter Switch(Member<bool> member) {
-  return [=](Config& config, const std::string& text) -> Result<void> {
-    const auto is_on = ToFlag(text);
-    if (!is_on) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
-    config.*member = *is_on;
-    return {};
-  };
-}
-
 Result<void> SetLogFormat(Config& config, const std::string& text) {
   const auto is_json = ToFlag(text);
   if (!is_json) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
   config.log_format = *is_json ? log::Format::kJson : log::Format::kText;
   return {};
-}
-
-/// Checks the format of `text`. The error describes the format.
-using Check = Result<void> (*)(const std::string& text);
-
-Result<void> IsName(const std::string& text) {
-  const bool clean = std::all_of(text.begin(), text.end(), [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '.' ||
-           c == '-';
-  });
-  if (clean && !text.empty() && text.size() <= kNameLimit) return {};
-  return Fail(Code::kInvalid, "'{}' is not a name of 1 to {} letters, digits, dots and hyphens",
-              text, kNameLimit);
-}
-
-Result<void> IsIpv4(const std::string& text) {
-  in_addr parsed;
-  if (::inet_pton(AF_INET, text.c_str(), &parsed) == 1) return {};
-  return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
-}
-
-Result<void> IsAddress(const std::string& text) {
-  in6_addr parsed;
-  if (IsIpv4(text) || ::inet_pton(AF_INET6, text.c_str(), &parsed) == 1) return {};
-  return Fail(Code::kInvalid, "'{}' is not an IPv4 or IPv6 address", text);
-}
-
-Result<void> IsAbsolutePath(const std::string& text) {
-  if (text.starts_with('/')) return {};
-  return Fail(Code::kInvalid, "'{}' is not an absolute path", text);
-}
-
-Result<void> IsAbsolutePathOrEmpty(const std::string& text) {
-  return text.empty() ? Result<void>() : IsAbsolutePath(text);
-}
-
-Result<void> IsInterfaceOrEmpty(const std::string& text) {
-  constexpr std::size_t kLimit = 15;  // IFNAMSIZ without its NUL.
-  if (text.size() <= kLimit && text.find_first_of("/ \t") == std::string::npos) return {};
-  return Fail(Code::kInvalid, "'{}' is not the name of a network interface", text);
-}
-
-Result<void> IsNotEmpty(const std::string& text) {
-  if (!text.empty()) return {};
-  return Fail(Code::kInvalid, "it is empty");
-}
-
-template <class T>
-Setter Text(Member<T> member, Check check) {
-  return [=](Config& config, const std::string& text) -> Result<void> {
-    TRY(check(text));
-    config.*member = text;
-    return {};
-  };
 }
 
 /// Values separated by commas or blanks.
@@ -228,10 +104,6 @@ Result<void> SetPublishAddress(Config& config, const std::string& text) {
   }
   config.publish_address = address;
   return {};
-}
-
-Result<void> IsIpv4OrEmpty(const std::string& text) {
-  return text.empty() ? Result<void>() : IsIpv4(text);
 }
 
 Result<void> SetConsolePorts(Config& config, const std::string& text) {
@@ -517,16 +389,17 @@ std::vector<ConfigOption> ImageOptions() {
 }
 
 }  // namespace
+}  // namespace options
 
 const std::vector<ConfigGroup>& ConfigGroups() {
-  static const std::vector<ConfigGroup> groups = {{"Node", NodeOptions()},
-                                                  {"Database", DatabaseOptions()},
-                                                  {"HTTP API", ApiOptions()},
-                                                  {"Gossip", GossipOptions()},
-                                                  {"Networks", NetworkOptions()},
-                                                  {"Instances", InstanceOptions()},
-                                                  {"Limits of guests", GuestOptions()},
-                                                  {"Images", ImageOptions()}};
+  static const std::vector<ConfigGroup> groups = {{"Node", options::NodeOptions()},
+                                                  {"Database", options::DatabaseOptions()},
+                                                  {"HTTP API", options::ApiOptions()},
+                                                  {"Gossip", options::GossipOptions()},
+                                                  {"Networks", options::NetworkOptions()},
+                                                  {"Instances", options::InstanceOptions()},
+                                                  {"Limits of guests", options::GuestOptions()},
+                                                  {"Images", options::ImageOptions()}};
   return groups;
 }
 

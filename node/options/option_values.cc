@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/options/option_values.h"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+
+namespace sf::options {
+
+Setter Seconds(Member<std::chrono::seconds> member, int low, int high) {
+  return [=](Config& config, const std::string& text) -> Result<void> {
+    config.*member = std::chrono::seconds(TRY(ParseNumber<int>(text, low, high)));
+    return {};
+  };
+}
+
+Setter Switch(Member<bool> member) {
+  return [=](Config& config, const std::string& text) -> Result<void> {
+    const auto is_on = ToFlag(text);
+    if (!is_on) return Fail(Code::kInvalid, "'{}' is neither true nor false", text);
+    config.*member = *is_on;
+    return {};
+  };
+}
+
+Result<void> IsName(const std::string& text) {
+  constexpr std::size_t kNameLimit = 63;
+  const bool clean = std::all_of(text.begin(), text.end(), [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '.' ||
+           c == '-';
+  });
+  if (clean && !text.empty() && text.size() <= kNameLimit) return {};
+  return Fail(Code::kInvalid, "'{}' is not a name of 1 to {} letters, digits, dots and hyphens",
+              text, kNameLimit);
+}
+
+Result<void> IsIpv4(const std::string& text) {
+  in_addr parsed;
+  if (::inet_pton(AF_INET, text.c_str(), &parsed) == 1) return {};
+  return Fail(Code::kInvalid, "'{}' is not an IPv4 address", text);
+}
+
+Result<void> IsAddress(const std::string& text) {
+  in6_addr parsed;
+  if (IsIpv4(text) || ::inet_pton(AF_INET6, text.c_str(), &parsed) == 1) return {};
+  return Fail(Code::kInvalid, "'{}' is not an IPv4 or IPv6 address", text);
+}
+
+Result<void> IsAbsolutePath(const std::string& text) {
+  if (text.starts_with('/')) return {};
+  return Fail(Code::kInvalid, "'{}' is not an absolute path", text);
+}
+
+Result<void> IsAbsolutePathOrEmpty(const std::string& text) {
+  return text.empty() ? Result<void>() : IsAbsolutePath(text);
+}
+
+Result<void> IsInterfaceOrEmpty(const std::string& text) {
+  constexpr std::size_t kLimit = 15;  // This is IFNAMSIZ without its NUL.
+  if (text.size() <= kLimit && text.find_first_of("/ \t") == std::string::npos) return {};
+  return Fail(Code::kInvalid, "'{}' is not the name of a network interface", text);
+}
+
+Result<void> IsNotEmpty(const std::string& text) {
+  if (!text.empty()) return {};
+  return Fail(Code::kInvalid, "it is empty");
+}
+
+Result<void> IsIpv4OrEmpty(const std::string& text) {
+  return text.empty() ? Result<void>() : IsIpv4(text);
+}
+
+}  // namespace sf::options
