@@ -4,6 +4,9 @@ add_executable(bench_floor EXCLUDE_FROM_ALL floor.cc)
 target_link_libraries(bench_floor
   PRIVATE sf_options fmt::fmt PkgConfig::LIBVIRT PkgConfig::ARCHIVE)
 
+add_executable(bench_idle EXCLUDE_FROM_ALL idle.cc)
+target_link_libraries(bench_idle PRIVATE sf_options fmt::fmt PkgConfig::LIBVIRT mysqlcppconn)
+
 # Linked statically, like the programs with which it is compared.
 find_library(SF_STATIC_UV libuv_a.a)
 add_executable(gossip_adapter EXCLUDE_FROM_ALL gossip_adapter.cc)
@@ -20,4 +23,4 @@ endif()
 add_executable(bench_meshes EXCLUDE_FROM_ALL meshes.cc)
 target_link_libraries(bench_meshes PRIVATE sf_net PkgConfig::NETLINK)
 
-add_custom_target(bench DEPENDS sf-node bench_floor gossip_adapter bench_meshes)
+add_custom_target(bench DEPENDS sf-node bench_floor bench_idle gossip_adapter bench_meshes)

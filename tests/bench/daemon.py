@@ -190,8 +190,5 @@ class Daemon:
             before = after
         raise RuntimeError(f"sf-node does not come to rest\n{self.log()}")
 
-    def cpu_ms(self):
-        return processes.cpu_seconds(self.process.pid) * 1000
-
     def memory(self):
         return processes.memory_of(self.process.pid)

@@ -27,6 +27,11 @@ def run(about, measure):
     figures.write(options.out)
 
 
+def statements(node):
+    """Returns the number of statements that the node has sent to the database."""
+    return int(node.figure("database_statement_seconds_count"))
+
+
 @contextlib.contextmanager
 def stopped_afterwards(*nodes):
     try:
