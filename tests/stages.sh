@@ -29,6 +29,7 @@ upgrade      10  20  -      hosts compiler
 client       15  20  -      hosts compiler
 provider     15  15  -      hosts compiler
 life         15  25  -      hosts compiler
+busy         13  13  -      hosts compiler
 machine      25  25  -      hosts compiler
 arm64         4  20  -      hosts packages:arm64 compiler
 arm64_machine 12 25  -      hosts packages:arm64
@@ -192,7 +193,10 @@ stage_package() {
 
 stage_upgrade() {
   build "$preset" deb
-  tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)"
+  local release
+  for release in ebc1711 11c2b25; do
+    tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)"
+  done
   tests/guests/tiny
   tests/package/line build/"$preset"/shakenfist_*.deb
   tests/package/line build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)"
@@ -218,6 +222,7 @@ stage_client() {
 }
 
 stage_provider() { build "$preset" deb && tests/guests/tiny && tests/package/provider build/"$preset"/shakenfist_*.deb; }
+stage_busy() { build release deb && tests/guests/tiny && tests/package/busy build/release/shakenfist_*.deb; }
 stage_machine() { build release deb && tests/guests/tiny && tests/package/machine build/release/shakenfist_*.deb; }
 stage_vagrant() { build release deb && tests/package/vagrant build/release/shakenfist_*.deb; }
 stage_arm64_machine() {

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The part "busy" of tests/package/machine: guests cannot starve their node.
+"""Shows that guests cannot starve their node, for tests/package/busy and tests/package/machine.
 
-The guests of the node have eight busy CPUs for each of its cores. A node never calls itself
-unreachable, so a second node watches it and sends the reads. That node is one of machines.py.
+The node has one core, and its guests have eight busy CPUs. A node never calls itself unreachable,
+so a second node watches it and sends the reads. That node is one of machines.py.
 """
 
 import json
@@ -11,10 +11,9 @@ import machines
 from machines import check
 
 MINUTES = 10
-CPUS_PER_CORE = 8
+BUSY_CPUS = 8
 CPUS_PER_GUEST = 2
 READS_PER_SECOND = 10
-SLOW_SECONDS = 0.05
 GUEST = f"""#!/bin/sh
 for n in $(seq {CPUS_PER_GUEST}); do (while :; do :; done) >/dev/null 2>&1 & done
 echo SPINNING=$(grep -c ^processor /proc/cpuinfo).
@@ -38,8 +37,7 @@ def join(node, watcher):
 
 def start_guests(node, storage):
     """Each guest is paused until the last one has booted, because busy guests would make the boots slow."""
-    cores = int(does(node, "its cores are counted", "nproc"))
-    names = [f"busy{number}" for number in range(cores * CPUS_PER_CORE // CPUS_PER_GUEST)]
+    names = [f"busy{number}" for number in range(BUSY_CPUS // CPUS_PER_GUEST)]
     does(node, "there is a network and an image", f"""set -e; printf %s '{GUEST}' >/busy.sh
         sf network create front 10.0.0.0/24; sf artifact upload /tiny.qcow2 tiny""")
     for count, name in enumerate(names, 1):
@@ -51,13 +49,13 @@ def start_guests(node, storage):
             done
             sf instance pause {name}""")
     does(node, "all guests run", f"set -e; for name in {' '.join(names)}; do sf instance unpause $name; done")
-    return cores
 
 
-def guests_load(node):
-    """Returns the node's uptime and the processor time of its guests, both in seconds."""
-    said = node.run("cut -d' ' -f1 /proc/uptime; grep usage_usec /sys/fs/cgroup/machine.slice/cpu.stat")[1].split()
-    return float(said[0]), int(said[2]) / 1e6
+def load(node):
+    """Returns the node's uptime, and the processor time of each of its top-level units, all in seconds."""
+    said = node.run("cut -d' ' -f1 /proc/uptime; cd /sys/fs/cgroup; grep usage_usec */cpu.stat")[1]
+    uptime, *units = said.splitlines()
+    return float(uptime), {line.split("/")[0]: int(line.split()[1]) / 1e6 for line in units}
 
 
 def services(node, watcher, url):
@@ -80,24 +78,30 @@ def read(watcher, url):
     return reads
 
 
-def try_busy(node, watcher, address, storage):
+def prepare(node, watcher, storage):
     """`node` is the first node of a cluster, and has the tiny guest in /tiny.qcow2."""
-    url = f"https://{address}:13000"
     join(node, watcher)
-    cores = start_guests(node, storage)
+    start_guests(node, storage)
+
+
+def watch(node, watcher, address):
+    """Returns the seconds within which 99 % of the reads were answered."""
+    url = f"https://{address}:13000"
     before = services(node, watcher, url)
     check("it serves the networks", before[0].get("shakenfist_network_services_serving") == "1" and before[1], before)
     verdicts = node.run(VERDICTS)[1], watcher.run(VERDICTS).stdout
 
-    began, used = guests_load(node)
+    began, used = load(node)
     reads = read(watcher, url)
-    ended, used_then = guests_load(node)
-    share = (used_then - used) / (ended - began) / cores
+    ended, used_then = load(node)
+    shares = {unit: (seconds - used.get(unit, 0)) / (ended - began) for unit, seconds in used_then.items()}
+    share = shares["machine.slice"]
+    print("        ", ", ".join(f"{unit} {part:.0%}" for unit, part in shares.items() if part >= 0.005))
     times = sorted(seconds for _, seconds in reads)
     check("all reads were answered", [status for status, _ in reads] == ["200"] * (MINUTES * 60 * READS_PER_SECOND),
           f"{len(reads)} reads: {set(status for status, _ in reads)}")
     p99 = times[len(times) * 99 // 100]
-    print(f"         {ended - began:.0f} s, guests had {share:.0%} of {cores} cores; reads: "
+    print(f"         {ended - began:.0f} s, guests had {share:.0%} of the core; reads: "
           f"median {1000 * times[len(times) // 2]:.1f} ms, p99 {1000 * p99:.1f} ms, longest {1000 * times[-1]:.1f} ms")
 
     now = node.run(VERDICTS)[1], watcher.run(VERDICTS).stdout
@@ -105,4 +109,4 @@ def try_busy(node, watcher, address, storage):
     after = services(node, watcher, url)
     check("the network services have stayed", after == before, f"{before}\n{after}")
     check("the guests had most of the processor time", share > 0.5, share)
-    check(f"99 % of the reads took under {1000 * SLOW_SECONDS:.0f} ms", p99 < SLOW_SECONDS, p99)
+    return p99
