@@ -129,20 +129,9 @@ Result<Settings> ReadLocalSettings(const Flags& flags, const Environment& enviro
   return settings;
 }
 
-}  // namespace
-
-Result<Settings> ReadSettings(const Flags& flags, const Environment& environment,
-                              const std::vector<std::filesystem::path>& files) {
-  if (flags.local) return ReadLocalSettings(flags, environment);
-  if (!flags.name_space.empty() && flags.name_space != "system" && flags.key.empty()) {
-    Flags own = flags;
-    own.name_space.clear();
-    if (auto admin = ReadSettings(own, environment, files);
-        admin && admin->name_space == "system") {
-      admin->acting = WithoutLineEnd(flags.name_space);
-      return admin;
-    }
-  }
+/// Takes each setting from the flags, or else the environment, or else the first file that fits.
+Result<Settings> ReadGivenSettings(const Flags& flags, const Environment& environment,
+                                   const std::vector<std::filesystem::path>& files) {
   auto urls = SplitUrls(First(flags.url, Variable(environment, "SHAKENFIST_API_URL")));
   std::string cacert = First(flags.cacert, Variable(environment, "SHAKENFIST_CACERT"));
   const auto patience =
@@ -187,6 +176,30 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
     return missing("namespace", "--namespace", "SHAKENFIST_NAMESPACE");
   if (settings.key.empty()) return missing("key", "--key", "SHAKENFIST_KEY");
   return settings;
+}
+
+}  // namespace
+
+Result<Settings> ReadSettings(const Flags& flags, const Environment& environment,
+                              const std::vector<std::filesystem::path>& files) {
+  if (flags.local) return ReadLocalSettings(flags, environment);
+  if (!flags.name_space.empty() && flags.name_space != "system" && flags.key.empty()) {
+    Flags own = flags;
+    own.name_space.clear();
+    auto login = ReadSettings(own, environment, files);
+    if (login && login->name_space == "system") {
+      login->acting = WithoutLineEnd(flags.name_space);
+      return login;
+    }
+    auto other = ReadGivenSettings(flags, environment, files);
+    if (other || !login) return other;
+    return Fail(Code::kInvalid,
+                "you are logged in to namespace {0}, and have no key for {1}: switch with sf use "
+                "{1}, or log in with sf login {2} --namespace {1}. If {1} trusts you, put "
+                "--namespace after the verb, as in sf instance create --namespace {1}",
+                login->name_space, WithoutLineEnd(flags.name_space), login->url);
+  }
+  return ReadGivenSettings(flags, environment, files);
 }
 
 std::vector<std::filesystem::path> SettingsFiles(const Environment& environment) {

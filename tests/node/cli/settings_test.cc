@@ -96,7 +96,9 @@ TEST_CASE("Settings: a key in a file is never sent to another server or namespac
 
   const auto name_space = Files(kHome, "").Read({.name_space = "other"});
   REQUIRE(!name_space);
-  CHECK_THAT(name_space.error().message, Contains("no API URL"));
+  CHECK_THAT(name_space.error().message,
+             Contains("you are logged in to namespace h, and have no key for other"));
+  CHECK_THAT(name_space.error().message, Contains("sf login http://home --namespace other"));
 
   // With a key of one's own, a file says where the cloud is.
   const auto own = Files(kHome, "").Read({.name_space = "other", .key = "own"});
