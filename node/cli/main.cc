@@ -224,13 +224,22 @@ Result<std::string> ReadKey() {
 
 /// Returns the value of a switch that was given, as in --confirm or --confirm=false.
 Result<bool> IsOn(const CLI::Option& option, const std::vector<std::string>& words) {
-  // CLI11 takes an empty value, as of an unset variable, for true.
-  const bool empty = std::ranges::count(words, option.get_name() + "=") > 0;
+  std::string name = option.get_name();
+  bool empty = false;  // CLI11 takes an empty value, as of an unset variable, for true.
+  for (const std::string& word : words) {
+    const std::size_t sign = word.find('=');
+    if (sign == std::string::npos || !word.starts_with("--") ||
+        !option.check_lname(word.substr(2, sign - 2)))
+      continue;
+    name = word.substr(0, sign);
+    empty = sign + 1 == word.size();
+    if (empty) break;
+  }
   try {
     if (!empty) return option.as<bool>();
   } catch (const CLI::ConversionError&) {  // The code below reports it.
   }
-  return Fail(Code::kInvalid, "{} is true or false, and not '{}'", option.get_name(),
+  return Fail(Code::kInvalid, "{} is true or false, and not '{}'", name,
               empty ? "" : option.results().back());
 }
 

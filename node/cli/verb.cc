@@ -116,7 +116,7 @@ Parameter NamespaceFlag() {
 }
 
 Parameter ConfirmFlag() {
-  return {"--confirm", "delete all of them; required", "confirm", Type::kSwitch};
+  return {"-y,--yes,--confirm", "delete all of them; required", "confirm", Type::kSwitch};
 }
 
 Verb EventsVerb(std::string_view noun, std::string_view path, std::string_view example) {

@@ -121,12 +121,16 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.sf("network", "create", "kept", "10.6.0.0/24", "--nat=false", "--no-dhcp=No", client=client)
         for value in ("false", "False", "no", "0"):
             self.assertIn("confirm", self.fails(REFUSED, "namespace", "clean", f"--confirm={value}", client=client))
-        for value in ("maybe", ""):
-            self.assertIn(f"--confirm is true or false, and not '{value}'",
-                          self.fails(USAGE, "namespace", "clean", f"--confirm={value}", client=client))
+        for flag in ("--confirm", "--yes"):
+            for value in ("maybe", ""):
+                self.assertIn(f"{flag} is true or false, and not '{value}'",
+                              self.fails(USAGE, "namespace", "clean", f"{flag}={value}", client=client))
         self.assertEqual([(False, True)],
                          [(one["provide_nat"], one["provide_dhcp"]) for one in client.call("GET", "/networks")])
         self.sf("namespace", "clean", "--confirm=true", client=client)
+        self.assertEqual([], client.call("GET", "/networks"))
+        self.sf("network", "create", "again", "10.6.0.0/24", client=client)
+        self.sf("namespace", "clean", "--yes", client=client)
         self.assertEqual([], client.call("GET", "/networks"))
 
     def test_an_instance_is_as_the_flags_say(self):
