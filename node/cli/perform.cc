@@ -191,6 +191,9 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
     answer = TRY(client.Call(call.method, path, sent));
     if (sent.contains("password")) password = PasswordIn(answer, sent);
     waited = WaitForAll(client, call, path, answer);
+    // No snapshot was taken, so there is none to show.
+    if (!waited && call.until == Until::kSnapshots && waited.error().code == Code::kNotFound)
+      return tl::unexpected(std::move(waited).error());
     if (!waited) break;
     if (std::exchange(first, false) && verb.follow != nullptr) {
       TRY(verb.follow(client, arguments, answer));

@@ -100,6 +100,9 @@ class Files(SfTest):
         take = ("instance", "snapshot", "labelled")
         self.fails(USAGE, *take, "--delete-snapshot-after-label")
         self.fails(USAGE, "--async", "continue", *take, "--label", "early")
+        done = self.run_sf(*take, "--device", "vdx")
+        self.assertEqual((NOT_FOUND, "", "sf: the instance has no such disk\n"),
+                         (done.returncode, done.stdout, done.stderr))
         self.sf(*take, "--label", "first")
         self.assertEqual(1, len(self.client.call("GET", f"/instances/{uuid}/snapshot")))
         blob = self.client.call("GET", "/label/first")["blob_uuid"]
