@@ -39,6 +39,13 @@ Result<int> RunSsh(const std::vector<std::string>& words) {
 }
 
 Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instance) {
+  const bool has_identity = Has(given, "identity");
+  // The wait for a guest can be long. The login is tried all the same, because the image or the
+  // user data may know the user.
+  if (!has_identity && TextAt(instance, "user_data").empty()) {
+    if (const std::string why = WhyNoKeyFits(Guest{instance}); !why.empty())
+      Hint("the login may fail: " + why);
+  }
   Guest guest = TRY(ReachGuest(client, instance));
   const std::string uuid = TextAt(instance, "uuid");
   const bool has_server = guest.server.stream != nullptr;
@@ -56,7 +63,6 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   if (user.empty()) user = SplitUser(Text(given, "instance")).user;
   if (user.empty()) user = guest.login.user.value_or("");
   if (!user.empty()) words.push_back("-l" + user);
-  const bool has_identity = Has(given, "identity");
   for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
     words.push_back("-i" + file);
   if (Has(given, "tty")) words.emplace_back("-tt");

@@ -63,6 +63,8 @@ class LikeCirros(ShellTest):
         status, said = self.shell("sf ssh box true", HOME=str(self.here))
         self.assertEqual(255, status)
         self.assertIn("box was made with an SSH key that is not in ~/.ssh", said)
+        self.assertRegex(self.typed("ssh", "box", "true", HOME=str(self.here))[1],
+                         r"\Ahint: the login may fail: box was made with an SSH key that is not in ~/.ssh")
         for reboot in ("--soft", "--hard"):
             self.assertEqual((0, ""), self.shell(
                 f"sf ssh box touch mark; sf instance reboot box {reboot}; sf ssh box test ! -e mark"))
