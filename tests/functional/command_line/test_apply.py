@@ -181,8 +181,8 @@ class Recipes(ApplyTest):
 
     def test_a_web_service_and_a_playbook(self):
         self.shell("mkdir -p ~/.ssh; ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519")
-        script, = self.recipe("A web service", "web.yaml", self.tiny)
-        with open(self.here / "web.yaml", "a") as file:
+        script, = self.recipe("A web service", "nginx.yaml", self.tiny)
+        with open(self.here / "nginx.yaml", "a") as file:
             file.write(f"      ssh_key: {(self.home / '.ssh/id_ed25519.pub').read_text()}")
         said = self.shell(script)
         group = self.client.call("GET", "/groups/web")
