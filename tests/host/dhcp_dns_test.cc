@@ -71,11 +71,9 @@ TEST_CASE("Services: a guest can have the name of a setting of dnsmasq", "[host]
     Served served({network});
     REQUIRE(served.Serves(1));
     for (int i = 0; i < 4; ++i) {
-      served.Beat();
       CHECK_THAT(AskForLease(network, GuestMac(i)),
                  Catch::Matchers::Contains(fmt::format("lease of 10.1.0.{} ", 10 + i)) &&
                      Catch::Matchers::Contains("lease time 3600"));
-      served.Beat();
       CHECK_THAT(LookUp(network, "a", names[i]),
                  Catch::Matchers::Contains(fmt::format("10.1.0.{}\n", 10 + i)));
     }
@@ -91,7 +89,6 @@ TEST_CASE("Services: a network has as many leases as addresses", "[host]") {
     const sf::FileDescriptor guests = OpenTap(AddPort(network));
     int leases = 0;
     for (const DhcpHost& host : network.hosts) {
-      if (leases % 100 == 0) served.Beat();
       // A client that knows its old address requests it at once.
       const std::string options =
           frames::Bytes({53, 1, 3, 50, 4}) + frames::IpBytes(ToString(host.address).c_str());
@@ -120,7 +117,7 @@ TEST_CASE("Services: a DHCP answer has a complete checksum on the wire", "[host]
     Served served({network});
     REQUIRE(served.Serves(1));
     const sf::FileDescriptor wires = OpenTap(0);
-    REQUIRE(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+    REQUIRE(Lease(network, GuestMac(0)) == "10.1.0.10");
     int answers = 0;
     for (std::string answer; !(answer = NextDhcpAnswer(wires, 0ms)).empty(); ++answers) {
       CHECK(UdpFault(answer) == 0);
@@ -140,7 +137,6 @@ TEST_CASE("Services: local names are answered locally, with and without other se
     Served served({network});
     REQUIRE(served.Serves(1));
     const auto answer = [&](const char* type, const char* name) {
-      served.Beat();
       return LookUp(network, type, name);
     };
     const auto check = [&] {

@@ -178,7 +178,6 @@ class PairBed {
 
  private:
   std::string BrokenPromises() {
-    host_.Beat();
     std::map<int, std::set<char>> heard;
     for (Caller& caller : callers_) {
       caller.flows["new TCP"] = Socket(*caller.station, SOCK_STREAM, caller.to, &::connect);
@@ -261,7 +260,6 @@ TEST_CASE("Nat: no packet of a busy guest leaves untranslated during a take-over
       char letter = 0;
       for (int old = 0; old < 100'000 && ::recv(flow.get(), &letter, 1, 0) > 0;) ++old;
       CHECK(Eventually([&] {
-        host.Beat();
         server.Answer();
         return ::recv(flow.get(), &letter, 1, 0) > 0;
       }));

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "heart.h"
 #include "net/mesh.h"
 #include "net/services_folder.h"
 #include "services_bed.h"
@@ -73,11 +74,11 @@ class NatHost {
     Shell("ip link set lo up; ip address add 10.99.0.1/24 dev nic0");
     for (const WantedNetwork& network : networks) MakeBridge(network);
     Want();
+    heart_.Start(1);
     Start();
   }
 
   void Start() {
-    Beat();
     services_ =
         std::make_unique<Process>(std::vector<std::string>{SF_SERVICES, home_.path().string()});
     REQUIRE(Serves());
@@ -91,26 +92,20 @@ class NatHost {
     REQUIRE(folder_.Write({.cluster_id = kCluster, .term = 1, .egress = egress}, networks,
                           templates_, shield));
   }
-  /// As a daemon that never falls silent: these tests are not about that.
-  void Beat(BootTime for_so_long = kOrphanLimit) {
-    REQUIRE(folder_.WriteHeartbeat({.term = 1, .deadline = BootTimeNow() + for_so_long}));
-  }
+  /// Withdraws the heartbeat, as a daemon does that gives up the role.
+  void Resign() { heart_.Stop(1, 0s); }
   bool Serves() {
-    return Eventually([&] {
-      Beat();
-      return Status().networks.size() == networks.size() && Status().errors.empty();
-    });
+    return Eventually(
+        [&] { return Status().networks.size() == networks.size() && Status().errors.empty(); });
   }
   ServicesStatus Status() const { return folder_.ReadStatus().value_or(ServicesStatus{}); }
 
   /// A guest of the n-th network.
   std::unique_ptr<Station> Guest(std::size_t n, int number) {
-    Beat();
     const std::string port = fmt::format("g{}-{}", n, number);
     auto guest = std::make_unique<Station>(port, fmt::format("10.1.0.{}", number));
     Shell(fmt::format("ip link set {} master {}", port, BridgeName(networks[n].vni)));
     guest->Run("ip route add default via 10.1.0.1");
-    Beat();
     return guest;
   }
 
@@ -124,6 +119,7 @@ class NatHost {
   const sf::Templates templates_;
   const Folder home_;
   ServicesFolder folder_{home_.path(), home_.path()};
+  Heart heart_{home_.path()};
   std::unique_ptr<Process> services_;
 };
 

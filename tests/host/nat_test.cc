@@ -18,23 +18,19 @@ TEST_CASE("Nat: guests reach an outside that knows nothing of them, and not each
     closed.dhcp = false;
     NatHost host({WithNat(5, "192.168.20.5"), WithNat(6, "192.168.20.6"), closed});
     const auto first = host.Guest(0, 10), second = host.Guest(1, 10), third = host.Guest(2, 10);
-    const auto beat_and = [&](bool reaches) {
-      host.Beat();
-      return reaches;
-    };
-    CHECK(beat_and(first->Reaches("10.99.0.2")));
-    CHECK(beat_and(second->Reaches("10.99.0.2")));
-    CHECK(beat_and(first->Reaches("192.168.20.6")));  // The other's gateway is of the outside.
-    CHECK(beat_and(!third->Reaches("10.99.0.2", 1)));
-    CHECK(beat_and(!second->Reaches("10.1.0.11", 1)));
+    CHECK(first->Reaches("10.99.0.2"));
+    CHECK(second->Reaches("10.99.0.2"));
+    CHECK(first->Reaches("192.168.20.6"));  // The other's gateway is of the outside.
+    CHECK(!third->Reaches("10.99.0.2", 1));
+    CHECK(!second->Reaches("10.1.0.11", 1));
     // Nobody is routed who is none of a guest's.
     const Station internal("nic1", "10.98.0.2");
     Shell("ip address add 10.98.0.1/24 dev nic1");
     internal.Run("ip route add default via 10.98.0.1");
     host.outside.Run("ip route add default via 10.99.0.1");
-    CHECK(beat_and(!host.outside.Reaches("10.98.0.2", 1)));
-    CHECK(beat_and(!host.outside.Reaches("10.1.0.10", 1)));
-    CHECK(beat_and(!first->Reaches("10.98.0.2", 1)));
+    CHECK(!host.outside.Reaches("10.98.0.2", 1));
+    CHECK(!host.outside.Reaches("10.1.0.10", 1));
+    CHECK(!first->Reaches("10.98.0.2", 1));
   });
 }
 
@@ -50,7 +46,6 @@ TEST_CASE("Nat: guests cannot connect to the hosts of the cloud", "[host]") {
     const Process dns = Listen(outside.pid(), "53"), web = Listen(outside.pid(), "80"),
                   database = Listen(outside.pid(), "3306"), api = Listen(::gettid(), "80");
     const auto says = [&](const Station& who, const char* address_and_port) {
-      host.Beat();
       return who.Run(CommandToHear(address_and_port)) == "hello\n";
     };
     CHECK(Eventually([&] { return says(*guest, "10.99.0.2 80"); }));
@@ -85,7 +80,6 @@ TEST_CASE("Nat: nodes and link-local addresses are closed, whatever a copy of eg
     const Process dns = Listen(outside.pid(), "53"), web = Listen(outside.pid(), "80"),
                   api = Listen(::gettid(), "80");
     const auto says = [&](const char* address_and_port) {
-      host.Beat();
       return guest->Run(CommandToHear(address_and_port)) == "hello\n";
     };
     CHECK(Eventually([&] { return says("10.99.0.2 80"); }));
@@ -109,41 +103,29 @@ TEST_CASE("Nat: a floating address leads to its guest, until it does not, also i
     const Station& outside = host.outside;
     outside.Run("ip route add 192.168.20.0/24 dev eth0");
     REQUIRE(outside.Reaches("192.168.20.77"));
-    host.Beat();
     CHECK(neighbour->Reaches("192.168.20.77"));
     CHECK(guest->Reaches("192.168.20.77"));
     CHECK_THAT(outside.Run("ip neighbour show 192.168.20.77"), Contains("lladdr"));
     // Its own calls come from there, too.
-    host.Beat();
     outside.Run("ip route del 192.168.20.0/24; ip route add 192.168.20.77/32 dev eth0");
     CHECK(guest->Reaches("10.99.0.2"));
     // sf-services may not have read yet that others have no way out.
-    CHECK(Eventually([&] {
-      host.Beat();
-      return !neighbour->Reaches("10.99.0.2", 1);
-    }));
+    CHECK(Eventually([&] { return !neighbour->Reaches("10.99.0.2", 1); }));
 
     const Process flow({"/usr/bin/nsenter", "-t", fmt::format("{}", outside.pid()), "-n",
                         "/bin/ping", "-q", "-i", "0.1", "192.168.20.77"});
-    const auto answers = [&] {
-      host.Beat();
-      return outside.IcmpGoesOn(11);
-    };
+    const auto answers = [&] { return outside.IcmpGoesOn(11); };
     REQUIRE(answers());
     host.networks[0].floating.clear();
     host.Want();
     CHECK(Eventually([&] { return !answers(); }, 3s));
-    host.Beat();
     CHECK_FALSE(outside.Reaches("192.168.20.77", 1));
     CHECK_THAT(Shell("ip neighbour show proxy dev nic0"),
                !Contains("192.168.20.77") && Contains("192.168.20.5"));
     host.networks[0].floating = {{Ip("192.168.20.77"), Ip("10.1.0.11")}};
     host.Want();
     CHECK(Eventually(answers));  // It has never paused, and goes on with the other guest.
-    CHECK(Eventually([&] {
-      host.Beat();
-      return outside.Reaches("192.168.20.77", 1);
-    }));
+    CHECK(Eventually([&] { return outside.Reaches("192.168.20.77", 1); }));
   });
 }
 
@@ -160,39 +142,28 @@ TEST_CASE(
     const Station& outside = host.outside;
     outside.Run("ip route add 192.168.20.0/24 dev eth0");
     CHECK_FALSE(outside.Reaches("192.168.20.88", 1));  // Nobody has taken it yet.
-    host.Beat();
     guest->Run("ip address add 192.168.20.88/32 dev eth0");
     REQUIRE(outside.Reaches("192.168.20.88"));
-    host.Beat();
     CHECK(neighbour->Reaches("192.168.20.88"));
     CHECK_THAT(outside.Run("ip neighbour show 192.168.20.88"), Contains("lladdr"));
     // Nothing is translated, either way: nobody else could be answered now.
-    host.Beat();
     outside.Run("ip route del 192.168.20.0/24; ip route add 192.168.20.88/32 dev eth0");
     CHECK(guest->Reaches("-I 192.168.20.88 10.99.0.2"));
-    host.Beat();
     CHECK_FALSE(guest->Reaches("10.99.0.2", 1));
 
     const Process flow({"/usr/bin/nsenter", "-t", fmt::format("{}", guest->pid()), "-n",
                         "/bin/ping", "-q", "-i", "0.1", "-I", "192.168.20.88", "10.99.0.2"});
-    const auto hears = [&] {
-      host.Beat();
-      return outside.IcmpGoesOn(2);
-    };
+    const auto hears = [&] { return outside.IcmpGoesOn(2); };
     REQUIRE(hears());
     host.networks[0].routed.clear();
     host.Want();
     CHECK(Eventually([&] { return !hears(); }, 3s));
-    host.Beat();
     CHECK_FALSE(outside.Reaches("192.168.20.88", 1));
     CHECK_THAT(Shell("ip neighbour show proxy dev nic0"),
                !Contains("192.168.20.88") && Contains("192.168.20.5"));
     host.networks[0].routed = {Ip("192.168.20.88"), Ip("192.168.20.89")};
     host.Want();
-    CHECK(Eventually([&] {
-      host.Beat();
-      return outside.Reaches("192.168.20.88", 1);
-    }));
+    CHECK(Eventually([&] { return outside.Reaches("192.168.20.88", 1); }));
   });
 }
 
@@ -218,7 +189,7 @@ TEST_CASE("Nat: guests are let through even if Docker drops forwarded packets", 
     CHECK(host.Guest(0, 10)->Reaches("10.99.0.2"));
     CHECK_THAT(Shell("iptables -S DOCKER-USER"),
                Contains("-i sf-out-+") && Contains("-o sf-out-+") && Contains("-j RETURN"));
-    host.Beat(0s);
+    host.Resign();
     CHECK(Eventually(
         [] { return Shell("iptables -S DOCKER-USER").find("sf-out") == std::string::npos; }));
   });
@@ -305,7 +276,6 @@ TEST_CASE("Nat: ping asks from inside, and notices when the network is another b
     CHECK_THAT(*said, Catch::StartsWith("PING 10.1.0.10 (10.1.0.10) 56(84) bytes of data.\n64 "
                                         "bytes from 10.1.0.10: icmp_seq="));
     CHECK_THAT(*said, Contains("\n10 packets transmitted, 10 received"));
-    host.Beat();
     CHECK_THAT(Ping(*inside, Ip("10.1.0.99")).value(), Contains("0 received, 100% packet loss"));
     for (const int other : {0, name_space + 100}) {
       CHECK(OpenServed(host.pid(), other, kCluster, network).error().code == sf::Code::kNotReady);

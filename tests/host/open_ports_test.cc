@@ -48,10 +48,7 @@ TEST_CASE("AreOpen: tells open ports from closed ones, and both from networks no
     const Answers expected = {true, false, false, std::nullopt};
     const auto answers = WithGuest(network, "busybox nc -ll -p 80 -e true &", [&] {
       Answers last;
-      Eventually([&] {
-        served.Beat();
-        return (last = AreOpen(folder, ports)) == expected;
-      });
+      Eventually([&] { return (last = AreOpen(folder, ports)) == expected; });
       return last;
     });
     CHECK(answers == expected);

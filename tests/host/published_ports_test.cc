@@ -22,7 +22,6 @@ TEST_CASE(
     const Station& outside = host.outside;
     outside.Run("ip route add 192.168.20.0/24 dev eth0");
     const auto hears = [&](const Station& caller, const char* address_and_port) {
-      host.Beat();
       return caller.Run(CommandToHear(address_and_port)) == "hello\n";
     };
     for (const char* there :
@@ -64,7 +63,6 @@ TEST_CASE("Nat: guests that share a published port take turns, but not those tha
     const auto answers = [&] {
       int count = 0;
       for (int i = 0; i < 6; ++i) {
-        host.Beat();
         if (host.outside.Run(CommandToHear("192.168.20.5 80")) == "hello\n") ++count;
       }
       return count;
@@ -87,7 +85,6 @@ TEST_CASE("Nat: a floating address lets in the ports that are open, and its gues
                   there = Listen(outside.pid(), "80");
     outside.Run("ip route add 192.168.20.0/24 dev eth0");
     const auto hears = [&](const Station& caller, const char* address_and_port) {
-      host.Beat();
       return caller.Run(CommandToHear(address_and_port)) == "hello\n";
     };
     CHECK(Eventually([&] { return hears(outside, "192.168.20.77 22"); }));

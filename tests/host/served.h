@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "heart.h"
 #include "services_bed.h"
 #include "tests/catch.h"
 
@@ -21,13 +22,13 @@ using sf::net::ServicesStatus;
 using sf::net::TermKey;
 using sf::net::WantedNetwork;
 
-/// A daemon and its sf-services. It sends messages only when a test tells it to.
+/// A daemon and its sf-services. The daemon sends heartbeats until it falls silent.
 class Served {
  public:
   explicit Served(const std::vector<WantedNetwork>& networks) {
     for (const WantedNetwork& network : networks) MakeBridge(network);
     Want(networks);
-    Beat();
+    StartBeating();
     process_ =
         std::make_unique<Process>(std::vector<std::string>{SF_SERVICES, home_.path().string()});
   }
@@ -40,14 +41,13 @@ class Served {
     std::ofstream(home_.path() / "new") << text;
     std::filesystem::rename(home_.path() / "new", home_.path() / name);
   }
-  void Beat(BootTime for_so_long = kOrphanLimit) {
-    REQUIRE(folder.WriteHeartbeat({.term = term, .deadline = BootTimeNow() + for_so_long}));
-  }
+  void StartBeating() { heart_.Start(term); }
+  /// Sends a last heartbeat, which is valid for this time.
+  void FallSilent(BootTime valid_for = kOrphanLimit) { heart_.Stop(term, valid_for); }
   ServicesStatus Status() const { return folder.ReadStatus().value_or(ServicesStatus{}); }
   /// Waits until it serves `count` networks, each with a dnsmasq.
   bool Serves(std::size_t count) {
     return Eventually([&] {
-      Beat();
       const auto status = Status();
       const auto runs = [](const auto& each) { return each.second.dnsmasq != 0; };
       return status.networks.size() == count && std::ranges::all_of(status.networks, runs);
@@ -59,15 +59,9 @@ class Served {
   /// Waits until another dnsmasq than `old` serves the network.
   bool IsRenewed(const WantedNetwork& network, int old) {
     return Eventually([&] {
-      Beat();
       const int now = Dnsmasq(network);
       return now != 0 && now != old;
     });
-  }
-  /// Sends a heartbeat first, because getting a lease takes less time than kOrphanLimit.
-  std::string Lease(const WantedNetwork& network, const std::string& mac) {
-    Beat();
-    return services_bed::Lease(network, mac);
   }
   void End() { process_.reset(); }
   pid_t pid() const { return process_->pid(); }
@@ -81,6 +75,7 @@ class Served {
   const TermKey key = sf::net::MakeTermKey("the cluster's secret");
 
  private:
+  Heart heart_{home_.path()};
   std::unique_ptr<Process> process_;
 };
 

@@ -102,11 +102,13 @@ Folder::Folder() {
 
 Folder::~Folder() { std::filesystem::remove_all(path_); }
 
-Process::Process(const std::vector<std::string>& command) : pid_(::fork()) {
-  if (pid_ != 0) return;
+Process::Process(const std::vector<std::string>& command) {
+  // The child must not allocate, because another thread may hold the allocator's lock.
   std::vector<char*> arguments;
   for (const std::string& each : command) arguments.push_back(const_cast<char*>(each.c_str()));
   arguments.push_back(nullptr);
+  pid_ = ::fork();
+  if (pid_ != 0) return;
   ::execv(arguments.front(), arguments.data());
   ::_exit(127);
 }

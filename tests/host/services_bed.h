@@ -12,7 +12,7 @@
 #include "net/netlink.h"
 #include "net/services_folder.h"
 
-/// The environment for tests of sf-services: bridges, a folder, a daemon's heartbeat and guests.
+/// The environment for tests of sf-services: bridges, a folder and guests.
 namespace services_bed {
 
 inline constexpr char kCluster[] = "7e57c0de-0000-4000-8000-000000000004";
@@ -61,7 +61,7 @@ class Process {
   pid_t pid() const { return pid_; }
 
  private:
-  pid_t pid_;
+  pid_t pid_ = -1;
 };
 
 /// Runs a shell script as a guest on the network's bridge, with the NIC eth0. Returns its output.

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "heart.h"
 #include "net/docker.h"
 #include "net/netlink.h"
 #include "net/services_image.h"
@@ -77,11 +78,8 @@ TEST_CASE("Services: in a container, which takes all with it when it is removed"
   ServicesFolder folder(home.path());
   REQUIRE(folder.Write({.cluster_id = kCluster, .term = 1}, {first, second},
                        sf::Templates::Load({}).value()));
-  const auto beat = [&] {
-    REQUIRE(folder.WriteHeartbeat({1, BootTimeNow() + kOrphanLimit}));
-    return true;
-  };
-  beat();
+  Heart heart(home.path());
+  heart.Start(1);
   const ContainerSpec spec = ServicesContainer(kImage, home.path().string());
   const auto container = docker.Ensure(spec);
   REQUIRE(container);
@@ -89,17 +87,15 @@ TEST_CASE("Services: in a container, which takes all with it when it is removed"
   CHECK(docker.List().value() == std::vector<std::string>{spec.name});
   const auto serves = [&] {
     const auto status = folder.ReadStatus();
-    return beat() && status && status->networks.size() == 2;
+    return status && status->networks.size() == 2;
   };
   const bool served = Eventually(serves);
   INFO(Shell("docker logs --tail 100 " + spec.name));
   REQUIRE(served);
   CHECK(Lease(first, GuestMac(0)) == "10.1.0.10");
-  beat();
   CHECK(Lease(second, GuestMac(0)) == "10.1.0.77");
   CHECK_THAT(Shell("docker logs " + spec.name), Catch::Matchers::Contains("DHCPACK"));
 
-  beat();
   CheckPing(docker, spec.name, first);
 
   // To another cluster it is a stranger's.
@@ -112,7 +108,7 @@ TEST_CASE("Services: in a container, which takes all with it when it is removed"
   CHECK(Eventually([] { return !HasLegs(); }));
   CHECK(Eventually([&] { return !docker.Inspect(spec.name).value().running; }));
   CHECK(docker.Ensure(spec).value().id != container->id);
-  REQUIRE(Eventually([&] { return beat() && HasLegs(); }));
+  REQUIRE(Eventually(HasLegs));
   REQUIRE(docker.Remove(spec.name));
   REQUIRE(docker.Remove(spec.name));
   CHECK(Eventually([] { return !HasLegs(); }));

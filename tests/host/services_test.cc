@@ -33,9 +33,9 @@ TEST_CASE("Services: a guest gets its own address, and an unknown client none", 
     const auto network = Network(5, 2);
     Served served({network});
     REQUIRE(served.Serves(1));
-    CHECK(served.Lease(network, GuestMac(0)) == "10.1.0.10");
-    CHECK(served.Lease(network, GuestMac(1)) == "10.1.0.11");
-    CHECK(served.Lease(network, "02:00:00:00:ff:ff").empty());
+    CHECK(Lease(network, GuestMac(0)) == "10.1.0.10");
+    CHECK(Lease(network, GuestMac(1)) == "10.1.0.11");
+    CHECK(Lease(network, "02:00:00:00:ff:ff").empty());
   });
 }
 
@@ -47,7 +47,6 @@ TEST_CASE("Services: only a network with a way out gives its guests a router", "
     Served served({closed, open});
     REQUIRE(served.Serves(2));
     const auto lease = [&](const WantedNetwork& network) {
-      served.Beat();
       return AsGuest(network, fmt::format(R"(
           script=$(mktemp) && printf '#!/bin/sh\necho "$1 $ip by <$router>"\n' >$script &&
           chmod +x $script && ip link set eth0 address {} up &&
@@ -65,8 +64,8 @@ TEST_CASE("Services: networks may have the same addresses and the same MACs", "[
     second.hosts[0].address = second.netblock.At(77);
     Served served({first, second});
     REQUIRE(served.Serves(2));
-    CHECK(served.Lease(first, GuestMac(0)) == "10.1.0.10");
-    CHECK(served.Lease(second, GuestMac(0)) == "10.1.0.77");
+    CHECK(Lease(first, GuestMac(0)) == "10.1.0.10");
+    CHECK(Lease(second, GuestMac(0)) == "10.1.0.77");
   });
 }
 
@@ -75,17 +74,17 @@ TEST_CASE("Services: guests come and go, and an address goes to its new owner", 
     auto network = Network(5);
     Served served({network});
     REQUIRE(served.Serves(1));
-    REQUIRE(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+    REQUIRE(Lease(network, GuestMac(0)) == "10.1.0.10");
     network.hosts.push_back({.mac = GuestMac(1), .address = network.netblock.At(11), .name = ""});
     served.Want({network});
-    CHECK(Eventually([&] { return served.Lease(network, GuestMac(1)) == "10.1.0.11"; }));
+    CHECK(Eventually([&] { return Lease(network, GuestMac(1)) == "10.1.0.11"; }));
     CHECK(served.Status().networks[network.uuid].starts == 1);
     const int dnsmasq = served.Dnsmasq(network);
     network.hosts.erase(network.hosts.begin());
     network.hosts[0].address = network.netblock.At(10);
     served.Want({network});
-    CHECK(Eventually([&] { return served.Lease(network, GuestMac(1)) == "10.1.0.10"; }));
-    CHECK(served.Lease(network, GuestMac(0)).empty());
+    CHECK(Eventually([&] { return Lease(network, GuestMac(1)) == "10.1.0.10"; }));
+    CHECK(Lease(network, GuestMac(0)).empty());
     CHECK(served.Dnsmasq(network) == dnsmasq);
   });
 }
@@ -96,13 +95,13 @@ TEST_CASE("Services: a dnsmasq that is started anew on purpose is back at once, 
     auto network = Network(5, 150);
     Served served({network});
     REQUIRE(served.Serves(1));
-    REQUIRE(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+    REQUIRE(Lease(network, GuestMac(0)) == "10.1.0.10");
     const DhcpHost next{.mac = GuestMac(200), .address = network.netblock.At(10), .name = "next"};
     network.hosts = {next};  // More leases than are released one by one.
     int dnsmasq = served.Dnsmasq(network);
     served.Want({network});
     REQUIRE(served.IsRenewed(network, dnsmasq));
-    CHECK(served.Lease(network, next.mac) == "10.1.0.10");
+    CHECK(Lease(network, next.mac) == "10.1.0.10");
     for (const std::uint64_t server : {2U, 3U, 4U}) {
       network.dns_servers = {network.netblock.At(server)};
       dnsmasq = served.Dnsmasq(network);
@@ -123,13 +122,12 @@ TEST_CASE("Services: a network that changes its shape is made anew, one that goe
     network.mtu = 1400;
     served.Want({network});
     REQUIRE(Eventually([&] {
-      served.Beat();
       const auto status = served.Status();
       return status.networks.size() == 1 && status.networks.contains(network.uuid) &&
              status.networks.at(network.uuid).since != since;
     }));
     CHECK(Eventually([] { return Legs() == 1; }));
-    CHECK(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+    CHECK(Lease(network, GuestMac(0)) == "10.1.0.10");
   });
 }
 
@@ -139,7 +137,7 @@ TEST_CASE("Services: after a thaw what is too old goes down first", "[host]") {
     Served served({network});
     REQUIRE(served.Serves(1));
     const int dnsmasq = served.Dnsmasq(network);
-    served.Beat(1s);
+    served.FallSilent(1s);
     for (const pid_t pid : {served.pid(), dnsmasq}) REQUIRE(::kill(pid, SIGSTOP) == 0);
     const BootTime end = BootTimeNow() + 1500ms;
     REQUIRE(Eventually([&] { return BootTimeNow() > end; }));
@@ -155,11 +153,8 @@ TEST_CASE("Services: a killed dnsmasq is restarted", "[host]") {
     Served served({network});
     REQUIRE(served.Serves(1));
     REQUIRE(::kill(served.Dnsmasq(network), SIGKILL) == 0);
-    REQUIRE(Eventually([&] {
-      served.Beat();
-      return served.Status().networks[network.uuid].starts == 2;
-    }));
-    CHECK(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+    REQUIRE(Eventually([&] { return served.Status().networks[network.uuid].starts == 2; }));
+    CHECK(Lease(network, GuestMac(0)) == "10.1.0.10");
   });
 }
 
@@ -176,7 +171,7 @@ TEST_CASE("Services: a network whose links somebody deletes is connected again",
       REQUIRE(netlink.Do(RemoveLink{netlink.FindLink(link).value().index}));
       if (link == bridge) MakeBridge(network);
       REQUIRE(served.IsRenewed(network, dnsmasq));
-      CHECK(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+      CHECK(Lease(network, GuestMac(0)) == "10.1.0.10");
     }
   });
 }
@@ -190,16 +185,17 @@ TEST_CASE(
     Served served({network});
     REQUIRE(served.Serves(1));
     const int dnsmasq = served.Dnsmasq(network);
-    served.Beat();
+    served.FallSilent();
     const BootTime spoke = BootTimeNow();
     REQUIRE(Eventually([] { return Legs() == 0; }));
     const BootTime silence = BootTimeNow() - spoke;
     CHECK(silence > kOrphanLimit - 100ms);
     CHECK(silence < kOrphanLimit + 300ms);
     CHECK(Eventually([&] { return ::kill(dnsmasq, 0) != 0; }));
-    CHECK(services_bed::Lease(network, GuestMac(0), 1).empty());
+    CHECK(Lease(network, GuestMac(0), 1).empty());
+    served.StartBeating();
     REQUIRE(served.Serves(1));
-    CHECK(served.Lease(network, GuestMac(0)) == "10.1.0.10");
+    CHECK(Lease(network, GuestMac(0)) == "10.1.0.10");
   });
 }
 
@@ -207,9 +203,9 @@ TEST_CASE("Services: guests that knew another gateway learn the new one", "[host
   InNewNamespace([] {
     const auto network = Network(5);
     Served served({network});
-    served.Beat(0s);
+    served.FallSilent(0s);
     REQUIRE(Eventually([&] { return !served.Status().serving && Legs() == 0; }));
-    served.Beat();
+    served.StartBeating();
     // It asks for nothing: so what changes its mind is what it is told.
     const std::string said =
         AsGuest(network,
@@ -245,10 +241,11 @@ TEST_CASE("Services: a lower term is ignored", "[host]") {
     Served served({network});
     served.term = 7;
     served.Want({network});
+    served.StartBeating();
     REQUIRE(served.Serves(1));
     REQUIRE(Eventually([&] { return served.Status().term == 7; }));
     served.term = 6;
-    served.Beat(0s);
+    served.FallSilent(0s);
     const auto refused = served.folder.Write({.cluster_id = kCluster, .term = 6}, {},
                                              sf::Templates::Load({}).value());
     CHECK(refused.error().code == sf::Code::kConflict);
@@ -266,12 +263,8 @@ TEST_CASE("Services: whoever hears in one mesh that another serves serves none, 
     const int far = AddPort(network);
     const TermSocket other = TermSocket::Open().value();
     REQUIRE(served.Serves(2));
-    REQUIRE(Eventually([&] {
-      served.Beat();
-      return other.Heard(served.key) == served.term;
-    }));
+    REQUIRE(Eventually([&] { return other.Heard(served.key) == served.term; }));
     const auto ended = [&](std::uint64_t term, const TermKey& key) {
-      served.Beat();
       other.Tell(far, term, key);
       return served.Status().networks.empty();
     };
@@ -279,14 +272,10 @@ TEST_CASE("Services: whoever hears in one mesh that another serves serves none, 
     CHECK_FALSE(Eventually([&] { return ended(2, MakeTermKey("a guest's")); }, 500ms));
     CHECK(Eventually([&] { return ended(2, served.key); }, 500ms));
     CHECK(Eventually([&] { return Legs() == 2; }, 500ms));  // Those of the port.
-    CHECK_FALSE(Eventually(
-        [&] {
-          served.Beat();
-          return !served.Status().networks.empty();
-        },
-        1s));
+    CHECK_FALSE(Eventually([&] { return !served.Status().networks.empty(); }, 1s));
     served.term = 3;
     served.Want({network, Network(6)});
+    served.StartBeating();
     CHECK(served.Serves(2));
   });
 }
@@ -358,7 +347,7 @@ TEST_CASE("Services: how long many networks take", "[.][bench]") {
         },
         60s));
     const double served = since();
-    CHECK(services_bed::Lease(networks.back(), GuestMac(0)) == "10.1.0.10");
+    CHECK(Lease(networks.back(), GuestMac(0)) == "10.1.0.10");
     WARN(fmt::format("{} networks: written {:.3f} s, served {:.3f} s, last leased {:.3f} s", count,
                      written, served, since()));
     std::system(fmt::format("grep -h VmRSS /proc/{}/status; ps -C dnsmasq -o rss= | sort -n | "

@@ -58,8 +58,9 @@ struct TestStore : store::Store {
   const NamespaceId web{"web"};
   const NodeId n1{"n1"};
 
-  explicit TestStore(Capacity room = {1000, 1'000'000, 1'000'000}, store::PortRange ports = {})
-      : Store(SharedMariaDb().FreshDatabase(), NodeId("n1"), ports) {
+  explicit TestStore(Capacity room = {1000, 1'000'000, 1'000'000},
+                     store::PortRange console_ports = {})
+      : Store(SharedMariaDb().FreshDatabase(), NodeId("n1"), console_ports) {
     REQUIRE(store::Migrate(database));
     REQUIRE(namespaces.Create(web, std::nullopt));
     REQUIRE(nodes.Register({.name = n1,
