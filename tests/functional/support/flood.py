@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A client that overloads a server: flood KIND ADDRESS PORT SECONDS CONNECTIONS. It reads from
 standard input, as JSON, what to send on a connection: `head` once, then `part` until the time is
-over.
+over. The kinds that read answers go on until they have one, for a minute at most, because a busy
+machine takes longer to reach a limit.
 
     hold    opens connections, and replaces each that is closed
     drip    sends one byte a second on each connection
@@ -25,6 +26,7 @@ import sys
 import time
 
 PIECE = 1 << 16
+EXTRA_SECONDS = 60
 
 
 class Flood:
@@ -42,7 +44,7 @@ class Flood:
     def run(self, seconds):
         end = time.monotonic() + seconds
         due = time.monotonic()
-        while time.monotonic() < end:
+        while time.monotonic() < end + (EXTRA_SECONDS if self.lacks_answer() else 0):
             # Connect in bursts: more connections at once do not fit in the kernel's backlog.
             for _ in range(min(500, self.count - len(self.open))):
                 self.connect()
@@ -52,6 +54,9 @@ class Flood:
                 due += 1
                 for number in list(self.open):
                     self.send(number, 1)
+
+    def lacks_answer(self):
+        return self.kind in ("ask", "pour") and not self.statuses
 
     def connect(self):
         one = socket.socket()
