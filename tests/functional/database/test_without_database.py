@@ -8,10 +8,9 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import LONG, cluster, slow, wait_for
+from support.cluster import BOOT, LONG, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
 
-BOOT = 120        # seconds that a tiny guest may take on a busy machine
 READ = 2.5        # maximum seconds for a read, on a busy machine
 PATIENCE = 5      # maximum seconds that a write waits for the database
 NETBLOCK, ADDRESS = "10.8.0.0/24", "10.8.0.10"

@@ -8,10 +8,9 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import cluster, slow, wait_for
+from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
 
-BOOT = 150
 SOON = 15  # seconds, for a busy machine; an idle cluster takes two or three
 
 

@@ -7,11 +7,10 @@ import socket
 
 from support import disk_images
 from support.case import guest
-from support.cluster import slow
+from support.cluster import BOOT, slow
 from support.three_nodes import ThreeNodes
 
 PIECE = 1 << 20
-BOOT = 150  # seconds that a tiny guest may take on a busy machine
 LIMIT = 20 << 20
 
 

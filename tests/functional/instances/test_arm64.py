@@ -10,10 +10,8 @@ import unittest
 
 from support import viewers
 from support.case import guest, user_data
-from support.cluster import GUESTS, SF, cluster, slow, wait_for
+from support.cluster import BOOT, GUESTS, SF, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
-
-BOOT = 180
 
 
 @slow

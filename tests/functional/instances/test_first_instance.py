@@ -10,10 +10,8 @@ import socket
 from support import disk_images
 from support.case import NodeTest, guest, user_data
 from support.client import SSH_KEY
-from support.cluster import slow, wait_for
+from support.cluster import BOOT, slow, wait_for
 from support.image_server import Slow
-
-BOOT = 90  # seconds that the tiny guest may take on a busy machine
 
 
 class FirstInstance(NodeTest):

@@ -8,12 +8,9 @@ import threading
 import time
 
 from support.case import guest
-from support.cluster import cluster, slow, wait_for
+from support.cluster import BOOT, cluster, slow, wait_for
 from support.group_nodes import GroupNodes
 from support.sf_program import SfTest
-
-
-BOOT = 120  # seconds that a tiny guest may take on a busy machine
 
 
 class Groups(GroupNodes, SfTest):

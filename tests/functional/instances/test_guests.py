@@ -11,10 +11,9 @@ from xml.etree import ElementTree
 
 from support import disk_images, stand_ins
 from support.case import guest, user_data
-from support.cluster import cluster, slow, wait_for
+from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
 
-BOOT = 240
 FLOWS, MBIT, IOPS = 50, 40, 5000
 
 FLOOD = """

@@ -8,10 +8,8 @@ import struct
 from support import disk_images
 from support import viewers
 from support.case import guest
-from support.cluster import cluster, wait_for
+from support.cluster import BOOT, cluster, wait_for
 from support.three_nodes import ThreeNodes
-
-BOOT = 120
 
 
 class Snapshots(ThreeNodes):

@@ -14,10 +14,9 @@ import time
 import urllib.parse
 
 from support.case import guest
-from support.cluster import HOSTS, SF, cluster, wait_for
+from support.cluster import BOOT, HOSTS, SF, cluster, wait_for
 from support.three_nodes import ThreeNodes
 
-BOOT = 120  # seconds, on a busy machine
 CLIENT = "h4"
 
 

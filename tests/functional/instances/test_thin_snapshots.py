@@ -7,11 +7,10 @@ import tempfile
 
 from support import disk_images
 from support.case import guest
-from support.cluster import cluster, slow, wait_for
+from support.cluster import BOOT, cluster, slow, wait_for
 from support.sf_program import SfTest
 from support.three_nodes import ThreeNodes
 
-BOOT = 120
 MOST_BASES = 3  # below one file
 
 

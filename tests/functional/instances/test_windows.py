@@ -4,10 +4,9 @@
 import re
 
 from support.case import guest, user_data
-from support.cluster import wait_for
+from support.cluster import BOOT, wait_for
 from support.sf_program import SfTest
 
-BOOT = 120
 # This script sends the command TPM2_ReadClock. Its answer has the number of the TPM's starts, which is a part of its
 # lasting state.
 COUNT_STARTS = r"""#!/bin/sh

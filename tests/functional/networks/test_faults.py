@@ -6,11 +6,10 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import LONG, cluster, slow, wait_for
+from support.cluster import BOOT, LONG, cluster, slow, wait_for
 from support.mesh_watch import BOTH, MeshWatch
 from support.three_nodes import ThreeNodes
 
-BOOT = 120  # seconds that a tiny guest may take on a busy machine
 ADDRESS, MAC = "10.8.0.10", "02:00:00:08:00:10"
 
 

@@ -7,10 +7,9 @@ import json
 import re
 
 from support.case import guest
-from support.cluster import cluster, slow, wait_for
+from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
 
-BOOT = 240  # seconds that a tiny guest may take on a busy machine
 NETBLOCK, GUEST, NEIGHBOUR, FREE, ROUTER = (
     "10.9.0.0/24", "10.9.0.10", "10.9.0.11", "10.9.0.77", "10.9.0.1")
 # Sends as different senders, again and again, and prints which of them the neighbour answers.

@@ -7,10 +7,9 @@ import json
 import time
 
 from support.case import guest
-from support.cluster import cluster, wait_for
+from support.cluster import BOOT, cluster, wait_for
 from support.three_nodes import ThreeNodes
 
-BOOT = 240  # seconds that a tiny guest may take on a busy machine
 NETBLOCK, GUEST, STRANGER = "10.9.0.0/24", "10.9.0.10", "10.9.0.11"
 FLOATING_NETWORK = "192.168.77.0/24"  # must differ from other clusters on these hosts
 

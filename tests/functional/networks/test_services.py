@@ -6,12 +6,11 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.cluster import SUPPORT, cluster, slow, wait_for
+from support.cluster import BOOT, SUPPORT, cluster, slow, wait_for
 from support.mesh_watch import MeshWatch
 from support.three_nodes import ThreeNodes
 
 FLOOD = SUPPORT / "dhcp_flood.py"
-BOOT = 120  # seconds that a tiny guest may take on a busy machine
 NETBLOCK, FIRST, SECOND = "10.9.0.0/24", "10.9.0.10", "10.9.0.11"
 
 

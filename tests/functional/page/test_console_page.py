@@ -5,10 +5,9 @@ to the daemons' logs."""
 import json
 
 from support.case import NodeTest, guest, user_data
-from support.cluster import slow
+from support.cluster import BOOT, slow
 from support.in_browser import InBrowser
 
-BOOT = 90
 # A shell for the keyboard and the screen.
 USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
 CONNECTED = "document.querySelector('.connection')?.innerText === 'Connected'"

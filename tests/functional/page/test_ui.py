@@ -7,12 +7,11 @@ import uuid
 
 from support.case import NodeTest, guest, user_data
 from support.client import SSH_KEY
-from support.cluster import GUESTS, LOGS, SYSTEM_KEY, cluster, slow, wait_for
+from support.cluster import BOOT, GUESTS, LOGS, SYSTEM_KEY, cluster, slow, wait_for
 from support.image_server import Slow
 from support.in_browser import InBrowser
 from support.three_nodes import ThreeNodes
 
-BOOT = 90
 # Markup, quotes, characters that change the direction of text, and a control character.
 EVIL = "<script>window.owned=1</script><img src=x onerror=window.owned=1>'\"&amp;\u202e\u2066x"
 SEEN = "<script>window.owned=1</script><img src=x onerror=window.owned=1>'\"&amp;\u27e8202e\u27e9\u27e82066\u27e9x"
@@ -225,7 +224,8 @@ class Dashboard(InBrowser, NodeTest):
         self.assertEqual((key, False, "debian"), (instance["ssh_key"], instance["has_password"], instance["disk_spec"][0]["base"]))
         # The account is the one that the guest reports, whatever its image is called.
         login = f"ssh root@{instance['interfaces'][0]['floating']}"
-        browser.wait_text(login, BOOT)
+        self.client.wait_console(instance["uuid"], "TINY BOOTED", BOOT)
+        browser.wait_text(login)
         browser.wait_text("sf ssh web1")
         browser.call("Browser.grantPermissions", permissions=["clipboardReadWrite"])
         browser.click(f"Copy {login}")

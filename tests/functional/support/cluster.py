@@ -44,6 +44,7 @@ GUESTS = ROOT / "build/guests"
 LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
 HOSTS = ROOT / "tests/hosts/hosts"
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
+BOOT = 240  # seconds that a tiny guest may take on a busy machine
 SYSTEM_KEY = "functional-tests"
 # Guests are emulated in any case. So they are PCs on every machine, and the tests are the same everywhere.
 X86_GUESTS = {} if os.uname().machine == "x86_64" else {"GUEST_ARCHITECTURE": "amd64"}
