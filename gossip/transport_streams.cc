@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -190,11 +192,10 @@ bool Streams::Send(const Address& to, std::vector<std::string>&& sealed) {
   if (stream == nullptr) return false;
   if (stream->connected) {
     Write(*stream, sealed);
-  } else if (stream->waiting.empty()) {
-    stream->waiting = std::move(sealed);
-  } else {
-    return false;  // Only one burst may wait for the connection.
+    return true;
   }
+  if (stream->waiting.size() + sealed.size() > kMaxWaiting) return false;
+  std::ranges::move(sealed, std::back_inserter(stream->waiting));
   return true;
 }
 

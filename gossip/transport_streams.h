@@ -41,6 +41,7 @@ class Streams {
   static constexpr std::size_t kMaxAccepted = 1024;
   static constexpr std::size_t kMaxMade = 256;
   static constexpr std::size_t kMaxBytes = 16u << 20;  ///< received per connection; queued to send
+  static constexpr std::size_t kMaxWaiting = 4096;     ///< datagrams, until a connection is open
   static constexpr Duration kHelloTime = std::chrono::seconds(3);
   static constexpr Duration kConnectTime = std::chrono::seconds(1);
   static constexpr Duration kQuietTime = std::chrono::seconds(1);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What strangers can do to the TCP port of members.
+// What strangers can do to the TCP port of members, and what waits for a connection.
 #include "gossip/transport_streams.h"
 
 #include <netinet/in.h>
@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "gossip/codec.h"
+#include "gossip/transport_envelope.h"
 #include "gossip/transport_udp.h"
 #include "tests/catch.h"
 #include "tests/gossip/transport_cluster.h"
@@ -123,6 +124,23 @@ TEST_CASE("Streams: a sentinel that sends data is closed") {
   CHECK(node.counters().connections_open == 1);
   REQUIRE(sentinel.Say(Frame("x")));
   CHECK(cluster.Until([&] { return node.counters().connections_expelled == 1; }, seconds(2)));
+}
+
+TEST_CASE("Streams: several bursts wait for a connection, up to a limit") {
+  Cluster cluster;
+  cluster.keys = {};
+  Transport& node = cluster.Start();
+  Envelope envelope({}, /*boot=*/1, cluster.config.max_datagram);
+  TransportCounters counters;
+  const auto streams =
+      Streams::Listen(cluster.loop, {.ip = kStranger, .port = 0}, envelope, {}, counters).value();
+  const auto send = [&](std::size_t count) {
+    return streams->Send(cluster.AddressOf(0), std::vector<std::string>(count, "x"));
+  };
+  CHECK(send(10));
+  CHECK(send(Streams::kMaxWaiting - 10));
+  CHECK_FALSE(send(1));
+  CHECK(cluster.Until([&] { return node.counters().tcp_frames_in == Streams::kMaxWaiting; }));
 }
 
 }  // namespace
