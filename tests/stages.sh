@@ -139,7 +139,7 @@ stage_build() {
 stage_cppcheck() {
   cppcheck --quiet -j "$jobs" --std=c++20 --language=c++ --enable=warning,performance,portability \
     --suppressions-list=tests/cppcheck.supp --error-exitcode=1 -I . \
-    -D__cppcheck__ '-DNLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(...)=' node gossip compute net images
+    -D__cppcheck__ -D__x86_64__ '-DNLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(...)=' node gossip compute net images
 }
 
 stage_unit() { build "$preset" unit_tests && in_shares "build/$preset/tests/unit"/*_tests; }
