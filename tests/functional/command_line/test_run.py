@@ -2,15 +2,13 @@
 """Tests sf run, which gives one command a fresh machine, with the tiny guest. test_cloud_init does the same with
 Debian."""
 import os
-import pty
 import signal
 import stat
-import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from support import manual
-from support.cluster import SF, slow, wait_for
+from support.cluster import slow, wait_for
 from support.run_case import FAILED, RunTest
 
 ODD = (b"a b", b"-n", b"it's $HOME *", b"line\nbreak", b"\xff\xfe", "größe".encode(), b"x" * 200)
@@ -119,14 +117,8 @@ class FromGroup(RunTest):
         self.assertEqual((FAILED, before), (status, self.client.call("GET", "/groups/ci")["members"]))
         self.assertIn("none of your SSH keys", errors)
 
-        leader, follower = pty.openpty()
-        process = subprocess.Popen([SF, "run", "--from", "ci"], env=self.environment(), start_new_session=True,
-                                   stdin=follower, stdout=follower, stderr=follower)
-        self.addCleanup(process.kill)
-        self.addCleanup(os.close, leader)
-        self.addCleanup(os.close, follower)
-        os.write(leader, b"test -t 0 && test -t 1 && exit 7\n")
-        self.assertEqual(7, process.wait(600))
+        status, shown = self.typed("run", "--from", "ci", ahead="test -t 0 && test -t 1 && exit 7\n")
+        self.assertEqual(7, status, shown[-2000:])
 
     def test_the_agent_adds_a_key_and_the_recipe_runs(self):
         self.group("1", "128", "-d", self.tiny, "-n", self.sf("--simple", "network", "create", "ci").split()[0][5:])

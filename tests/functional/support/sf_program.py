@@ -3,14 +3,33 @@
 
 import os
 import pty
+import select
 import signal
 import subprocess
+import time
 
 from support.case import NodeTest
 from support.cluster import SF
 
 # Exit statuses.
 REFUSED, USAGE, NOT_FOUND, NOT_ALLOWED, UNREACHABLE, NOT_READY = range(1, 7)
+LONGEST_ON_TERMINAL = 900  # seconds; sf gives up on a silent guest before that
+
+
+def screens(leader, process):
+    """Yields all that a terminal has shown so far, whenever there is more, until the program closes it. A terminal
+    that nobody reads is full after some hundred lines of progress, and then stops the program."""
+    shown = b""
+    end = time.monotonic() + LONGEST_ON_TERMINAL
+    while (left := end - time.monotonic()) > 0 and select.select([leader], [], [], left)[0]:
+        try:
+            piece = os.read(leader, 4096)
+        except OSError:  # The program has closed the terminal.
+            return
+        shown += piece
+        yield shown
+    process.kill()
+    raise AssertionError(f"{process.args} does not end. Its terminal shows {shown[-2000:]!r}")
 
 
 class SfTest(NodeTest):
@@ -39,22 +58,19 @@ class SfTest(NodeTest):
         self.assertRegex(done.stderr, r"\Asf: .*\n\Z")
         return done.stderr
 
-    def typed(self, *words, keys="", client=None, **environment):
-        """Runs sf on a terminal, and types `keys` at its prompt. Returns the exit status and
+    def typed(self, *words, keys="", ahead="", client=None, **environment):
+        """Runs sf on a terminal. Types `ahead` at once, and `keys` at its prompt. Returns the exit status and
         the text on the terminal."""
         leader, follower = pty.openpty()
+        os.write(leader, ahead.encode())
         with subprocess.Popen([str(SF), *words], env=self.environment(client, **environment), stdin=follower,
                               stdout=follower, stderr=follower, start_new_session=True) as process:
             os.close(follower)
             shown = b""
-            try:
-                while piece := os.read(leader, 4096):
-                    shown += piece
-                    if keys and shown.endswith((b": ", b"] ")):
-                        os.write(leader, keys.encode())
-                        keys = ""
-            except OSError:
-                pass  # reading fails when the program has closed the terminal
+            for shown in screens(leader, process):
+                if keys and shown.endswith((b": ", b"] ")):
+                    os.write(leader, keys.encode())
+                    keys = ""
         os.close(leader)
         return process.returncode, shown.decode()
 
@@ -66,13 +82,9 @@ class SfTest(NodeTest):
                               stdout=subprocess.DEVNULL, stderr=follower) as process:
             os.close(follower)
             shown = b""
-            try:
-                while piece := os.read(leader, 4096):
-                    shown += piece
-                    if interrupt:
-                        process.send_signal(signal.SIGINT)
-                        interrupt = False
-            except OSError:
-                pass  # reading fails when the program has closed the terminal
+            for shown in screens(leader, process):
+                if interrupt:
+                    process.send_signal(signal.SIGINT)
+                    interrupt = False
         os.close(leader)
         return process.returncode, shown.decode()
