@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What strangers can do to the TCP port of members, and what waits for a connection.
+// Tests that strangers cannot harm the TCP port of a member, and that a sender keeps its bursts
+// until its connection is open.
 #include "gossip/transport_streams.h"
 
 #include <netinet/in.h>
