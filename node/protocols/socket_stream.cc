@@ -20,9 +20,11 @@ bool WouldWait() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == EI
 
 }  // namespace
 
-tl::unexpected<Error> SocketStream::Failure() const {
+tl::unexpected<Error> SocketStream::Failure(int error) {
+  // EPIPE follows a regular end, or an error that was reported before.
+  if (error != EPIPE) broken_by_ = error;
   return Fail(Code::kUnavailable, "{}{}{}", name_, name_.empty() ? "" : ": ",
-              std::generic_category().message(errno));
+              std::generic_category().message(error));
 }
 
 Result<ByteStream::Arrival> SocketStream::Read(std::string& bytes) {
@@ -36,9 +38,10 @@ Result<ByteStream::Arrival> SocketStream::Read(std::string& bytes) {
     bytes.append(received.data(), static_cast<std::size_t>(count));
     return Arrival::kBytes;
   }
+  if (count == 0 && broken_by_ != 0) return Failure(broken_by_);
   if (count == 0) return Arrival::kEnd;
   if (WouldWait()) return Arrival::kNothing;
-  return Failure();
+  return Failure(errno);
 }
 
 Result<std::size_t> SocketStream::Write(std::string_view bytes) {
@@ -46,14 +49,14 @@ Result<std::size_t> SocketStream::Write(std::string_view bytes) {
   const ssize_t count = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (count >= 0) return static_cast<std::size_t>(count);
   if (WouldWait()) return 0;
-  return Failure();
+  return Failure(errno);
 }
 
 // The kernel accepts an empty message only on a connection that is complete.
-Result<bool> SocketStream::IsConnected() const {
+Result<bool> SocketStream::IsConnected() {
   if (::send(socket_.get(), "", 0, MSG_NOSIGNAL) == 0) return true;
   if (WouldWait()) return false;
-  return Failure();
+  return Failure(errno);
 }
 
 Result<bool> SocketStream::End(std::string_view /*why*/) {

@@ -23,14 +23,17 @@ class SocketStream : public ByteStream {
 
  protected:
   /// False while the connection is being made. An error if that failed.
-  Result<bool> IsConnected() const;
+  Result<bool> IsConnected();
 
  private:
-  tl::unexpected<Error> Failure() const;
+  tl::unexpected<Error> Failure(int error);
 
   const FileDescriptor socket_;
   const std::string name_;
   std::string first_;
+  /// The kernel reports an error only once, even if that is to a write. Later reads would look like
+  /// a regular end.
+  int broken_by_ = 0;
 };
 
 /// Two connected, non-blocking sockets.
