@@ -45,13 +45,15 @@ bool HasNewLifetime(const std::vector<Difference>& differences) {
 }
 
 /// Names the ports that are open now wherever `wanted` names none, so that a restriction also
-/// survives a move to another network.
+/// survives a move to another network. An interface that did not float before gets the restriction
+/// of the one whose position it takes.
 void KeepOpenPorts(const Instance& old, Instance& wanted) {
   const auto matches = MatchInterfaces(old.interfaces, wanted.spec.interfaces);
   for (std::size_t i = 0; i < matches.size(); ++i) {
     InterfaceSpec& nic = wanted.spec.interfaces[i];
+    const bool has_floated = matches[i] != nullptr && !matches[i]->floating.empty();
     const Interface* const before =
-        matches[i] == nullptr && i < old.interfaces.size() ? &old.interfaces[i] : matches[i];
+        !has_floated && i < old.interfaces.size() ? &old.interfaces[i] : matches[i];
     if (nic.floating && !nic.open_ports && before != nullptr && !before->open_ports.empty())
       nic.open_ports = before->open_ports;
   }

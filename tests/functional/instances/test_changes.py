@@ -147,6 +147,14 @@ class Changes(ThreeNodes):
         self.assertEqual([22], moved["interfaces"][1]["open_ports"])
         self.assertEqual([], self.client.call("GET", "/networks/front/interfaces"))
 
+    def test_a_restriction_moves_with_the_float_to_an_interface_that_had_none(self):
+        for network in (FRONT, {"name": "back", "netblock": "10.47.1.0/24"}):
+            self.client.call("POST", "/networks", network)
+        back = {"network_uuid": "back"}
+        self.create({**BOX, "network": [{"network_uuid": "front", "float": True, "open_ports": [22]}, back]})
+        change = self.put({**BOX, "network": [{**back, "float": True}], "replace": True}).json
+        self.assertEqual([22], self.client.wait(change["uuid"], "created")["interfaces"][0]["open_ports"])
+
     def test_only_a_rebuild_follows_a_name_that_has_moved(self):
         first = self.set_label(disk_images.qcow2("2M"))
         request = {**BOX, "disk": [{"base": "label:ci"}]}
