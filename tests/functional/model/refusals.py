@@ -5,6 +5,7 @@ import collections
 import ipaddress
 import re
 
+from model.requests import DIGESTS, image_of
 from model.world import is_ending, serves
 
 LARGEST_IMAGE_GB = 2
@@ -33,8 +34,9 @@ class Call:
         if self.is_("POST /instances", "PUT /instances/{}"):
             return self.body
         if self.is_("POST /instances/{}/rebuild") and self.target:
+            first, *others = self.target["disk_spec"]
             return {"cpus": self.body["cpus"] or self.target["cpus"], "memory": self.target["memory"],
-                    "disk": [{"base": self.body["image"]}] if self.body["image"] else self.target["disk_spec"]}
+                    "disk": [{**first, "base": self.body["image"] or first["base"]}, *others]}
         if self.is_("POST /instances/{}/interfaces"):
             return {"network": [self.body["network"]]}
         if self.is_("POST /groups", "POST /groups/{}", "PUT /groups/{}", "POST /groups/{}/roll",
@@ -128,6 +130,15 @@ def image_is_unknown(call):
     return any(not (call.world.stored(source) or {}).get("versions") for source in sources)
 
 
+def image_is_too_large(call):
+    def is_large(disk):
+        versions = (image_of(disk, call.owner, call.world) or {}).get("versions", [])
+        return disk["base"].endswith("/large") or versions[-1:] == [DIGESTS["large"]]
+
+    return any(disk.get("base") and 0 < int(disk.get("size") or 0) < LARGEST_IMAGE_GB and is_large(disk)
+               for disk in call.request.get("disk") or [])
+
+
 def address_is_outside(call):
     def for_instances(network):
         return list(map(str, ipaddress.ip_network(network["netblock"]).hosts()))[1:]
@@ -211,6 +222,7 @@ CAUSES = (
      and call.world["nodes"][call.instance["node"]]["drained"]),
     ("an image is unknown", (404,), image_is_unknown),
     ("an image is bad", (400,), lambda call: any(base.endswith(("/missing", "/hostile")) for base in call.bases())),
+    ("an image is larger than its disk", (400,), image_is_too_large),
     ("an image may not be fetched yet", (406,), lambda call: call.checks_images() and any(
         base.startswith("http") for base in call.bases())),
     ("an address is not in its network", (400,), address_is_outside),
