@@ -11,7 +11,7 @@ from support.cluster import BOOT, slow
 from support.three_nodes import ThreeNodes
 
 PIECE = 1 << 20
-LIMIT = 20 << 20
+LIMIT = 40 << 20  # The tiny guest must fit.
 
 
 class Uploads(ThreeNodes):

@@ -106,7 +106,7 @@ class Dashboard(InBrowser, NodeTest):
     def test_an_instance_from_the_form_to_its_end(self):
         browser = self.browser
         self.with_network("front")
-        url = self.offer("tiny", Slow(guest("tiny"), 2))
+        url = self.offer("like-cirros", Slow(guest("like-cirros"), 2))  # It has neither cloud-init nor an agent.
         self.be_user()
         browser.click("Create instance")
         browser.choose("image", "Another one")
