@@ -186,7 +186,8 @@ class PublicPorts(ThreeNodes):
         for node, address in zip(self.nodes, self.addresses):
             self.assertRegex(said, f"{node.name} +{address}\n")
         self.wait_answers(self.addresses, 8, PRIVATE)  # The change does not wait for a heartbeat.
-        self.assertEqual([f"web {self.infra}"], self.ask(self.addresses[:1], "udp", PRIVATE), "an old flow works, too")
+        # A node forgets old flows just after it has loaded its rules. Each try keeps the old flow from expiring.
+        wait_for(lambda: self.ask(self.addresses[:1], "udp", PRIVATE) == [f"web {self.infra}"], 10, "an old flow works")
         self.assertEqual([{"port": port, "to": 80, "public": True} for port in (PUBLIC, PRIVATE)],
                          self.here.show("web")["interfaces"][0]["published"])
         self.sf("instance", "unpublish", uuid, str(PRIVATE))
