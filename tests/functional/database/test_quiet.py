@@ -15,6 +15,7 @@ COUNT = 200 if LONG else 5
 
 class Quiet(ThreeNodes):
     prefix, port = "quiet", 14100
+    options = {"CPU_OVERCOMMIT_RATIO": "100"}  # Two cores have room for all instances.
 
     @classmethod
     def setUpClass(cls):
@@ -32,7 +33,7 @@ class Quiet(ThreeNodes):
     def create(self, node, name):
         return node.client().call("POST", "/instances", {
             "name": name, "cpus": 1, "memory": 32, "placed_on": node.name,
-            "disk": [{"base": self.image, "size": 1}],
+            "disk": [{"base": self.image}],
             "network": [{"network_uuid": self.network}]})["uuid"]
 
     @slow
@@ -88,7 +89,7 @@ class Quiet(ThreeNodes):
         self.addCleanup(node.stop)
         made = [self.create(node, "alone")]  # No other request wakes the node meanwhile.
         node.client().wait(made[0], "created", 60)
-        made += [self.create(node, f"late-{i}") for i in range(COUNT)]
+        made += [self.create(node, f"late-{i}") for i in range(1, COUNT)]
         for instance in made:
             node.client().wait(instance, "created", 60 + COUNT)
         running = {name[-36:] for name in node.domains("--state-running")}
