@@ -21,6 +21,7 @@ TEST_CASE("LocalInstances: the error for a screen on loopback says what to do") 
                         .blobs = blobs,
                         .workers = workers,
                         .prepare = {},
+                        .boot_ends = {},
                         .own_addresses = own});
   const auto refused = local.OpenScreen({}, "192.0.2.9");
   REQUIRE_FALSE(refused);
