@@ -15,6 +15,7 @@ sf_library(sf_compute
   kvm_probe.cc
   libvirt_link.cc
   memory_kills.cc
+  native_io.cc
   pci_host.cc
   platform.cc
   probe_guest.cc

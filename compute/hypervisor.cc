@@ -15,6 +15,7 @@
 #include "compute/domain_spec.h"
 #include "compute/domain_xml.h"
 #include "compute/libvirt_link.h"
+#include "compute/native_io.h"
 #include "node/base/log.h"
 
 namespace sf::compute {
@@ -35,14 +36,6 @@ Result<StartTimes> DefineAndCreate(virConnectPtr connection, const InstanceId& i
     return LibvirtFailure("instance {} could not be started", id);
   }
   return StartTimes{.define = defined - begun, .create = steady_clock::now() - defined};
-}
-
-std::string WithDiskThreads(std::string xml) {
-  constexpr std::string_view kNative = " io='native'";
-  for (std::size_t at = 0; (at = xml.find(kNative, at)) != std::string::npos;) {
-    xml.replace(at, kNative.size(), " io='threads'");
-  }
-  return xml;
 }
 
 /// For text that libvirt has allocated.
@@ -204,9 +197,13 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
     } else if (present.error().code != Code::kNotFound) {
       return tl::unexpected(present.error());
     }
+    if (!HasRoomForNativeIo()) {
+      log::Warn("its disks use threads, because fs.aio-max-nr is nearly reached instance={}", id);
+      text = WithDiskThreads(std::move(text));
+    }
     auto started = DefineAndCreate(connection, id, text);
-    // The kernel has room for a limited number of users of native I/O: fs.aio-max-nr. The second
-    // attempt is part of this call, because on a slow host nobody waits for the first one's error.
+    // A disk may not allow native I/O for other reasons. The second attempt is part of this call,
+    // because on a slow host nobody waits for the first one's error.
     if (started || started.error().message.find("native") == std::string::npos) return started;
     log::Warn("its disks use threads instance={} error={}", id, started.error().message);
     return DefineAndCreate(connection, id, WithDiskThreads(text));
