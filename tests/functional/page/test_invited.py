@@ -3,6 +3,7 @@
 
 import base64
 import json
+import math
 import time
 import uuid
 
@@ -14,6 +15,12 @@ from support.sf_program import SfTest
 
 PASSWORD = r"[a-x2-9]{4}(?:-[a-x2-9]{4}){3}"
 NAMES = ".list tbody th"
+
+
+def console_ends_with(text):
+    """Returns an expression for the browser."""
+    rows = "[...document.querySelectorAll('.surface [role=listitem]')]"
+    return f"{rows}.map((one) => one.textContent).join(' ').trim().endsWith({json.dumps(text)})"
 
 
 class Invited(InBrowser, SfTest):
@@ -197,11 +204,26 @@ class Invited(InBrowser, SfTest):
         browser = self.browser
         browser.wait_texts(".connection", ["Connected"])
         user, password = browser.texts(".help code")
-        shown = "[...document.querySelectorAll('.surface [role=listitem]')].map((one) => one.textContent).join(' ')"
-        for keys, answer in (("\n", "box login:"), (f"{user}\n", "Password:"), (f"{password}\n", "debian@box:~$")):
+        self.ask_for_prompt()
+        for keys, answer in ((f"{user}\n", "Password:"), (f"{password}\n", "debian@box:~$")):
             browser.press_keys(keys)
-            browser.wait(f"{shown}.trim().endsWith({json.dumps(answer)})", 180)
+            browser.wait(console_ends_with(answer), 180)
         return password
+
+    def ask_for_prompt(self):
+        """Presses Enter every ten seconds until the prompt is there. cloud-init's last output may bury the first."""
+        pressed = -math.inf
+
+        def prompts():
+            nonlocal pressed
+            if self.browser.js(console_ends_with("box login:")):
+                return True
+            if time.monotonic() - pressed > 10:
+                self.browser.press_keys("\n")
+                pressed = time.monotonic()
+            return False
+
+        wait_for(prompts, 180, "the console asks for a user", self.browser.text)
 
     @slow
     def test_four_clicks_lead_from_the_link_to_a_shell_of_debian(self):
