@@ -39,6 +39,14 @@ BROKEN = (b"{", b"}", b"[", b"[]", b"7", b'"', b'""', b"nul", b"{'a': 1}", b'{"a
           b'{"a": "' + b"x" * (2 << 20) + b'"}', b"[" * 100_000, b'{"a":' * 100_000)
 
 
+def is_dry_run(body):
+    try:
+        fields = json.loads(body)
+    except (ValueError, RecursionError):
+        return False
+    return isinstance(fields, dict) and fields.get("dry_run") in (True, "true", "True")
+
+
 class Rows:
     """A persistent connection to the database, which checks all rows in a few milliseconds."""
 
@@ -192,7 +200,7 @@ class ApiFuzz(unittest.TestCase):
         empty_group = answer.status == 503 and route.path.endswith("/take")
         self.assertTrue(answer.status in ANSWERS or empty_group, f"{said}\n{self.node.tail()}")
         if answer.status == 200:
-            self.assertEqual("", self.description.wrong_answer(route, answer), said)
+            self.assertEqual("", self.description.wrong_answer(route, answer, is_dry_run(body)), said)
             if route.path.endswith("/deleteafter"):  # Otherwise the rows could change at any time.
                 client.request("POST", path, {"delete_after": None})
             return

@@ -42,9 +42,12 @@ class Description:
         content = route.operation.get("requestBody", {"content": {}})["content"]
         return self.resolve(content.get("application/json", {"schema": {}})["schema"])
 
-    def wrong_answer(self, route, answer):
+    def wrong_answer(self, route, answer, dry_run=False):
         """Describes what is wrong with an answer of status 200. Returns "" if nothing is."""
-        content = route.operation["responses"]["200"]["content"]
+        response = route.operation["responses"]["200"]
+        if dry_run and "x-dry-run" in response:
+            return self.wrong(response["x-dry-run"], answer.json)
+        content = response["content"]
         kind = answer.headers.get_content_type()
         if kind not in content:
             return f"{kind} is none of {list(content)}"
