@@ -7,7 +7,7 @@
 # run side by side; and what it needs. Needs are those of vagrant/require, and "compiler".
 stage_table() {
   cat <<'TABLE'
-format        0   0  -      program:clang-format
+format        0   0  -      program:clang-format-19
 tidy          0   0  -      program:/usr/bin/python3
 build         0   8  -      compiler
 unit          1   1  pure   compiler program:qemu-img program:isoinfo
@@ -110,7 +110,8 @@ in_shares() {
 
 # ---- the stages ------------------------------------------------------------------------------
 
-stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format --dry-run -Werror; }
+# Releases of clang-format disagree about some lines, so this is one that Debian 12 and 13 both have.
+stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format-19 --dry-run -Werror; }
 
 stage_tidy() {
   /usr/bin/python3 -B tests/tidy/check_test.py

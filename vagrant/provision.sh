@@ -99,7 +99,7 @@ LIST
         if is_amd64; then echo grub-pc-bin; else printf '%s\n' qemu-system-x86 ovmf qemu-user-static g++-x86-64-linux-gnu; fi
         printf '%s\n' libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases, which need them.
         tr -s ' \n' '\n' <<'LIST'
-        clang-format libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
+        clang-format-19 libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
         libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh
         isc-dhcp-client iperf3 wireguard-go keepalived ansible-core
         mmdebstrap e2fsprogs fdisk grub-common genisoimage isolinux zip jq lintian gcovr

@@ -31,9 +31,7 @@ struct AnyField {
   void operator()(auto&&...) const {}
 };
 template <class T>
-concept HasFields = requires(T& record) {
-  ListFields(record, AnyField());
-};
+concept HasFields = requires(T& record) { ListFields(record, AnyField()); };
 
 /// A type with FromText() is stored as the text that ToString() makes.
 inline Result<void> FromText(std::string_view text, IpAddress& address) {
@@ -45,9 +43,7 @@ inline Result<void> FromText(std::string_view text, Netblock& block) {
   return {};
 }
 template <class T>
-concept HasText = requires(T& value) {
-  FromText("", value);
-};
+concept HasText = requires(T& value) { FromText("", value); };
 
 template <class T, template <class...> class Template>
 inline constexpr bool kIsA = false;

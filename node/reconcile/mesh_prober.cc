@@ -22,8 +22,7 @@ MeshProber::MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metri
     log::Warn("{}", socket_.error().message);
     return;
   }
-  watch_.emplace(
-      loop, socket_->descriptor(), [this] { Read(); }, [] {});
+  watch_.emplace(loop, socket_->descriptor(), [this] { Read(); }, [] {});
   watch_->Want(true, false);
 }
 

@@ -76,8 +76,8 @@ Result<void> ReadField(const nlohmann::json& object, const char* key, T& member,
   constexpr bool kIsText =
       std::is_assignable_v<T&, std::string> && !std::is_same_v<T, nlohmann::json>;
   const bool is_absent = given == object.end() || is_null ||
-                         ((kIsText || HasNames<T>)&&!rules.keeps_empty_text && given->is_string() &&
-                          given->get_ref<const std::string&>().empty());
+                         ((kIsText || HasNames<T>) && !rules.keeps_empty_text &&
+                          given->is_string() && given->get_ref<const std::string&>().empty());
   if (!is_absent) return Read(*given, member, name, rules, source);
   if (rules.required && source == Source::kRequest) return WrongField(name, "is missing");
   return {};

@@ -19,9 +19,7 @@ struct Named {
 };
 
 template <class Enum>
-concept HasNames = requires(Enum value) {
-  NamesOf(value);
-};
+concept HasNames = requires(Enum value) { NamesOf(value); };
 
 template <HasNames Enum>
 constexpr std::string_view ToString(Enum value) {

@@ -32,8 +32,6 @@ struct FieldRules {
 };
 
 template <class T>
-concept ApiType = requires {
-  T::kSchema;
-};
+concept ApiType = requires { T::kSchema; };
 
 }  // namespace sf

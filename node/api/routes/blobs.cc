@@ -227,16 +227,16 @@ Answer Data(Context& api, const Call& call) {
   }
   for (const BlobLocation& location : stored.locations) {
     if (location.node == api.self || !api.forward.CanReach(location.node)) continue;
-    return Send(
-        api, call, static_cast<std::uint64_t>(location.bytes), location.file_sha256,
-        [&](Span span) {
-          // Older releases know no Range. Without a limit, a wrong size in the row shows.
-          http::Request part = call.request;
-          part.target = fmt::format("{}?offset={}", part.path, span.offset);
-          if (std::cmp_less(span.offset + span.bytes, location.bytes))
-            part.target += fmt::format("&limit={}", span.bytes);
-          return api.forward.Stream(location.node, {part, call.caller, {}, {}, {}}, span.bytes);
-        });
+    return Send(api, call, static_cast<std::uint64_t>(location.bytes), location.file_sha256,
+                [&](Span span) {
+                  // Older releases know no Range. Without a limit, a wrong size in the row shows.
+                  http::Request part = call.request;
+                  part.target = fmt::format("{}?offset={}", part.path, span.offset);
+                  if (std::cmp_less(span.offset + span.bytes, location.bytes))
+                    part.target += fmt::format("&limit={}", span.bytes);
+                  return api.forward.Stream(location.node, {part, call.caller, {}, {}, {}},
+                                            span.bytes);
+                });
   }
   return Fail(Code::kUnavailable, "blob {} is on {}", stored.blob.uuid,
               OutOfReach(stored.locations));
