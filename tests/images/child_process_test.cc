@@ -26,13 +26,17 @@ TEST_CASE("ChildProcess: the output is returned, and a failure has the end of st
   CHECK_THAT(missing.error().message, Contains("sf-no-such-program"));
 }
 
-TEST_CASE("ChildProcess: after a timeout or cancellation, the child has ended") {
+TEST_CASE("ChildProcess: after a timeout, the child has ended") {
   const auto began = std::chrono::steady_clock::now();
   const auto late = RunChild({"sh", "-c", "sleep 60 & sleep 60"}, {.deadline = 1s});
   REQUIRE(!late);
   CHECK(late.error().code == Code::kTimeout);
   CHECK_THAT(late.error().message, Contains("longer than 1 s"));
+  CHECK(std::chrono::steady_clock::now() - began < 20s);
+}
 
+TEST_CASE("ChildProcess: a child that is cancelled at once has ended") {
+  const auto began = std::chrono::steady_clock::now();
   std::stop_source source;
   source.request_stop();
   const auto stopped = RunChild({"sleep", "60"}, {}, source.get_token());
