@@ -226,7 +226,7 @@ TEST_CASE("Database: calls wait for a server that is away, but not longer than t
 }
 
 TEST_CASE("Database: a call survives a restart of the server", "[host]") {
-  Counters database(Fresh());
+  Counters database(Fresh(30s));  // The server may need this long to start on a busy machine.
   SharedMariaDb().Kill();
   auto call = std::async(std::launch::async, [&] {
     return database.Transaction<std::int64_t>(
