@@ -60,6 +60,35 @@ TEST_CASE("Database: a call that waits too long for a lock fails with that reaso
   CHECK(database.Value("a") == 1);
 }
 
+// INSERT ... SELECT locks the table's counter from its first row to its end. MariaDB has another
+// error for a wait that is too long there.
+TEST_CASE("Database: a call that waits too long for an AUTO_INCREMENT value fails as busy",
+          "[host]") {
+  DatabaseOptions options = Fresh(2s);
+  Counters database(options);
+  options.patience = options.statement_timeout = 30s;
+  Database other(options);
+  REQUIRE(database.Execute("CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, value INT)"));
+  auto holder = std::async(std::launch::async, [&] {
+    return other.Execute(
+        "INSERT INTO numbered (value) SELECT IF(name = 'a', 0, SLEEP(25)) FROM counters"
+        " ORDER BY name");
+  });
+  const auto sleeping = [&] {
+    return database
+        .Query("SELECT id FROM information_schema.processlist WHERE state = 'User sleep'")
+        .value();
+  };
+  const auto end = Clock::now() + 10s;
+  while (sleeping().empty() && Clock::now() < end) std::this_thread::sleep_for(10ms);
+  const auto waited = database.Execute("INSERT INTO numbered (value) SELECT value FROM counters");
+  REQUIRE(database.Execute(fmt::format("KILL QUERY {}", sleeping().at(0).Integer(0))));
+  holder.wait();
+  REQUIRE_FALSE(waited);
+  CHECK(waited.error().code == Code::kUnavailable);
+  CHECK_THAT(waited.error().message, Contains("busy") && Contains("auto-increment"));
+}
+
 // The statement was once executed when the table was free again, long after its caller had got an
 // error.
 TEST_CASE("Database: a statement that waited too long for a table is not executed later",

@@ -29,6 +29,7 @@ Failure Classify(int error) {
   switch (error) {
     case 1205:  // lock wait timeout
     case 1213:  // deadlock
+    case 1467:  // MariaDB: one of these two, on the lock of an AUTO_INCREMENT column
       return Failure::kDeadlock;
     case 1040:                            // too many connections
     case 1129:                            // this host had too many connection errors
