@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/host_guard.h"
 
+#include <fmt/ranges.h>
+
 #include <nlohmann/json.hpp>
 #include <regex>
 #include <utility>
+#include <vector>
 
 #include "net/nat_rules.h"
 #include "net/netlink.h"
@@ -43,6 +46,12 @@ Result<std::string> BridgeRules(const std::string& table, const std::set<Vni>& v
       {{"table", table}, {"chains", chains}, {"notice", fmt::format("{:#x}", kTermNoticeType)}});
 }
 
+std::vector<std::string> Addresses(IpAddress local, const std::set<IpAddress>& nodes) {
+  std::vector<std::string> addresses = {ToString(local)};
+  for (const IpAddress node : nodes) addresses.push_back(ToString(node));
+  return addresses;
+}
+
 /// A filter that opens the mesh port with "ct state new" would drop untracked packets.
 bool PassesUntracked(const std::string& rules, const MeshSettings& settings) {
   Knock knock{.in = settings.nic,
@@ -77,15 +86,13 @@ Result<void> HostGuard::ReadFilterAgain() {
 }
 
 Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Senders& senders) const {
-  json addresses = {ToString(settings_.local)};
-  for (const IpAddress node : senders.nodes) addresses.push_back(ToString(node));
   return templates_.Render(
       "mesh.nft",
       {{"table", HostTable(settings_.cluster_id)},
        {"port", settings_.port},
        {"local", ToString(settings_.local)},
        {"vnis", vnis},
-       {"nodes", addresses},
+       {"nodes", Addresses(settings_.local, senders.nodes)},
        {"tunnel", senders.tunnel.empty() ? json(false) : json(senders.tunnel)},
        {"dropped", dropped()},
        {"untracked", untracked_ == true},
@@ -103,7 +110,7 @@ Result<void> HostGuard::KeepAll(const Senders& senders) {
   }
   const std::set<Vni> vnis = VnisIn(bridges);
   carried.insert(vnis.begin(), vnis.end());
-  const bool same = std::exchange(guarded_, {}) == carried && senders == senders_;
+  const bool same = std::exchange(guarded_, {}) == carried && senders.tunnel == senders_.tunnel;
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = HostTable(settings_.cluster_id);
   std::set<std::string> ours = TRY(nftables.Tables());
@@ -123,6 +130,12 @@ Result<void> HostGuard::KeepAll(const Senders& senders) {
     commands += TRY(MeshRules(carried, senders));
   }
   if (!loaded && !commands.empty()) TRY(nftables.Run(commands));
+  // Every node does this for each node that joins, so it must cost less than new tables.
+  if (loaded && senders.nodes != senders_.nodes) {
+    TRY(nftables.Run(fmt::format("flush set inet {0} nodes\nadd element inet {0} nodes {{ {1} }}",
+                                 table,
+                                 fmt::join(Addresses(settings_.local, senders.nodes), ", "))));
+  }
   guarded_ = std::move(carried);
   senders_ = senders;
   return {};

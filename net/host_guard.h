@@ -26,7 +26,6 @@ class HostGuard {
   struct Senders {
     std::set<IpAddress> nodes;
     std::string tunnel = {};  ///< the only link by which they may come; empty: any
-    bool operator==(const Senders&) const = default;
   };
 
   /// Guards all existing meshes of the cluster, and restores removed rules. Without a mesh and a

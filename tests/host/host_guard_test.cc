@@ -169,6 +169,30 @@ TEST_CASE("HostGuard: the rules cover each mesh, are restored, and end with the 
   });
 }
 
+// A deleted table would also wake the job that restores filters.
+TEST_CASE("HostGuard: nodes come and go without a deletion of the tables", "[host]") {
+  InNewNamespace([] {
+    using Catch::Matchers::Contains;
+    const IpAddress first = IpAddress::Parse("10.99.0.2").value();
+    const IpAddress second = IpAddress::Parse("10.99.0.3").value();
+    Node node;
+    node.Join({5});
+    REQUIRE(node.guard.Keep({{first}}));
+    CHECK_THAT(Listed(), Contains("10.99.0.2") && !Contains("10.99.0.3"));
+    const FilterNotices notices = FilterNotices::Open().value();
+    REQUIRE(node.guard.Keep({{first, second}}));
+    CHECK_THAT(Listed(), Contains("10.99.0.2") && Contains("10.99.0.3"));
+    REQUIRE(node.guard.Keep({{second}}));
+    CHECK_THAT(Listed(), !Contains("10.99.0.2") && Contains("10.99.0.3"));
+    CHECK_FALSE(notices.WasTableDeleted());
+
+    REQUIRE(Nftables::Open().value().Run("flush ruleset"));
+    REQUIRE(node.guard.Keep({{first}}));
+    CHECK_THAT(Listed(), Contains("10.99.0.2") && !Contains("10.99.0.3"));
+    CHECK(Guarded() == 1);
+  });
+}
+
 // Some kernels drop a deleted bridge from the rules, which then look like those for no mesh.
 TEST_CASE("HostGuard: a new process removes the tables of meshes that are gone", "[host]") {
   InNewNamespace([] {
