@@ -42,9 +42,13 @@ constexpr std::size_t kSystemKeyBytes = 24;
 
 /// By default, glibc keeps a heap for each of our about forty threads, as large as its largest job
 /// needed, and after a few large blocks keeps those as well: 20 MB of unused memory.
+///
+/// libnftables allocates and frees several blocks of 128 KiB for each command. The thresholds keep
+/// these in the heap, because new pages from the kernel would double the cost of a command.
 void KeepHeapsSmall() {
   mallopt(M_ARENA_MAX, 2);
-  mallopt(M_MMAP_THRESHOLD, 128 << 10);
+  mallopt(M_MMAP_THRESHOLD, 256 << 10);
+  mallopt(M_TRIM_THRESHOLD, 2 << 20);
 }
 
 Result<void> RunDaemon(const Config& config) {
