@@ -54,6 +54,9 @@ struct Config {
   Duration slow_unreachable_after = seconds(9);
   Duration slow_dead_after = seconds(10);
   Duration slow_for = minutes(1);
+  /// While this many members are slow, no other one says that it was late. They probably share
+  /// their processors, and the broadcasts of all would keep all of them late.
+  std::size_t most_slow = 32;
   /// A tick that is later than this means that this node itself was stopped. It then accuses nobody
   /// of silence, and gives no verdict until it has run for this long. Must be below the ping
   /// timeout. 20 - 200 ms.

@@ -112,6 +112,7 @@ void Gossip::AdmitLateness(Duration late, Time now) {
   if (late < config_.ping_timeout + config_.indirect_timeout) return;
   if (late >= config_.frozen_unreachable_after || now < next_admission_) return;
   if (rival_ || name_taken_ || Departed() || membership_.ring().size() == 1) return;
+  if (membership_.CountSlow(now) >= config_.most_slow) return;
   RaiseIncarnation(self().said.incarnation, now);
   answered_ahead_ = true;
 }

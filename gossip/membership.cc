@@ -266,6 +266,14 @@ void Membership::WithholdVerdicts(Time until) {
   PlanJudgement();
 }
 
+std::size_t Membership::CountSlow(Time now) const {
+  std::size_t slow = 0;
+  for (std::size_t index = 0; index < ring_.size(); ++index) {
+    if (now < ring_.at(index).slow_until) ++slow;
+  }
+  return slow;
+}
+
 void Membership::NoteRoundTrip(const NodeId& name, Duration round_trip) {
   Member* const member = members_.Find(name);
   if (member != nullptr) member->round_trip = round_trip;

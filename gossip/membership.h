@@ -52,6 +52,8 @@ class Membership {
   void Postpone(Duration slept);
   /// No member becomes unreachable or dead before this time.
   void WithholdVerdicts(Time until);
+  /// Counts the other members that have raised their incarnation within `slow_for`.
+  std::size_t CountSlow(Time now) const;
 
   void NoteRoundTrip(const NodeId& name, Duration round_trip);
 

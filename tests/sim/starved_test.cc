@@ -129,6 +129,22 @@ TEST_CASE("Gossip: a member that was late says so once, and reports only real su
   });
 }
 
+TEST_CASE("Gossip: if all members are late, only 32 say so within a minute", "[sim]") {
+  OnEverySeed(2, [](std::uint64_t seed) {
+    Simulator sim(seed);
+    sim.Start(60);
+    sim.RunFor(5s);
+    std::size_t said_so = 0;
+    for (std::size_t node = 0; node < sim.size(); ++node) {
+      sim.JumpClock(node, 2500ms);
+      sim.RunFor(600ms);
+      said_so += sim.View(node).self().said.incarnation;
+    }
+    CHECK(said_so == 32);
+    CHECK(sim.Agreed());
+  });
+}
+
 // The accusations wait in its socket in front of the refutation.
 TEST_CASE("Gossip: a member that wakes up gives no verdict on old accusations", "[sim]") {
   OnEverySeed(20, [](std::uint64_t seed) {
