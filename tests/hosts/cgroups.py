@@ -72,6 +72,14 @@ def pass_controllers_on(path):
             pass  # In use by version 1, or not available here. The host works without it.
 
 
+def weigh(group, times):
+    """Gives the group as much of busy processors as this many other groups get together, up to 100."""
+    for hierarchy in hierarchies():
+        file, default = ("cpu.shares", 1024) if hierarchy.version == 1 else ("cpu.weight", 100)
+        if (path := hierarchy.mount / group / file).exists():
+            path.write_text(str(default * min(times, 100)))
+
+
 def enter(group):
     """Moves the calling process into the group."""
     for path in entrances(group):

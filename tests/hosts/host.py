@@ -115,6 +115,9 @@ class Host:
         signal_all([pid for pid in cgroups.processes(self.cgroup)
                     if command_name(pid) == "nsenter"], signal.SIGCONT)
 
+    def weigh(self, times):
+        cgroups.weigh(self.cgroup, times)
+
     def frozen(self):
         pid = self.pid()
         return pid and is_stopped(pid)

@@ -30,6 +30,8 @@ class ManyNodes(unittest.TestCase):
         cls.bed = Bed(WHOLE, COUNT + 1 - WHOLE, f"/var/tmp/shakenfist-many.{os.getpid()}")
         cls.addClassCleanup(cls.bed.hosts, "down")
         cls.bed.hosts("db", "sql", f"SET GLOBAL max_connections = {DEFAULT_CONNECTIONS}")
+        # All hosts share the processors. With the share of one host, the database could not greet its clients in time.
+        cls.bed.weigh("infra", COUNT)
         cls.nodes = [cls.make(number) for number in range(1, COUNT + 2)]
         cls.nodes[0].bootstrap()
         cls.pool = concurrent.futures.ThreadPoolExecutor(16)

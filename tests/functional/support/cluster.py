@@ -120,6 +120,10 @@ class Bed:
             raise RuntimeError(f"{host} is not up")
         return pathlib.Path(f"/proc/{pid}")
 
+    def weigh(self, host, times):
+        """Gives a host the processor share of this many hosts."""
+        HostsBed(self.dir).host(host).weigh(times)
+
     def socket_on(self, host):
         """A TCP socket in a host's network, which reaches the host also while its cable is cut."""
         def make():
