@@ -36,7 +36,7 @@ arm64_machine 12 25  -      hosts packages:arm64
 vagrant      45  45  -      hosts packages:vagrant compiler
 installation 20  20  -      hosts
 fresh        80  80  -      hosts
-bench        30  30  -      hosts packages:bench compiler
+bench       100 100  -      hosts packages:bench compiler
 coverage     10  40  -      hosts compiler
 clang-tidy   90 120  -      packages:lint compiler
 TABLE
