@@ -78,7 +78,7 @@ void Broadcasts::Begin(Subject subject, std::uint32_t id, Part part, const NodeI
   Rumour& rumour = rumours_[subject];
   rumour = {
       .id = id, .part = std::move(part), .source = source, .arcs = {until}, .shared = {until}};
-  rumour.next_random = now + config_.push_retry;
+  rumour.next_random = RetryAfter(0, now);
   rumour.due = now;
   due_.emplace(now, std::move(subject));
 }
@@ -219,7 +219,7 @@ void Broadcasts::PayDebts(const NodeId& about, Rumour& rumour, Round& round) con
       continue;
     }
     round.Push(*member, rumour.part, owed.until);
-    owed.due = round.now + config_.push_retry * (1 << std::min(owed.tries, 3));
+    owed.due = RetryAfter(owed.tries, round.now);
     ++owed.tries;
     ++debt;
   }
@@ -248,10 +248,14 @@ void Broadcasts::PushAtRandom(Rumour& rumour, Round& round) {
   }
   if (round.stranger != &round.self && !rumour.debts.contains(round.stranger->said.name)) {
     round.Push(*round.stranger, rumour.part, round.stranger->said.name);
-    next_random_ = round.now + config_.random_gap;
+    next_random_ = round.now + backoff_.Stretch(config_.random_gap, round.now);
   }
   ++rumour.random_pushes;
-  rumour.next_random = round.now + config_.push_retry * (1 << std::min(rumour.random_pushes, 3));
+  rumour.next_random = RetryAfter(rumour.random_pushes, round.now);
+}
+
+Time Broadcasts::RetryAfter(int tries, Time now) const {
+  return now + backoff_.Stretch(config_.push_retry * (1 << std::min(tries, 3)), now);
 }
 
 Time Broadcasts::NextOf(const Rumour& rumour) const {

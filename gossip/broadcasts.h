@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "gossip/backoff.h"
 #include "gossip/config.h"
 #include "gossip/members.h"
 #include "gossip/messages.h"
@@ -44,7 +45,8 @@ class Broadcasts {
   /// A member, and 0 for its statement, 1 + key for an item, or a witness's hash for a testimony.
   using Subject = std::pair<NodeId, std::uint64_t>;
 
-  Broadcasts(const Config& config, Random& random) : config_(config), random_(random) {}
+  Broadcasts(const Config& config, const Backoff& backoff, Random& random)
+      : config_(config), backoff_(backoff), random_(random) {}
 
   /// Tells the members between this node and `until`, or all if `until` is empty, but not `source`,
   /// from which this node has it.
@@ -110,9 +112,11 @@ class Broadcasts {
   void PayDebts(const NodeId& about, Rumour& rumour, Round& round) const;
   int TriesFor(const Rumour& rumour, const Member& member) const;
   void PushAtRandom(Rumour& rumour, Round& round);
+  Time RetryAfter(int tries, Time now) const;
   Time NextOf(const Rumour& rumour) const;
 
   const Config& config_;
+  const Backoff& backoff_;
   Random& random_;
   std::map<Subject, Rumour> rumours_;
   std::set<std::pair<Time, Subject>> due_;

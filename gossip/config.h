@@ -61,6 +61,10 @@ struct Config {
   /// of silence, and gives no verdict until it has run for this long. Must be below the ping
   /// timeout. 20 - 200 ms.
   Duration oversleep = milliseconds(100);
+  /// Each such tick adds 1 to the factor by which a node stretches `push_retry`, `random_gap`,
+  /// `sync_gap` and `join_retry`, up to `max_backoff`. The factor falls by 1 per `backoff_step`.
+  int max_backoff = 16;
+  Duration backoff_step = seconds(1);
 
   // ---- dissemination --------------------------------------------------------------------------
 

@@ -23,9 +23,10 @@ Gossip::Gossip(Config config, NodeId name, Address address, BootId boot, std::ui
     : config_(config),
       random_(seed),
       health_(config_.max_health_score),
+      backoff_(config_),
       membership_(config_, {.name = std::move(name), .address = address, .boot = boot}),
       prober_(config_, health_, static_cast<std::uint32_t>(random_.Next() >> 40)),
-      broadcasts_(config_, random_),
+      broadcasts_(config_, backoff_, random_),
       clock_zero_(now),
       next_reconnect_(now + config_.reconnect) {}
 
@@ -102,6 +103,7 @@ void Gossip::Wake(Time now) {
   membership_.Postpone(now - next_tick_);
   membership_.WithholdVerdicts(now + config_.oversleep);
   health_.Worsen(1);
+  backoff_.NoteLateness(now);
   AdmitLateness(now - next_tick_, now);
 }
 
@@ -147,7 +149,7 @@ Output Gossip::Finish(Time now) {
 
 void Gossip::TickJoin(Time now) {
   if (now < next_join_ || seeds_.empty()) return;
-  next_join_ = now + config_.join_retry;
+  next_join_ = now + backoff_.Stretch(config_.join_retry, now);
   const std::size_t first = random_.Below(seeds_.size());
   for (std::size_t i = 0; i < std::min(seeds_.size(), kSeedsPerTry); ++i) {
     const Address& seed = seeds_[(first + i) % seeds_.size()];
@@ -155,7 +157,7 @@ void Gossip::TickJoin(Time now) {
     outbox_.Add(seed, Summarise(membership_));
   }
   BeginPursuit(config_.settle_in);
-  next_pursuit_ = now + pursuit_gap_;
+  next_pursuit_ = now + backoff_.Stretch(pursuit_gap_, now);
 }
 
 // No other function contacts dead members, or seeds that are not members. Without this one, no node

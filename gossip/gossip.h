@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "gossip/backoff.h"
 #include "gossip/broadcasts.h"
 #include "gossip/config.h"
 #include "gossip/event.h"
@@ -166,6 +167,7 @@ class Gossip {
   const Config config_;
   Random random_;
   Health health_;
+  Backoff backoff_;
   Membership membership_;
   Prober prober_;
   Broadcasts broadcasts_;

@@ -226,7 +226,7 @@ void Gossip::BeginPursuit(Duration gap) {
 void Gossip::Pursue(const Address& with, Time now) {
   --pursuits_left_;
   ++counters_.syncs;
-  next_sync_ = now + pursuit_gap_;
+  next_sync_ = now + backoff_.Stretch(pursuit_gap_, now);
   next_pursuit_ = pursuits_left_ > 0 ? next_sync_ : Time::max();
   pursuit_gap_ = std::min(2 * pursuit_gap_, config_.sync_gap);
   outbox_.Add(with, Summarise(membership_));

@@ -21,6 +21,7 @@ Announced ItemOf(std::size_t i, std::uint64_t version = 1) {
 /// One view of `n` members, and what any of them sends.
 struct View {
   Config config;
+  Backoff backoff{config};
   Random random{1};
   Members members;
   Ring ring;
@@ -49,7 +50,7 @@ struct Cluster : View {
   std::size_t datagrams = 0;
 
   explicit Cluster(std::size_t n) : View(n), received(n) {
-    for (std::size_t i = 0; i < n; ++i) nodes.emplace_back(config, random);
+    for (std::size_t i = 0; i < n; ++i) nodes.emplace_back(config, backoff, random);
   }
   /// One hop; false if nobody sent anything.
   bool Hop() {
@@ -102,7 +103,7 @@ TEST_CASE("Broadcasts: news of one moment shares datagrams, whichever node start
 
 TEST_CASE("Broadcasts: a few rumours are forwarded at once, many are sent together") {
   View view(100);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   int flushes = 0;
   for (int i = 0; i < 100; ++i) {
     broadcasts.Spread(ItemOf(static_cast<std::size_t>(i)), Name(99), view.now);
@@ -118,7 +119,7 @@ TEST_CASE("Broadcasts: a few rumours are forwarded at once, many are sent togeth
 
 TEST_CASE("Broadcasts: a push is repeated until it is acknowledged, at growing intervals") {
   View view(2);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   broadcasts.Spread(ItemOf(0), {}, view.now);
   std::vector<Duration> sent;
   const Time began = view.now;
@@ -133,9 +134,25 @@ TEST_CASE("Broadcasts: a push is repeated until it is acknowledged, at growing i
   CHECK(broadcasts.size() == 0);
 }
 
+TEST_CASE("Broadcasts: a node that was late pushes at once, and waits longer before it repeats") {
+  View view(2);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
+  const auto wait_after_push = [&](std::uint64_t version) {
+    broadcasts.Spread(ItemOf(0, version), {}, view.now);
+    CHECK(view.Tick(broadcasts, 0).size() == 1);
+    return broadcasts.next_tick() - view.now;
+  };
+  for (int i = 0; i < 100; ++i) view.backoff.NoteLateness(view.now);
+  CHECK(wait_after_push(1) == milliseconds(480));
+  view.now += seconds(13);
+  CHECK(wait_after_push(2) == milliseconds(90));
+  view.now += seconds(2);
+  CHECK(wait_after_push(3) == milliseconds(30));
+}
+
 TEST_CASE("Broadcasts: a member that never answers is given up") {
   View view(2);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   broadcasts.Spread(ItemOf(0), {}, view.now);
   int sent = 0;
   while (broadcasts.size() > 0) {
@@ -148,7 +165,7 @@ TEST_CASE("Broadcasts: a member that never answers is given up") {
 // A node that was cut off once told everyone 8 times about each member that it found silent.
 TEST_CASE("Broadcasts: a node that gets no answers does not tell everyone again and again") {
   View view(100);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   broadcasts.Spread(ItemOf(0), {}, view.now);
   std::map<std::uint32_t, int> told;
   while (broadcasts.size() > 0) {
@@ -161,7 +178,7 @@ TEST_CASE("Broadcasts: a node that gets no answers does not tell everyone again 
 
 TEST_CASE("Broadcasts: if a member stays silent, the sender informs its arc") {
   View view(100);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   broadcasts.Spread(ItemOf(0), {}, view.now);
   std::set<std::uint32_t> told;
   const auto heads = view.Tick(broadcasts, 0);
@@ -175,7 +192,7 @@ TEST_CASE("Broadcasts: if a member stays silent, the sender informs its arc") {
 
 TEST_CASE("Broadcasts: suspects and the subject of the news need not forward it") {
   View view(100);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   const Ring::Arc all = view.ring.All(kStart);
   const std::size_t self = 0;
   Statement accusation = view.ring.at(all.first).said;
@@ -197,7 +214,7 @@ TEST_CASE("Broadcasts: suspects and the subject of the news need not forward it"
 
 TEST_CASE("Broadcasts: newer rumours replace older ones, and a member's own word testimonies") {
   View view(10);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   broadcasts.Spread(ItemOf(1, 1), Name(9), view.now);
   broadcasts.Spread(ItemOf(1, 2), Name(9), view.now);
   CHECK(broadcasts.size() == 1);
@@ -214,7 +231,7 @@ TEST_CASE("Broadcasts: newer rumours replace older ones, and a member's own word
 TEST_CASE("Broadcasts: the queue has a limit") {
   View view(10);
   view.config.max_rumours = 5;
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   for (std::size_t i = 0; i < 10; ++i) broadcasts.Spread(ItemOf(i), Name(9), view.now);
   CHECK(broadcasts.size() == 5);
 }
@@ -222,7 +239,7 @@ TEST_CASE("Broadcasts: the queue has a limit") {
 TEST_CASE("Broadcasts: random members are told until one of them knew the news already") {
   View view(100);
   view.config.settled_at = 1;
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   Announced leaf = ItemOf(1);
   leaf.until = Name(0);  // Itself: it need not tell anybody.
   broadcasts.Spread(leaf, Name(9), view.now);
@@ -239,7 +256,7 @@ TEST_CASE("Broadcasts: random members are told until one of them knew the news a
 
 TEST_CASE("Broadcasts: WasUntold() is true once for each rumour noted as untold") {
   View view(10);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   broadcasts.NoteUntold(ItemOf(1));
   CHECK(broadcasts.WasUntold(Broadcasts::IdOf(ItemOf(1))));
   CHECK_FALSE(broadcasts.WasUntold(Broadcasts::IdOf(ItemOf(1))));
@@ -252,7 +269,7 @@ TEST_CASE("Broadcasts: WasUntold() is true once for each rumour noted as untold"
 
 TEST_CASE("Broadcasts: AlsoTell() informs the members of another arc, and nobody twice") {
   View view(50);
-  Broadcasts broadcasts(view.config, view.random);
+  Broadcasts broadcasts(view.config, view.backoff, view.random);
   const std::size_t own = view.ring.Between(view.At(0).place, view.At(0).place - 1).first;
   Announced item = ItemOf(1);
   item.until = view.ring.at(own + 3).said.name;

@@ -145,6 +145,35 @@ TEST_CASE("Gossip: if all members are late, only 32 say so within a minute", "[s
   });
 }
 
+/// Counts the datagrams of 40 members that each wait 150 to 350 ms for a processor, again and
+/// again, while one of them announces something every second.
+std::uint64_t DatagramsUnderOverload(std::uint64_t seed, const gossip::Config& config) {
+  Simulator sim(seed, config);
+  sim.Start(40);
+  sim.RunFor(5s);
+  gossip::Random random(seed);
+  const std::uint64_t before = sim.datagrams();
+  for (std::size_t millisecond = 0; millisecond < 20'000; ++millisecond) {
+    if (millisecond % 1000 == 0) sim.Announce(random.Below(sim.size()), 1, "news");
+    for (std::size_t node = 0; node < sim.size(); ++node) {
+      // On average, a member runs for 100 ms between two waits.
+      if (sim.IsPaused(node) || random.Below(100) != 0) continue;
+      sim.Pause(node, 150ms + gossip::milliseconds(random.Below(200)));
+    }
+    sim.RunFor(1ms);
+  }
+  const std::uint64_t sent = sim.datagrams() - before;
+  CHECK(sim.RunUntil(10s, [&] { return sim.Agreed(); }));
+  return sent;
+}
+
+TEST_CASE("Gossip: with backoff, overloaded members send at least a fifth less", "[sim]") {
+  OnEverySeed(3, [](std::uint64_t seed) {
+    CHECK(5 * DatagramsUnderOverload(seed, {}) <
+          4 * DatagramsUnderOverload(seed, {.max_backoff = 1}));
+  });
+}
+
 // The accusations wait in its socket in front of the refutation.
 TEST_CASE("Gossip: a member that wakes up gives no verdict on old accusations", "[sim]") {
   OnEverySeed(20, [](std::uint64_t seed) {
