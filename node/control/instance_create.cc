@@ -56,6 +56,31 @@ Result<Instance> Record(Context& context, const Instance& wanted, const Placemen
                             });
 }
 
+Result<Placement> RankAmong(std::vector<NodeRecord> nodes, const store::Picture& rows,
+                            Context& context, const Instance& wanted, const Instance* leaving) {
+  const auto cluster = context.cluster();
+  for (NodeRecord& node : nodes) {
+    CorrectState(node, *cluster);
+    if (leaving != nullptr && leaving->node == node.name)
+      node.limit += RoomOf(*leaving, node.overhead_mb);
+  }
+  std::vector<Neighbour> neighbours;
+  if (wanted.metadata.contains("affinity")) {
+    neighbours = TRY(context.store.instances.Tagged(wanted.spec.name_space));
+    if (leaving != nullptr)
+      std::erase_if(neighbours,
+                    [leaving](const Neighbour& one) { return one.uuid == leaving->uuid; });
+  }
+  std::map<NodeId, std::int64_t> members;
+  if (!wanted.member.group.empty()) {
+    for (const auto* member : rows.List(store::InstanceFilter{.group = wanted.member.group})) {
+      if (IsThere(*member)) ++members[member->node];
+    }
+  }
+  auto holders = TRY(HoldersBesides(context, wanted, leaving));
+  return Place(wanted, {nodes, *cluster, neighbours, members, std::move(holders)});
+}
+
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
@@ -105,32 +130,20 @@ Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
 }
 
 Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving) {
-  const auto cluster = context.cluster();
   // The cache does not have the changes of an open transaction, and must not be read within one.
-  const bool nested = context.store.database.is_nested();
-  const auto recently = std::chrono::steady_clock::now() - store::CurrentPicture::kMaxAge;
-  const auto rows = nested ? context.rows.Last() : TRY(context.rows.Since(recently, recently));
-  auto nodes = nested ? TRY(context.store.nodes.List()) : rows->nodes;
-  for (NodeRecord& node : nodes) {
-    CorrectState(node, *cluster);
-    if (leaving != nullptr && leaving->node == node.name)
-      node.limit += RoomOf(*leaving, node.overhead_mb);
+  if (context.store.database.is_nested()) {
+    auto nodes = TRY(context.store.nodes.List());
+    return RankAmong(std::move(nodes), *context.rows.Last(), context, wanted, leaving);
   }
-  std::vector<Neighbour> neighbours;
-  if (wanted.metadata.contains("affinity")) {
-    neighbours = TRY(context.store.instances.Tagged(wanted.spec.name_space));
-    if (leaving != nullptr)
-      std::erase_if(neighbours,
-                    [leaving](const Neighbour& one) { return one.uuid == leaving->uuid; });
-  }
-  std::map<NodeId, std::int64_t> members;
-  if (!wanted.member.group.empty()) {
-    for (const auto* member : rows->List(store::InstanceFilter{.group = wanted.member.group})) {
-      if (IsThere(*member)) ++members[member->node];
-    }
-  }
-  auto holders = TRY(HoldersBesides(context, wanted, leaving));
-  return Place(wanted, {nodes, *cluster, neighbours, members, std::move(holders)});
+  const auto now = store::CurrentPicture::Clock::now();
+  const auto recently = now - store::CurrentPicture::kMaxAge;
+  const auto cached = TRY(context.rows.Since(recently, recently));
+  auto placement = RankAmong(cached->nodes, *cached, context, wanted, leaving);
+  if (placement) return placement;
+  // The database checks a choice again, but nothing checks a refusal. Since the cache was read, a
+  // node may have started, been undrained, or gained room.
+  const auto current = TRY(context.rows.Since(now, now));
+  return RankAmong(current->nodes, *current, context, wanted, leaving);
 }
 
 Result<void> CheckNodesKnow(Context& context, const Instance& wanted) {

@@ -143,6 +143,18 @@ class Placement(ThreeNodes):
         self.assertEqual(["node undrained", "node drained"], [
             one["message"] for one in admin.call("GET", f"/nodes/{drained.name}/events")[:2]])
 
+    def test_no_request_is_refused_for_a_state_that_has_just_ended(self):
+        chosen = self.nodes[1]
+        admin, path = chosen.client(), f"/nodes/{chosen.name}"
+        self.addCleanup(admin.call, "POST", f"{path}/undrain")
+        # The first node caches the row for 0.3 s. A slow round misses that time, so there are several.
+        for number in range(3):
+            admin.call("POST", f"{path}/drain")
+            wait_for(lambda: self.client.call("GET", path)["drained"], 2, "it is drained", self.nodes[0].tail)
+            admin.call("POST", f"{path}/undrain")
+            made = self.client.create(f"back-{number}", self.never, placed_on=chosen.name)
+            self.assertEqual(chosen.name, made["node"])
+
     def test_a_dry_run_answers_the_ranking_and_creates_nothing(self):
         network = self.client.call("POST", "/networks", {
             "name": "dry", "netblock": "10.9.0.0/24", "provide_dhcp": False, "provide_nat": False})
