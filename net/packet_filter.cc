@@ -83,9 +83,12 @@ class Ruleset {
     std::string statement;
     while (!text.empty()) {
       const std::size_t end = std::min(text.find('\n'), text.size());
-      statement += text.substr(0, end);
+      const std::string_view line = text.substr(0, end);
       text.remove_prefix(std::min(end + 1, text.size()));
-      if (IsCut(statement)) continue;
+      // A block list has many thousand lines. It is read again only at a line that may end it.
+      const bool is_within_list = !statement.empty() && line.find_first_of("{}") == line.npos;
+      statement += line;
+      if (is_within_list || IsCut(statement)) continue;
       Take(Split(statement));
       statement.clear();
     }

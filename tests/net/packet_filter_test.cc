@@ -154,6 +154,21 @@ TEST_CASE("PacketFilter: an inserted rule comes first") {
         "open");
 }
 
+TEST_CASE("PacketFilter: a block list of 100,000 addresses is read to its end") {
+  std::string rules = "table inet f {\n\tset blocked {\n\t\ttype ipv4_addr\n\t\telements = { ";
+  for (std::uint32_t number = 0; number < 100'000; ++number)
+    rules += ToString(IpAddress{0x0a000000 + number}) + ",\n\t\t\t     ";
+  rules +=
+      "192.0.2.12 }\n\t}\n\n\tchain i {\n\t\ttype filter hook input priority filter; policy "
+      "accept;\n"
+      "\t\tip saddr @blocked drop\n\t}\n}\n";
+  Knock knock = On("tcp", 13000);
+  knock.from = Range::Of(Netblock::Parse("192.0.2.12/32").value());
+  CHECK(Closes(rules, knock) == "inet f i: ip saddr @blocked drop");
+  knock.from = Range::Of(Netblock::Parse("192.0.2.13/32").value());
+  CHECK(Closes(rules, knock) == "open");
+}
+
 TEST_CASE("PacketFilter: text that is not a ruleset blocks nothing") {
   for (const char* text :
        {"", "}", "{", "table", "chain x {", "add rule", "add rule ip filter",
