@@ -45,11 +45,10 @@ struct Ends {
   const Link* vxlan = nullptr;
 };
 
-/// The kernel's links and entries, by mesh.
+/// The kernel's links, by mesh.
 struct Meshes {
   std::map<Vni, Ends> ours;
   std::map<Vni, const Link*> strangers;
-  std::map<int, std::set<FdbEntry>> entries;  ///< by link
 };
 
 void Sort(const Link& link, const MeshSettings& settings, Meshes& meshes) {
@@ -72,8 +71,14 @@ void Sort(const Link& link, const MeshSettings& settings, Meshes& meshes) {
 Meshes Sort(const MeshSettings& settings, const Kernel& kernel) {
   Meshes meshes;
   for (const Link& link : kernel.links) Sort(link, settings, meshes);
-  for (const FdbEntry& entry : kernel.entries) meshes.entries[entry.link].insert(entry);
   return meshes;
+}
+
+/// There is an entry for each network and peer, so only the plan itself sorts them.
+std::map<int, std::set<FdbEntry>> EntriesByLink(const Kernel& kernel) {
+  std::map<int, std::set<FdbEntry>> entries;
+  for (const FdbEntry& entry : kernel.entries) entries[entry.link].insert(entry);
+  return entries;
 }
 
 Result<const Link*> FindNic(const MeshSettings& settings, const Kernel& kernel) {
@@ -121,7 +126,8 @@ void Remove(const Link* link, std::vector<Change>& changes) {
 }
 
 std::vector<Change> PlanOne(Vni vni, const std::string& alias, const Vxlan& vxlan, int mtu,
-                            Ends ends, const std::set<IpAddress>& peers, const Meshes& meshes) {
+                            Ends ends, const std::set<IpAddress>& peers,
+                            const std::map<int, std::set<FdbEntry>>& entries_by_link) {
   std::vector<Change> changes;
   // Recreate what cannot be changed. A bridge is recreated only if it belonged to another network:
   // otherwise its instances would lose their connection.
@@ -140,9 +146,10 @@ std::vector<Change> PlanOne(Vni vni, const std::string& alias, const Vxlan& vxla
   if (ends.vxlan == nullptr) changes.emplace_back(AddVxlan{device.index, VxlanName(vni), vxlan});
   Align(device, alias, mtu, bridge.index, changes);
 
-  std::set<FdbEntry> entries;
-  const auto found = meshes.entries.find(device.index);
-  if (ends.vxlan != nullptr && found != meshes.entries.end()) entries = found->second;
+  const std::set<FdbEntry> none;
+  const auto found = entries_by_link.find(device.index);
+  const auto& entries =
+      ends.vxlan != nullptr && found != entries_by_link.end() ? found->second : none;
   for (const IpAddress peer : peers) {
     const FdbEntry entry{.link = device.index, .mac = kFlood, .vtep = peer};
     if (!entries.contains(entry)) changes.emplace_back(AddFdbEntry{entry});
@@ -196,6 +203,7 @@ Result<MeshPlan> PlanMeshes(const MeshSettings& settings, const WantedMeshes& wa
   const Link* const nic = TRY(FindNic(settings, kernel));
   const int mtu = nic->mtu - kVxlanOverhead;
   const Meshes meshes = Sort(settings, kernel);
+  const auto entries = EntriesByLink(kernel);
   MeshPlan plan;
   for (const auto& [vni, network] : wanted.networks) {
     const auto stranger = meshes.strangers.find(vni);
@@ -208,8 +216,9 @@ Result<MeshPlan> PlanMeshes(const MeshSettings& settings, const WantedMeshes& wa
     }
     const auto ends = meshes.ours.find(vni);
     const Vxlan vxlan = VxlanOf(settings, vni, nic->index, wanted.encrypted);
-    auto changes = PlanOne(vni, Alias(settings, network), vxlan, mtu,
-                           ends == meshes.ours.end() ? Ends() : ends->second, wanted.peers, meshes);
+    auto changes =
+        PlanOne(vni, Alias(settings, network), vxlan, mtu,
+                ends == meshes.ours.end() ? Ends() : ends->second, wanted.peers, entries);
     if (!changes.empty()) plan.changes.push_back({{network}, std::move(changes)});
   }
   std::vector<Ends> doomed;
@@ -249,15 +258,13 @@ std::map<Vni, NetworkId> FindMeshes(const MeshSettings& settings, const Kernel& 
 }
 
 std::set<IpAddress> FindPeers(const MeshSettings& settings, const Kernel& kernel) {
+  std::set<int> devices;
+  for (const auto& [vni, ends] : Sort(settings, kernel).ours) {
+    if (ends.vxlan != nullptr) devices.insert(ends.vxlan->index);
+  }
   std::set<IpAddress> peers;
-  const Meshes meshes = Sort(settings, kernel);
-  for (const auto& [vni, ends] : meshes.ours) {
-    const auto found =
-        ends.vxlan == nullptr ? meshes.entries.end() : meshes.entries.find(ends.vxlan->index);
-    if (found == meshes.entries.end()) continue;
-    for (const FdbEntry& entry : found->second) {
-      if (entry.mac == kFlood) peers.insert(entry.vtep);
-    }
+  for (const FdbEntry& entry : kernel.entries) {
+    if (entry.mac == kFlood && devices.contains(entry.link)) peers.insert(entry.vtep);
   }
   return peers;
 }
