@@ -64,7 +64,7 @@ class ManyNodes(unittest.TestCase):
             times.append(time.monotonic() - began)
             print(f"in all meshes after {times[-1]:.1f} s,", end=" ", flush=True)
         # Without the nudges, the nodes would read the rows within ten seconds.
-        self.assertLess(statistics.median(times), 2 if COUNT < 100 else 5)
+        self.check_time("a network is on all nodes", statistics.median(times), 2 if COUNT < 100 else 5)
         client.call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
         self.each(self.nodes, lambda node: self.joined(node, 0))
 
@@ -112,4 +112,9 @@ class ManyNodes(unittest.TestCase):
         act()
         took = time.monotonic() - began
         print(f"{what}: {took:.1f} s,", end=" ", flush=True)
-        self.assertLess(took, seconds)
+        self.check_time(what, took, seconds)
+
+    def check_time(self, what, took, limit):
+        """A missed limit fails the test, but the sequence goes on, so that it hides no later fault."""
+        with self.subTest(what):
+            self.assertLess(took, limit)
