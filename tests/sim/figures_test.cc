@@ -274,9 +274,11 @@ TEST_CASE("Figures of 10000 members", "[.][long][figures10000]") {
     WARN("skipped: needs 18 GB of memory, and something beside");
     return;
   }
-  Simulator sim(kMembers);
+  const std::uint64_t times = FromEnvironment("SF_SIM_TIMES", 3);
+  // This size is the limit of a cluster, which would refuse the joiners.
+  Simulator sim(kMembers, {.max_members = kMembers + times});
   sim.StartJoined(kMembers);
-  MeasureAll(sim, kMembers, static_cast<int>(FromEnvironment("SF_SIM_TIMES", 3)));
+  MeasureAll(sim, kMembers, static_cast<int>(times));
 }
 
 }  // namespace
