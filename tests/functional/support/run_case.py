@@ -17,12 +17,19 @@ class RunTest(SfTest):
         super().setUpClass()
         cls.home = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.tiny = cls.images.offer("/run/tiny.qcow2", guest("tiny"))
+        # If a guest answers before its host keys are known, ssh notes them. It would use the home folder that
+        # /etc/passwd names, whatever HOME says, so a wrapper gives it a file of the test.
+        cls.tools = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        (cls.tools / "config").write_text(f"UserKnownHostsFile {cls.tools}/known_hosts\n")
+        (cls.tools / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {cls.tools}/config "$@"\n')
+        (cls.tools / "ssh").chmod(0o755)
 
     def setUp(self):
         self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def environment(self, client=None, **more):
-        return super().environment(client, **{"HOME": str(self.home), **more})
+        path = f"{self.tools}:{super().environment(client)['PATH']}"
+        return super().environment(client, **{"HOME": str(self.home), "PATH": path, **more})
 
     def start(self, *words, **environment):
         process = subprocess.Popen([SF, "run", *words], env=self.environment(**environment), cwd=self.here,
