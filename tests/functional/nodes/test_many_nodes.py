@@ -66,12 +66,23 @@ class ManyNodes(unittest.TestCase):
         # Without the nudges, the nodes would read the rows within ten seconds.
         self.check_time("a network is on all nodes", statistics.median(times), 2 if COUNT < 100 else 5)
         client.call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
-        self.each(self.nodes, lambda node: self.joined(node, 0))
+        self.wait_until_all_have_left()
+
+    def wait_until_all_have_left(self):
+        """All hosts share one kernel, which removes the links of only one host at a time. So the time for all of them
+        says nothing about the nodes, and the limit is on the wait for the next one."""
+        staying = set(self.nodes)
+        while staying:
+            staying -= wait_for(lambda: {node for node in staying if self.meshes(node) == 0}, 60,
+                                f"one of {len(staying)} nodes leaves its meshes", next(iter(staying)).tail)
 
     def joined(self, node, count):
-        """Waits until the node has logged that it is in this many meshes."""
-        wait_for(lambda: re.findall(r"meshes changed .*all=(\d+)$", node.log.read_text(), re.MULTILINE)[-1:]
-                 == [str(count)], 60, f"{node.name} is in {count} meshes", node.tail)
+        wait_for(lambda: self.meshes(node) == count, 60, f"{node.name} is in {count} meshes", node.tail)
+
+    def meshes(self, node):
+        """The number of meshes that the node has logged last."""
+        logged = re.findall(r"meshes changed .*all=(\d+)$", node.log.read_text(), re.MULTILINE)
+        return int(logged[-1]) if logged else None
 
     def check_revoked_key(self):
         admin = self.nodes[0].client()
