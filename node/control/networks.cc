@@ -163,6 +163,9 @@ Result<void> FindNetworks(Context& context, InstanceSpec& spec) {
   std::vector<Network> networks;
   for (InterfaceSpec& nic : spec.interfaces) {
     auto network = FindNetwork(context, spec.name_space, nic.network_name);
+    // A UUID finds a deleted network as well.
+    if (network && network->state == NetworkState::kDeleted)
+      network = Fail(Code::kNotFound, "network {} not found", network->uuid);
     if (!network)
       return InField(fmt::format("network[{}].network_uuid", networks.size()),
                      tl::unexpected(network.error()));

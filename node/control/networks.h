@@ -23,6 +23,7 @@ Result<Network> FindNetwork(Context& context, const NamespaceId& name_space,
                             const std::string& ref);
 
 /// Looks up the networks of the interfaces in `spec`, and gives each of its ports to an interface.
+/// Returns kNotFound for a network that is deleted.
 Result<void> FindNetworks(Context& context, InstanceSpec& spec);
 /// Returns kConflict if one of the networks in `spec` is being deleted.
 Result<void> CheckNetworksStay(Context& context, const InstanceSpec& spec);

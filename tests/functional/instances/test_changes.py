@@ -122,6 +122,22 @@ class Changes(ThreeNodes):
                     self.assertEqual(expected, self.refusal(answer))
         self.assertEqual(["box"], [one["name"] for one in self.client.call("GET", "/instances")])
 
+    def test_a_deleted_network_is_not_found_by_its_uuid(self):
+        gone = self.client.call("POST", "/networks", FRONT)["uuid"]
+        self.client.call("DELETE", f"/networks/{gone}")
+        member = {key: value for key, value in BOX.items() if key != "name"}
+        self.create(BOX)
+        self.client.call("POST", "/groups", {"name": "web", "keep": 0, "instance": member})
+        member["network"] = [{"network_uuid": gone}]
+        for method, path, request in (("POST", "/instances", {**member, "name": "two"}),
+                                      ("PUT", "/instances/box", {**member, "name": "box"}),
+                                      ("POST", "/groups", {"name": "pool", "keep": 0, "instance": member}),
+                                      ("POST", "/groups/web", {"instance": member}),
+                                      ("PUT", "/groups/web", {"name": "web", "keep": 0, "instance": member})):
+            with self.subTest(method=method, path=path):
+                field = "instance." * ("instance" in request) + "network[0].network_uuid"
+                self.assertEqual((404, "not_found", field), self.refusal(self.client.request(method, path, request)))
+
     def test_changes_in_place_and_a_replacement_keep_addresses_and_restrictions(self):
         for network in (FRONT, {"name": "back", "netblock": "10.47.1.0/24"}):
             self.client.call("POST", "/networks", network)
