@@ -222,6 +222,16 @@ def may_lack_room(applied, lab):
     return bool(old and new) and 0 < old["keep"] < new["keep"] and new["cpus"] < old["cpus"]
 
 
+def kept_addresses_asked_for(applied, lab, addresses):
+    """An instance keeps an address that its entry no longer names, so another one cannot have it. Returns such
+    addresses. `addresses` has the present ones of each instance."""
+    nics = [(name, nic) for name, one in lab["instances"].items() for nic in one["nics"]
+            if nic["network"] in lab["networks"] and not ends_network(applied, lab, nic["network"])]
+    kept = {has for name, nic in nics if not nic["host"] for has in addresses.get(name, ())
+            if has.rpartition(".")[0] == lab["networks"][nic["network"]]["block"]}
+    return kept & {address(lab, nic["network"], nic["host"]) for _, nic in nics if nic["host"]}
+
+
 def needs_successor(applied, lab, name, addresses):
     """Returns whether an instance that is in both files cannot change in place. It has `addresses` now."""
     old, new = applied["instances"][name], lab["instances"][name]

@@ -188,6 +188,10 @@ class LabHistory:
         self.check(self.versions(before) == self.versions(self.look()), "a dry run changes nothing")
         if model.may_lack_room(self.applied, lab) and "limit for cpus" in dry_run.errors:
             obstacle = "the old members take the room"
+        addresses = {name: [nic["ipv4"] for nic in one["interfaces"]] for name, one in before.items()}
+        if any(f"the address {kept} is in use" in dry_run.errors
+               for kept in model.kept_addresses_asked_for(self.applied, lab, addresses)):
+            obstacle = "another instance keeps the address"
         self.check((dry_run.status != 0) == bool(obstacle), "the dry run refuses what cannot work, and only that")
         if obstacle:
             self.refuse(text, before, dry_run)
