@@ -61,7 +61,10 @@ GroupPlan PlanGroup(const Group& group, const std::vector<Instance>& members,
   plan.complete = to_change.empty() && spare.empty();
   if (to_change.empty()) return plan;
   const Instance& next = **std::ranges::min_element(to_change, {}, [&](const Instance* member) {
-    return std::tuple(Serves(*member), reason(*member), member->delete_at, number_of(*member));
+    // A change begins with the lowest number. If it fails there, a smaller `keep` does not delete
+    // the failed member, which holds the change back from the others.
+    const double deadline = reason(*member) == kExpired ? member->delete_at : 0;
+    return std::tuple(Serves(*member), reason(*member), deadline, number_of(*member));
   });
   plan.replace = next.uuid;
   plan.reason = *reason(next);

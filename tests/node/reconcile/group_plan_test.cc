@@ -62,6 +62,16 @@ TEST_CASE("PlanGroup: a lost member is made anew, and a failed one has to go fir
   CHECK(scene.Plan().make == Numbers{1});
 }
 
+TEST_CASE("PlanGroup: deadlines order the members whose time is over, but not a change") {
+  GroupScene scene;
+  scene.members[0].delete_at = 90;
+  scene.members[1].delete_at = 80;
+  scene.members[2].delete_at = 70;
+  CHECK(scene.Plan().replace == InstanceId("uuid-3"));
+  scene.group.wanted = {{"cpus", 2}};
+  CHECK(scene.Plan().replace == InstanceId("uuid-1"));
+}
+
 TEST_CASE("PlanGroup: a change replaces one member after the other") {
   GroupScene scene;
   scene.group.wanted = {{"cpus", 2}};
