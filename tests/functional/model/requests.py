@@ -76,7 +76,9 @@ def differences(instance, request):
 
 
 def has_newest_image(instance, request, world):
-    image = image_of(request["disk"][0], instance["namespace"], world)
+    """The file at a URL has only one version here, and an instance shows no blob until it has fetched that file."""
+    disk = request["disk"][0]
+    image = None if is_url(disk) else image_of(disk, instance["namespace"], world)
     return not image or image["blob_uuid"] == instance["disks"][0]["blob_uuid"]
 
 
