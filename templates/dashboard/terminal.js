@@ -32,13 +32,15 @@ function openTerminal(place, stream) {
   const canvas = window.CanvasAddon && new window.CanvasAddon.CanvasAddon();
   if (canvas) terminal.loadAddon(canvas);
   terminal.open(place);
+  const isVersion3 = !terminal.onData;
+  if (isVersion3) keepCursorAtSoftReset(terminal._core);
 
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
   let isFirst = true;
   let isMuted = false;
   const send = (text) => { if (!isMuted && stream.readyState === WebSocket.OPEN) stream.send(encoder.encode(text)); };
-  if (terminal.onData) terminal.onData(send);
-  else terminal.on("data", send);
+  if (isVersion3) terminal.on("data", send);
+  else terminal.onData(send);
   stream.addEventListener("message", ({ data }) => {
     terminal.write(decoder.decode(data, { stream: true }));
     if (!isFirst) return;
@@ -67,6 +69,20 @@ function openTerminal(place, stream) {
       canvas?.dispose();
       terminal.dispose();
     },
+  };
+}
+
+/**
+ * systemd sends a soft reset (DECSTR) before each login prompt. It must not move the cursor, but version 3 moves it to the
+ * top, and the prompt then overwrites old lines. That version has no public way to handle a sequence.
+ */
+function keepCursorAtSoftReset(core) {
+  const handler = core._inputHandler;
+  const softReset = handler.softReset.bind(handler);
+  handler.softReset = (...values) => {
+    const { x, y } = core.buffer;
+    softReset(...values);
+    Object.assign(core.buffer, { x, y });
   };
 }
 

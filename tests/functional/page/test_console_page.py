@@ -12,6 +12,7 @@ from support.in_browser import InBrowser
 USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
 CONNECTED = "document.querySelector('.connection')?.innerText === 'Connected'"
 STATE = "(document.querySelector('.connection')?.innerText ?? '')"
+ROWS = "document.querySelectorAll('.surface [role=listitem]')"
 PICTURE = "document.querySelector('.surface canvas')?.toDataURL()"
 
 
@@ -94,6 +95,18 @@ class Consoles(InBrowser, NodeTest):
         self.assertEqual("web1: console - Shaken Fist", browser.js("document.title"))
         browser.click("Close")
         browser.wait_text("Console output")
+
+    def test_output_goes_on_below_after_the_reset_that_systemd_sends_before_a_login(self):
+        browser = self.browser
+        self.view("instances", self.guest, "console")
+        browser.wait(CONNECTED)
+        self.wait_surface("TINY BOOTED")
+        browser.click("Paste")
+        browser.fill("text", r"factor 15; printf '\033[!p\033]104\007\033[?7h'; factor 21" + "\n")
+        browser.click("Paste", "dialog button")
+        self.wait_surface("21: 3 7")
+        rows = [row.strip() for row in browser.js(f"[...{ROWS}].map((one) => one.textContent)")]
+        self.assertEqual("21: 3 7", rows[rows.index("15: 3 5") + 1], rows)
 
     def test_a_console_in_use_is_taken_over_and_back(self):
         browser = self.browser

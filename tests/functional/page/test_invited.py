@@ -247,6 +247,7 @@ class Invited(InBrowser, SfTest):
         self.assertEqual("ready", student.show("box")["agent_state"])
 
         browser.press_keys("exit\n")
+        browser.wait(console_ends_with("box login:"), 180)
         browser.click("Close")
         browser.click("New password", "section button")
         browser.click("Set password")
