@@ -6,13 +6,12 @@ import json
 
 from support.case import NodeTest, guest, user_data
 from support.cluster import BOOT, slow
-from support.in_browser import InBrowser
+from support.in_browser import TERMINAL_ROWS, InBrowser
 
 # A shell for the keyboard and the screen.
 USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
 CONNECTED = "document.querySelector('.connection')?.innerText === 'Connected'"
 STATE = "(document.querySelector('.connection')?.innerText ?? '')"
-ROWS = "document.querySelectorAll('.surface [role=listitem]')"
 PICTURE = "document.querySelector('.surface canvas')?.toDataURL()"
 
 
@@ -41,8 +40,7 @@ class Consoles(InBrowser, NodeTest):
         """Double-clicks the first word of a line in the terminal. Returns what the clipboard has then."""
         browser = self.browser
         x, y = browser.wait(f"""(() => {{
-          const rows = [...document.querySelectorAll(".surface [role=listitem]")];
-          const box = rows.find((one) => one.textContent.startsWith("{line}"))?.getBoundingClientRect();
+          const box = {TERMINAL_ROWS}.find((one) => one.textContent.startsWith("{line}"))?.getBoundingClientRect();
           return box && [box.x + 20, box.y + box.height / 2];
         }})()""")
         for count in (1, 2):
@@ -105,7 +103,7 @@ class Consoles(InBrowser, NodeTest):
         browser.fill("text", r"factor 15; printf '\033[!p\033]104\007\033[?7h'; factor 21" + "\n")
         browser.click("Paste", "dialog button")
         self.wait_surface("21: 3 7")
-        rows = [row.strip() for row in browser.js(f"[...{ROWS}].map((one) => one.textContent)")]
+        rows = [row.strip() for row in browser.js(f"{TERMINAL_ROWS}.map((one) => one.textContent)")]
         self.assertEqual("21: 3 7", rows[rows.index("15: 3 5") + 1], rows)
 
     def test_a_console_in_use_is_taken_over_and_back(self):

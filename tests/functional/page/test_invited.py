@@ -10,7 +10,7 @@ import uuid
 from support.case import guest
 from support.cluster import SYSTEM_KEY, slow, wait_for
 from support.debian_case import BOOT_SECONDS
-from support.in_browser import InBrowser
+from support.in_browser import TERMINAL_ROWS, InBrowser
 from support.sf_program import SfTest
 
 PASSWORD = r"[a-x2-9]{4}(?:-[a-x2-9]{4}){3}"
@@ -19,8 +19,7 @@ NAMES = ".list tbody th"
 
 def console_ends_with(text):
     """Returns an expression for the browser."""
-    rows = "[...document.querySelectorAll('.surface [role=listitem]')]"
-    return f"{rows}.map((one) => one.textContent).join(' ').trim().endsWith({json.dumps(text)})"
+    return f"{TERMINAL_ROWS}.map((one) => one.textContent).join(' ').trim().endsWith({json.dumps(text)})"
 
 
 class Invited(InBrowser, SfTest):

@@ -57,6 +57,9 @@ TOO_PALE = """(() => {
   return {count, found};
 })()"""
 
+# An expression for the lines of the console, as the terminal has them for screen readers.
+TERMINAL_ROWS = "[...document.querySelectorAll('.surface [role=listitem]')]"
+
 
 class InBrowser:
     """One browser for a class of tests. Its requests and complaints are checked after each test."""
