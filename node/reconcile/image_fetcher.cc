@@ -197,7 +197,8 @@ Result<void> ImageFetcher::Record(const std::string& url, const images::CachedIm
   if (note.empty() && !report.copied_from.empty()) {
     note = fmt::format("image copied from node {}", report.copied_from);
   }
-  TRY(store_.artifacts.RecordFetched(url, ToBlob(image), note));
+  const BlobLocation here{self_, static_cast<std::int64_t>(image.file_bytes), image.file_sha256};
+  TRY(store_.artifacts.RecordFetched(url, ToBlob(image), note, here));
   return shelf_.RecordHeld();
 }
 

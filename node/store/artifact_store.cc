@@ -70,6 +70,17 @@ Result<std::string> EnsureBlob(Session& session, const Blob& blob) {
   return made[0].Text(0);
 }
 
+// A stored blob with the same digest gets no location, because the cached file has other bytes.
+Result<void> RecordCached(Session& session, const std::string& blob_uuid,
+                          const BlobLocation& file) {
+  TRY(session.Execute(
+      "INSERT INTO blob_locations (blob_uuid, node, bytes, file_sha256)"
+      " SELECT uuid, ?, ?, ? FROM blobs WHERE uuid = ? AND NOT `stored`"
+      " ON DUPLICATE KEY UPDATE bytes = VALUES(bytes), file_sha256 = VALUES(file_sha256)",
+      file.node, file.bytes, file.file_sha256, blob_uuid));
+  return {};
+}
+
 }  // namespace
 
 std::string ReferencesToBlob(const std::vector<NamespaceId>& reader,
@@ -252,9 +263,11 @@ Result<void> ArtifactStore::DropOldVersions(Session& session, const std::string&
 }
 
 Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& blob,
-                                          const std::string& note) {
+                                          const std::string& note,
+                                          const std::optional<BlobLocation>& cached) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const std::string blob_uuid = TRY(EnsureBlob(session, blob));
+    if (cached) TRY(RecordCached(session, blob_uuid, *cached));
     for (const std::string& uuid : TRY(LiveOf(session, url))) {
       const auto newest =
           TRY(session.Query("SELECT blob_uuid FROM artifact_versions WHERE artifact_uuid = ?"

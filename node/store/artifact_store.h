@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/model/artifact.h"
+#include "node/model/blob.h"
 #include "node/store/event_store.h"
 #include "node/store/sql/database.h"
 
@@ -68,8 +69,10 @@ class ArtifactStore {
   Result<void> RecordProgress(const std::string& url, std::int64_t done, std::int64_t total,
                               bool with_event, const NodeId& from = {});
   /// Adds `blob` as a new version to every live artifact of `url`, unless it is already the newest.
-  /// `note` becomes an event if it is not empty.
-  Result<void> RecordFetched(const std::string& url, const Blob& blob, const std::string& note);
+  /// `note` becomes an event if it is not empty. `cached` is the file that a node has made of the
+  /// image. It is recorded in the same transaction, so whoever sees the version can copy the file.
+  Result<void> RecordFetched(const std::string& url, const Blob& blob, const std::string& note,
+                             const std::optional<BlobLocation>& cached = {});
   /// Adds an event to every live artifact of `url`, and puts those in error that never had a
   /// version.
   Result<void> RecordFailure(const std::string& url, const std::string& message);

@@ -38,6 +38,26 @@ TEST_CASE("ImageSourceStore: the answer of a source is stored with its age", "[h
   CHECK_FALSE(store.image_sources.FindDigest(std::string(64, 'b')).value());
 }
 
+TEST_CASE(
+    "ImageSourceStore: the node that fetched an image holds it, but not a stored blob like it",
+    "[host]") {
+  SourceTest store;
+  const BlobId blob = store.image_sources.FindDigest(store.a).value()->blob.uuid;
+  const BlobLocation cached{store.n2, 101, std::string(64, 'e')};
+  REQUIRE(store.artifacts.RecordFetched(store.kUrl, BlobOf('a'), "", cached));
+  auto holders = store.image_sources.Holders(blob).value();
+  REQUIRE(holders.size() == 1);
+  CHECK(holders[0].node == store.n2);
+  CHECK(holders[0].bytes == 101);
+  CHECK(holders[0].file_sha256 == cached.file_sha256);
+
+  REQUIRE(store.blobs.Store(store.n1, BlobOf('a')));
+  REQUIRE(store.artifacts.RecordFetched(store.kUrl, BlobOf('a'), "", cached));
+  holders = store.image_sources.Holders(blob).value();
+  REQUIRE(holders.size() == 1);
+  CHECK(holders[0].node == store.n1);
+}
+
 TEST_CASE("ImageSourceStore: only nodes that reported the digest of their file are holders",
           "[host]") {
   SourceTest store;

@@ -204,6 +204,17 @@ class Copies(ThreeNodes):
             self.here.delete(uuid)
         self.assertEqual({node.name for node in self.nodes}, self.locations(blob))
 
+    def test_an_image_that_is_created_can_be_copied_at_once_on_a_slow_database(self):
+        self.bed.sql(self.database, "CREATE TRIGGER slow BEFORE INSERT ON blob_locations FOR EACH ROW"
+                     f" SET @slept = IF(NEW.node = '{self.nodes[0].name}', SLEEP(1.5), 0); SELECT 1")
+        self.addCleanup(self.bed.sql, self.database, "DROP TRIGGER slow; SELECT 1")
+        url = cluster().images.offer("/copies/at-once", disk_images.raw(b"at once"))
+        made = self.here.call("POST", "/artifacts", {"url": url})["uuid"]
+        blob = self.here.wait(made, "created", kind="artifacts")["blob_uuid"]
+        uuid = self.here.create("at-once", f"sf://blob/{blob}", placed_on=self.nodes[1].name)["uuid"]
+        self.here.wait(uuid, "created")
+        self.here.delete(uuid)
+
     def test_of_a_blob_whose_nodes_are_away_it_is_said_where_it_is(self):
         blob = self.upload(random.Random(8).randbytes(1 << 20), "away")
         holders = self.wait_copies(blob, 2)
