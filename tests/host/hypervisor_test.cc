@@ -17,6 +17,7 @@
 #include "compute/domain_xml.h"
 #include "images/qcow2.h"
 #include "tests/catch.h"
+#include "tests/host/freeze.h"
 
 namespace {
 
@@ -224,7 +225,7 @@ TEST_CASE("Hypervisor: a domain that ends during a reset is not an internal erro
   TestDomain domain;
   REQUIRE(domain.Start());
   const pid_t qemu = domain.QemuPid();
-  REQUIRE(kill(qemu, SIGSTOP) == 0);  // so that the call is under way when it ends
+  sf::test::FreezeProcess(qemu);  // so that the call is under way when it ends
   sf::Result<void> reset;
   std::jthread caller([&] { reset = domain.hypervisor.RebootHard(domain.spec.id); });
   const std::string control = fmt::format("virsh domcontrol {} | grep -q occupied",
@@ -243,7 +244,7 @@ TEST_CASE("Hypervisor: a QEMU that hangs is ended, also when another call is stu
   TestDomain second(kCluster, 31910);
   for (TestDomain* domain : {&first, &second}) {
     REQUIRE(domain->Start());
-    REQUIRE(kill(domain->QemuPid(), SIGSTOP) == 0);
+    sf::test::FreezeProcess(domain->QemuPid());
   }
   Hypervisor hasty(kUri, kCluster, 300ms);
   CHECK(hasty.RebootHard(second.spec.id).error().code == sf::Code::kUnavailable);
@@ -308,7 +309,7 @@ TEST_CASE("Hypervisor: calls to a frozen libvirtd time out", "[host]") {
   REQUIRE(hasty.List());
 
   const pid_t pid = LibvirtdPid();
-  REQUIRE(kill(pid, SIGSTOP) == 0);
+  sf::test::FreezeProcess(pid);
   const auto begun = std::chrono::steady_clock::now();
   for (int i = 0; i < 3; ++i) {  // The connection that there was, and others that are to be made.
     const auto list = hasty.List();

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "tests/catch.h"
+#include "tests/host/freeze.h"
 
 namespace sf::test {
 namespace {
@@ -143,7 +144,7 @@ void PrivateMariaDb::Start() {
 
 void PrivateMariaDb::Stop() { End(SIGTERM); }
 void PrivateMariaDb::Kill() { End(SIGKILL); }
-void PrivateMariaDb::Freeze() { kill(pid_, SIGSTOP); }
+void PrivateMariaDb::Freeze() { FreezeProcess(pid_); }
 void PrivateMariaDb::Thaw() { kill(pid_, SIGCONT); }
 
 void PrivateMariaDb::End(int signal) {

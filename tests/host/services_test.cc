@@ -12,6 +12,7 @@
 #include "served.h"
 #include "services_bed.h"
 #include "tests/catch.h"
+#include "tests/host/freeze.h"
 
 namespace {
 
@@ -138,7 +139,7 @@ TEST_CASE("Services: after a thaw what is too old goes down first", "[host]") {
     REQUIRE(served.Serves(1));
     const int dnsmasq = served.Dnsmasq(network);
     served.FallSilent(1s);
-    for (const pid_t pid : {served.pid(), dnsmasq}) REQUIRE(::kill(pid, SIGSTOP) == 0);
+    for (const pid_t pid : {served.pid(), dnsmasq}) sf::test::FreezeProcess(pid);
     const BootTime end = BootTimeNow() + 1500ms;
     REQUIRE(Eventually([&] { return BootTimeNow() > end; }));
     // In this order, as sf-services kills the other at once.

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <csignal>
+#include <fstream>
+#include <string>
+#include <thread>
+
+#include "tests/catch.h"
+
+namespace sf::test {
+
+/// Stops a process, and waits until that is done. The signal alone is not enough: on a busy
+/// machine, other threads go on answering until the thread that gets the signal has its turn.
+inline void FreezeProcess(pid_t pid) {
+  const auto stopped = [pid] {
+    std::string stat;
+    std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), stat);
+    return stat.find(") T ") != std::string::npos;
+  };
+  REQUIRE(::kill(pid, SIGSTOP) == 0);
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  while (!stopped()) {
+    if (std::chrono::steady_clock::now() > end) FAIL("process " << pid << " does not stop");
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+}
+
+}  // namespace sf::test
