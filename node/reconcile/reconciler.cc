@@ -59,6 +59,18 @@ std::set<std::string> BlobsNeededFor(const Instance& instance) {
   return sources;
 }
 
+/// The images that the node must fetch by `rows`, in which it has these `instances`.
+std::vector<NeededImage> NeededImages(const store::Picture& rows,
+                                      const std::vector<Instance>& instances) {
+  std::vector<NeededImage> images;
+  images.reserve(rows.tasks.images.size());
+  for (const auto& [url, recorded] : rows.tasks.images) images.push_back({url, recorded});
+  std::set<std::string> blobs;
+  for (const Instance& instance : instances) blobs.merge(BlobsNeededFor(instance));
+  for (const std::string& source : blobs) images.push_back({source, /*recorded=*/true});
+  return images;
+}
+
 Ending EndingOf(const RemoveInstance& remove) {
   if (remove.has_row) return Ending::kOwnersWish;
   return remove.successor_failed ? Ending::kSuccessorFailed : Ending::kNoRow;
@@ -138,10 +150,7 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
     if (!instance->spec.replaces.empty() && !instance->was_built())
       desired.successors.push_back(*instance);
   }
-  for (const auto& [url, recorded] : rows.tasks.images) desired.images.push_back({url, recorded});
-  std::set<std::string> blobs;
-  for (const Instance& instance : desired.instances) blobs.merge(BlobsNeededFor(instance));
-  for (const std::string& source : blobs) desired.images.push_back({source, /*recorded=*/true});
+  desired.images = NeededImages(rows, desired.instances);
   for (const NeededImage& image : desired.images) {
     if (IsUsable(cache_, image.url, actual.at)) found.actual.images.insert(image.url);
   }
@@ -159,7 +168,7 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
 
 // Reads the actual state before the rows. A row is written before anything is created for it, so in
 // this order, a domain without a row belongs to a deleted instance, and not to a new one. Older
-// rows are enough for all other actions, because each of them compares the instance's row again.
+// rows are enough for all other actions, because each of them compares its rows again.
 Result<Reconciler::Comparison> Reconciler::Gather() {
   const Stopwatch watch(passes_took_);
   const auto looked = store::CurrentPicture::Clock::now();
@@ -207,9 +216,8 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
 void Reconciler::Dispatch(const Action& action) {
   std::visit(Overloaded{
                  [this](const FetchImage& fetch) {
-                   Submit(
-                       "fetch", fetches_, limits_.fetches, "image " + fetch.url,
-                       [this, url = fetch.url] { return fetcher_.Fetch(url, stop_.get_token()); });
+                   Submit("fetch", fetches_, limits_.fetches, "image " + fetch.url,
+                          [this, url = fetch.url] { return FetchIfNeeded(url); });
                  },
                  [this](const BuildInstance& build) {
                    Submit("build", builds_, limits_.builds, build.id.value,
@@ -259,6 +267,15 @@ void Reconciler::Dispatch(const Action& action) {
                  },
              },
              action);
+}
+
+// The pass may have read its rows while an earlier fetch of this URL ran. If that fetch left no
+// image in the cache, the whole file would be downloaded again for nobody.
+Result<void> Reconciler::FetchIfNeeded(const std::string& url) {
+  const auto rows = TRY(rows_.Known());
+  const auto needed = NeededImages(*rows, store::Records(rows->List({.node = settings_.self})));
+  if (std::ranges::count(needed, url, &NeededImage::url) == 0) return {};
+  return fetcher_.Fetch(url, stop_.get_token());
 }
 
 bool Reconciler::InFlight(const std::string& key) const {

@@ -94,6 +94,7 @@ class Reconciler {
   Result<Comparison> WithoutDatabase(const Actual& actual, const Error& error) const;  // worker
   void OnGathered(const Result<Comparison>& found);
   void Dispatch(const Action& action);
+  Result<void> FetchIfNeeded(const std::string& url);  // worker
   /// `name`: of the action, for the metrics. `alone_with`: the object whose other jobs must wait,
   /// if it is not the key.
   void Submit(const char* name, std::set<std::string>& kind, std::size_t limit,

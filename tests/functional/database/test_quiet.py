@@ -6,6 +6,7 @@ import time
 
 from support import disk_images
 from support.cluster import LONG, cluster, slow, wait_for
+from support.image_server import Slow
 from support.three_nodes import ThreeNodes
 
 STATEMENTS = "database_statement_seconds_count"
@@ -79,14 +80,36 @@ class Quiet(ThreeNodes):
     def test_nothing_is_started_twice_while_passes_are_slow(self):
         self.create_slowly("reconcile:look")
 
+    @slow
+    def test_a_bad_image_is_downloaded_once_while_rows_come_late(self):
+        node, images = self.nodes[1], cluster().images
+        self.hold(node, "picture:read")
+        self.wait_well()
+
+        def create(name, url):
+            return self.client.call("POST", "/instances", {
+                "name": name, "cpus": 1, "memory": 32, "placed_on": node.name, "disk": [{"base": url}]})["uuid"]
+
+        bad = create("bad", images.offer("/quiet.html", Slow(b"<html>Not found</html>\n", 1)))
+        wait_for(lambda: images.statuses("/quiet.html"), 60, "the download begins", node.tail)
+        # This request makes the node read the rows during the download, and get them after it.
+        good = create("good", self.image)
+        self.client.wait(bad, "error", 60)
+        self.client.wait(good, "created", 60)
+        self.assertEqual([200], images.statuses("/quiet.html"))
+
+    def hold(self, node, point):
+        """Starts the node again, so that it waits for two seconds at this point."""
+        node.stop()
+        node.start(SF_HOLD_AT=point)
+        self.addCleanup(node.start)
+        self.addCleanup(node.stop)
+
     def create_slowly(self, held):
         """Creates instances on a node that waits for two seconds at this point."""
         node = self.nodes[1]
-        node.stop()
         before = len(node.log.read_bytes())
-        node.start(SF_HOLD_AT=held)
-        self.addCleanup(node.start)
-        self.addCleanup(node.stop)
+        self.hold(node, held)
         made = [self.create(node, "alone")]  # No other request wakes the node meanwhile.
         node.client().wait(made[0], "created", 60)
         made += [self.create(node, f"late-{i}") for i in range(1, COUNT)]
