@@ -25,6 +25,8 @@ class PassedOn(unittest.TestCase):
         cls.nodes = [Node(cls.bed, f"h{number}", name=f"line-{number}", database="sf_line", port=14500,
                           storage="/srv/line", LIBVIRT_URI="test:///default", CPU_OVERCOMMIT_RATIO="100")
                      for number in range(1, COUNT + 1)]
+        for node in cls.nodes:
+            node.log.unlink(missing_ok=True)  # The test would take the lines of an earlier run for its own.
         cls.nodes[0].bootstrap()
         for node in cls.nodes:
             cls.bed.run(node.host, "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", "100mbit",
