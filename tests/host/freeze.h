@@ -7,9 +7,9 @@
 #include <csignal>
 #include <fstream>
 #include <string>
-#include <thread>
 
 #include "tests/catch.h"
+#include "tests/host/services_bed.h"
 
 namespace sf::test {
 
@@ -22,11 +22,7 @@ inline void FreezeProcess(pid_t pid) {
     return stat.find(") T ") != std::string::npos;
   };
   REQUIRE(::kill(pid, SIGSTOP) == 0);
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (!stopped()) {
-    if (std::chrono::steady_clock::now() > end) FAIL("process " << pid << " does not stop");
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  }
+  REQUIRE(services_bed::Eventually(stopped, std::chrono::seconds(20)));
 }
 
 }  // namespace sf::test
