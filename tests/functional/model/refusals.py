@@ -194,8 +194,13 @@ def key_is_missing(call):
 
 
 def no_member_can_be_taken(call):
+    """The group may be ending a member of a drained node during the call, although no world shows that yet."""
+    def stays_ready(member):
+        return serves(member) and not call.world["nodes"][member["node"]]["drained"]
+
     group = call.target
-    return call.verb == "take" and not (group and group["complete"] and any(map(serves, call.world.members(group))))
+    return call.verb == "take" and not (
+        group and group["complete"] and any(map(stays_ready, call.world.members(group))))
 
 
 # Each entry has a cause, the statuses that it allows, and a function that tells whether a call has that cause.
