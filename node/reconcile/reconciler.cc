@@ -2,6 +2,7 @@
 #include "node/reconcile/reconciler.h"
 
 #include <algorithm>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <variant>
@@ -103,10 +104,13 @@ Reconciler::Reconciler(Options options)
       fetcher_(options.fetcher),
       snapshot_taker_(options.snapshot_taker),
       settings_(std::move(options.settings)),
-      limits_(options.limits),
       report_(std::move(options.report)),
       gathering_(options.loop, options.workers, "reconcile", kPeriodTicks,
-                 [this] { return [this, found = Gather()] { OnGathered(found); }; }) {
+                 [this] { return [this, found = Gather()] { OnGathered(found); }; }),
+      builds_(options.limits.builds),
+      removals_(options.limits.removals),
+      fetches_(options.limits.fetches),
+      snapshots_(options.limits.snapshots) {
   options.metrics.Counter(
       "shakenfist_reconcile_passes_total",
       "Comparisons of what there is with what should be; failed: not all of it could be read.",
@@ -204,69 +208,69 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   }
   if (!found) return gathering_.BeginIn(1);
   report_(found->desired, found->actual);
-  if (found->actions.empty()) failed_.clear();
   if (found->waits) gathering_.BeginIn(1);
-  // What has just failed comes last, so that it does not take the place of what may succeed.
-  for (const bool failed : {false, true}) {
-    dispatched_failed_ = failed;
-    for (const Action& action : found->actions) Dispatch(action);
-  }
+  std::vector<Job> jobs;
+  std::set<std::string> keys;
+  for (const Action& action : found->actions) keys.insert(jobs.emplace_back(JobFor(action)).key);
+  for (JobPlaces* const kind : {&builds_, &removals_, &fetches_, &snapshots_}) kind->KeepOnly(keys);
+  std::ranges::stable_sort(jobs, {}, [](const Job& job) { return job.kind->Rank(job.key); });
+  for (const Job& job : jobs) Submit(job);
 }
 
-void Reconciler::Dispatch(const Action& action) {
-  std::visit(Overloaded{
-                 [this](const FetchImage& fetch) {
-                   Submit("fetch", fetches_, limits_.fetches, "image " + fetch.url,
-                          [this, url = fetch.url] { return FetchIfNeeded(url); });
-                 },
-                 [this](const BuildInstance& build) {
-                   Submit("build", builds_, limits_.builds, build.id.value,
-                          [this, id = build.id] { return builder_.Build(id); });
-                 },
-                 [this](const StartInstance& start) {
-                   Submit("start", builds_, limits_.builds, start.id.value,
-                          [this, id = start.id] { return builder_.Restart(id); });
-                 },
-                 [this](const PlugInterfaces& plug) {
-                   Submit("plug", builds_, limits_.builds, plug.id.value,
-                          [this, id = plug.id] { return builder_.Plug(id); });
-                 },
-                 [this](const RemoveInstance& remove) {
-                   Submit("remove", removals_, limits_.removals, remove.id.value,
-                          [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); });
-                 },
-                 [this](const RetireInstance& retire) {
-                   Submit("retire", removals_, limits_.removals, retire.id.value,
-                          [this, retire] { return builder_.Retire(retire.id, retire.successor); });
-                 },
-                 [this](const StopInstance& stop) {
-                   Submit("stop", removals_, limits_.removals, stop.id.value,
-                          [this, id = stop.id] { return builder_.Stop(id); });
-                 },
-                 [this](const RecordPower& power) {
-                   Submit("record_power", removals_, limits_.removals, power.id.value,
-                          [this, id = power.id] { return builder_.RecordPower(id); });
-                 },
-                 [this](const TakeSnapshots& take) {
-                   // An instance that is off must stay off while it is copied. One that runs may
-                   // change its state, and the copy fails if it is deleted.
-                   Submit(
-                       "snapshot", snapshots_, limits_.snapshots, "snapshot " + take.id.value,
+Reconciler::Job Reconciler::JobFor(const Action& action) {
+  return std::visit(
+      Overloaded{
+          [this](const FetchImage& fetch) {
+            return Job{"fetch", &fetches_, "image " + fetch.url,
+                       [this, url = fetch.url] { return FetchIfNeeded(url); }};
+          },
+          [this](const BuildInstance& build) {
+            return Job{"build", &builds_, build.id.value,
+                       [this, id = build.id] { return builder_.Build(id); }};
+          },
+          [this](const StartInstance& start) {
+            return Job{"start", &builds_, start.id.value,
+                       [this, id = start.id] { return builder_.Restart(id); }};
+          },
+          [this](const PlugInterfaces& plug) {
+            return Job{"plug", &builds_, plug.id.value,
+                       [this, id = plug.id] { return builder_.Plug(id); }};
+          },
+          [this](const RemoveInstance& remove) {
+            return Job{"remove", &removals_, remove.id.value,
+                       [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); }};
+          },
+          [this](const RetireInstance& retire) {
+            return Job{"retire", &removals_, retire.id.value,
+                       [this, retire] { return builder_.Retire(retire.id, retire.successor); }};
+          },
+          [this](const StopInstance& stop) {
+            return Job{"stop", &removals_, stop.id.value,
+                       [this, id = stop.id] { return builder_.Stop(id); }};
+          },
+          [this](const RecordPower& power) {
+            return Job{"record_power", &removals_, power.id.value,
+                       [this, id = power.id] { return builder_.RecordPower(id); }};
+          },
+          [this](const TakeSnapshots& take) {
+            // An instance that is off must stay off while it is copied. One that runs may
+            // change its state, and the copy fails if it is deleted.
+            return Job{"snapshot", &snapshots_, "snapshot " + take.id.value,
                        [this, take] {
                          return snapshot_taker_.Take(take.id, take.running, stop_.get_token());
                        },
-                       take.running ? "" : take.id.value);
-                 },
-                 [this](const PutBackDisks& back) {
-                   Submit("put_back", removals_, limits_.removals, back.id.value,
-                          [this, id = back.id] { return disposal_.PutBack(id); });
-                 },
-                 [this](const TakeBackInstance& back) {
-                   Submit("take_back", removals_, limits_.removals, back.id.value,
-                          [this, id = back.id] { return store_.nodes.TakeBack(id); });
-                 },
-             },
-             action);
+                       take.running ? "" : take.id.value};
+          },
+          [this](const PutBackDisks& back) {
+            return Job{"put_back", &removals_, back.id.value,
+                       [this, id = back.id] { return disposal_.PutBack(id); }};
+          },
+          [this](const TakeBackInstance& back) {
+            return Job{"take_back", &removals_, back.id.value,
+                       [this, id = back.id] { return store_.nodes.TakeBack(id); }};
+          },
+      },
+      action);
 }
 
 // The pass may have read its rows while an earlier fetch of this URL ran. If that fetch left no
@@ -279,49 +283,42 @@ Result<void> Reconciler::FetchIfNeeded(const std::string& url) {
 }
 
 bool Reconciler::InFlight(const std::string& key) const {
-  return builds_.contains(key) || removals_.contains(key) || fetches_.contains(key) ||
-         snapshots_.contains(key);
+  return builds_.Runs(key) || removals_.Runs(key) || fetches_.Runs(key) || snapshots_.Runs(key);
 }
 
 // If too many jobs run, the action is planned again when one of them ends, because that begins a
 // new pass.
-void Reconciler::Submit(const char* name, std::set<std::string>& kind, std::size_t limit,
-                        const std::string& key, std::function<Result<void>()> job,
-                        const std::string& alone_with) {
-  if (failed_.contains(key) != dispatched_failed_) return;
-  if (kind.size() >= limit || InFlight(key)) return;
-  const std::string& pool_key = alone_with.empty() ? key : alone_with;
-  const bool taken = workers_.Submit(pool_key, [this, name, &kind, key, job = std::move(job)] {
-    loop_.Post([this, &kind, key, result = Do(name, job)] { OnFinished(kind, key, result); });
+void Reconciler::Submit(const Job& job) {
+  if (job.kind->Full() || InFlight(job.key)) return;
+  const std::string& pool_key = job.alone_with.empty() ? job.key : job.alone_with;
+  const bool taken = workers_.Submit(pool_key, [this, job] {
+    loop_.Post([this, job, result = Do(job)] { OnFinished(job, result); });
   });
   if (taken) {
-    kind.insert(key);
+    job.kind->Begin(job.key);
   } else {
     gathering_.BeginIn(1);
   }
 }
 
-Result<void> Reconciler::Do(const char* name, const std::function<Result<void>()>& job) {
-  const Stopwatch watch(actions_took_[{{"action", name}}]);
+Result<void> Reconciler::Do(const Job& job) {
+  const Stopwatch watch(actions_took_[{{"action", job.name}}]);
   const ActorScope acting({"reconciler"});
-  Result<void> done = job();
+  Result<void> done = job.work();
   const bool early = !done && done.error().code == Code::kNotReady;
-  ++actions_[{{"action", name}, {"result", done ? "done" : early ? "early" : "failed"}}];
+  ++actions_[{{"action", job.name}, {"result", done ? "done" : early ? "early" : "failed"}}];
   return done;
 }
 
-void Reconciler::OnFinished(std::set<std::string>& kind, const std::string& key,
-                            const Result<void>& result) {
-  kind.erase(kind.find(key));
+void Reconciler::OnFinished(const Job& job, const Result<void>& result) {
+  job.kind->End(job.key, result.has_value());
   rows_.NoteChange();
   if (result) {
-    failed_.erase(key);
     gathering_.Begin();
   } else {
-    failed_.insert(key);
     // "Not ready" is not a failure.
     if (result.error().code != Code::kNotReady) {
-      log::Warn("a step is tried again later object={} error={}", key, result.error().message);
+      log::Warn("a step is tried again later object={} error={}", job.key, result.error().message);
     }
     gathering_.BeginIn(1);
   }

@@ -3,7 +3,7 @@
 
 #include <cstddef>
 #include <filesystem>
-#include <set>
+#include <functional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -16,6 +16,7 @@
 #include "node/base/worker_pool.h"
 #include "node/reconcile/image_fetcher.h"
 #include "node/reconcile/instance_builder.h"
+#include "node/reconcile/job_places.h"
 #include "node/reconcile/plan.h"
 #include "node/reconcile/snapshot_taker.h"
 #include "node/store/cache/current_picture.h"
@@ -88,21 +89,26 @@ class Reconciler {
     bool waits = false;           ///< an instance is soon to be removed
   };
 
+  /// An action, as it is given to a worker.
+  struct Job {
+    const char* name;  ///< of the action, for the metrics
+    JobPlaces* kind;
+    std::string key;
+    std::function<Result<void>()> work;
+    std::string alone_with = {};  ///< the object whose other jobs must wait, if it is not the key
+  };
+
   Result<Actual> Look() const;                                                         // worker
   Comparison Compare(const store::Picture& rows, const Actual& actual) const;          // worker
   Result<Comparison> Gather();                                                         // worker
   Result<Comparison> WithoutDatabase(const Actual& actual, const Error& error) const;  // worker
   void OnGathered(const Result<Comparison>& found);
-  void Dispatch(const Action& action);
+  Job JobFor(const Action& action);
   Result<void> FetchIfNeeded(const std::string& url);  // worker
-  /// `name`: of the action, for the metrics. `alone_with`: the object whose other jobs must wait,
-  /// if it is not the key.
-  void Submit(const char* name, std::set<std::string>& kind, std::size_t limit,
-              const std::string& key, std::function<Result<void>()> job,
-              const std::string& alone_with = {});
+  void Submit(const Job& job);
   /// Does the job, and counts it.
-  Result<void> Do(const char* name, const std::function<Result<void>()>& job);  // worker
-  void OnFinished(std::set<std::string>& kind, const std::string& key, const Result<void>& result);
+  Result<void> Do(const Job& job);  // worker
+  void OnFinished(const Job& job, const Result<void>& result);
   bool InFlight(const std::string& key) const;
 
   EventLoop& loop_;
@@ -116,13 +122,10 @@ class Reconciler {
   ImageFetcher& fetcher_;
   SnapshotTaker& snapshot_taker_;
   const HostSettings settings_;
-  const JobLimits limits_;
   const Report report_;
 
   PeriodicJob gathering_;
-  std::set<std::string> builds_, removals_, fetches_, snapshots_;  ///< keys of the jobs that run
-  std::set<std::string> failed_;    ///< keys of the jobs that failed when they last ran
-  bool dispatched_failed_ = false;  ///< whether those are being dispatched, or the others
+  JobPlaces builds_, removals_, fetches_, snapshots_;
   std::stop_source stop_;
 
   Durations passes_took_;
