@@ -104,6 +104,11 @@ class Machine(RuleBasedStateMachine):
         promise(answer.status == 200, "objects can be read", path, answer)
         return answer.json
 
+    def get_current(self, path, namespace="system"):
+        """For a step that reads before its own change: the step before may have changed the object at another node."""
+        self.refresh()
+        return self.get(path, namespace)
+
     def admin(self, line, **body):
         answer = self.send("system", SYSTEM_KEY, self.spelled(line), body)
         promise(answer.status == 200, "the administrator's call is accepted", answer)
@@ -193,7 +198,7 @@ class Machine(RuleBasedStateMachine):
         promise(answer.status in allowed, "a refusal has a cause that the manual names", answer, allowed)
 
     def refresh(self):
-        """A node shows the changes of other nodes within two seconds, and after any change of its own."""
+        """A node shows the changes of other nodes after a moment, and at once after any change of its own."""
         self.send("system", SYSTEM_KEY, "DELETE /groups/none")
 
     def look(self, effects=None, note=None):

@@ -58,7 +58,7 @@ class AllSteps(GroupSteps):
           kind=one_of(*ANNOTATED), line=one_of(*METADATA_CALLS), key=one_of("a", "b"))
     def annotate(self, kind, line, key):
         if kind == "blobs":
-            one = self.get(f"/blobs/{self.pick('artifacts')['blob_uuid']}", self.owner)
+            one = self.get_current(f"/blobs/{self.pick('artifacts')['blob_uuid']}", self.owner)
         else:
             one = self.world[kind].get(self.owner) or self.world[kind].get(self.nodes[0].name) or self.pick(kind)
         path, value = f"/{kind}/{one['uuid']}", f"{self.position} of {self.owner}"
@@ -79,7 +79,7 @@ class AllSteps(GroupSteps):
         self.get("/events", self.owner)
         self.get("/status", self.owner)
         if kind == "artifacts" and is_stored(one):
-            blob = self.get(f"/blobs/{one['blob_uuid']}", self.owner)
+            blob = self.get_current(f"/blobs/{one['blob_uuid']}", self.owner)
             own = sum(version["uuid"] == blob["uuid"] for artifact in self.get("/artifacts", self.owner)
                       for version in artifact["blobs"].values())
             promise(blob["reference_count"] <= own + len(blob["instances"]), "a blob counts no use by others", blob)
@@ -159,7 +159,7 @@ class AllSteps(GroupSteps):
         settings = ("name", "netblock", "provide_dhcp", "provide_nat", "provide_dns", "reach", "any_address",
                     "metadata")
         change = self.call(f"PUT /networks/{network['uuid']}", **{field: network[field] for field in settings},
-                           dns=self.get(f"/networks/{network['uuid']}/dns"))
+                           dns=self.get_current(f"/networks/{network['uuid']}/dns"))
         promise(change["verdict"] == "unchanged", "a network is as its own settings say", change)
 
     @step("PUT /groups/{ref}", keep=one_of(1, 2))
