@@ -60,8 +60,12 @@ std::string CurlHandle::Explain(CURLcode code, int redirects) const {
     case CURLE_PARTIAL_FILE: return "the server closed the connection before the end of its answer";
     case CURLE_GOT_NOTHING: return "the server closed the connection without an answer";
     case CURLE_ABORTED_BY_CALLBACK: return "it was cancelled";
-    default: return std::string(Trimmed(detail.empty() ? curl_easy_strerror(code) : detail));
+    default: break;
   }
+  // libcurl 7.88 asks for the peer's address after the handshake, and reports only its first error.
+  if (detail.starts_with("getpeername() failed"))
+    return "the server closed the connection before the request was sent";
+  return std::string(Trimmed(detail.empty() ? curl_easy_strerror(code) : detail));
 }
 
 Code CurlHandle::ToCode(CURLcode code) {

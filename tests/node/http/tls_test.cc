@@ -2,8 +2,15 @@
 // What is special about HTTPS. The rest is tested over TLS by server_test.cc and stream_test.cc.
 #include "node/http/tls.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <future>
 #include <thread>
 
+#include "node/http/socket.h"
 #include "node/protocols/http_client.h"
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
@@ -106,6 +113,31 @@ TEST_CASE("TLS: a very slow handshake is ended") {
   while (client.Send("\x01") && Clock::now() - begin < 5s) std::this_thread::sleep_for(10ms);
   CHECK(Clock::now() - begin < 4s);
   CHECK(served.server.figures().requests == 0);
+}
+
+// This is what a node does to a client that pauses too long in its handshake.
+TEST_CASE("TLS: a client is told if the server closes before the end of the handshake") {
+  const auto listener = ListenOn("127.0.0.1", 0);
+  REQUIRE(listener);
+  const HttpRequest request{.url = fmt::format("https://127.0.0.1:{}/", BoundPort(*listener)),
+                            .trust = {.authorities = Authority().certificate}};
+  auto asked = std::async(std::launch::async, [&] { return HttpClient().Request(request); });
+  pollfd arrival{.fd = listener->get(), .events = POLLIN, .revents = 0};
+  REQUIRE(::poll(&arrival, 1, 10'000) == 1);
+  {
+    Socket socket(::accept4(listener->get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    REQUIRE(socket.AwaitInput(Clock::now() + 10s));
+    // The kernel holds the server's part back, so the client only gets it when the socket closes.
+    const int on = 1;
+    REQUIRE(::setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_CORK, &on, sizeof on) == 0);
+    REQUIRE(socket.Greet(TestTls(), Clock::now() + 10s));
+  }
+  const auto answer = asked.get();
+  REQUIRE_FALSE(answer);
+  CHECK(answer.error().code == Code::kUnavailable);
+  // Newer versions of libcurl give the system's words for it.
+  CHECK_THAT(answer.error().message, Contains("the server closed the connection") ||
+                                         Contains("Broken pipe") || Contains("reset by peer"));
 }
 
 TEST_CASE("TLS: an invalid handshake ends the connection") {
