@@ -244,9 +244,10 @@ Result<void> Daemon::Run() {
   local_server.reset();
   front_.tunnels.Stop(fmt::format("node {} is stopping", core_.config.node_name));
   core_.workers.Stop();
+  // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
+  if (const auto rows = core_.rows.Since(store::CurrentPicture::Clock::now()))
+    log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
   RememberRows();
-  if (!core_.rows.away())
-    log::IfFailed("noting names", files_.disposal.NoteNames(*core_.rows.Last()));
   if (!fatal_.empty()) return Fail(Code::kConflict, "{}", fatal_);
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);

@@ -139,6 +139,7 @@ Result<bool> Disposal::PutBackBlobs() {
 Result<void> Disposal::NoteName(const Instance& instance) const {
   const std::string& uuid = instance.uuid.value;
   const std::string name = fmt::format("{}/{}", instance.spec.name_space, instance.spec.name);
+  const std::lock_guard lock(naming_);
   const auto noted = lost_found_.FindNameplate(uuid);
   if ((noted && noted->name == name) || !Exists(storage_ / "instances" / uuid)) return {};
   // Only a take renames an instance. So the rows are older than that take, and the disks have an
@@ -146,6 +147,18 @@ Result<void> Disposal::NoteName(const Instance& instance) const {
   if (noted && !instance.member.group.empty())
     return store_.groups.TakeAgain(instance.uuid, noted->name.substr(noted->name.find('/') + 1));
   return lost_found_.PutNameplate(uuid, {name});
+}
+
+Result<void> Disposal::FollowTakes(const store::Picture& rows) const {
+  for (const Instance* const instance : rows.List({.node = self_})) {
+    if (instance->state != InstanceState::kCreated) continue;
+    auto done = NoteName(*instance);
+    // A member with a nameplate can only fail at its take. Any other failure, such as a full disk,
+    // must not keep the node from its work, and NoteNames() reports it.
+    if (!done && !instance->member.group.empty() && lost_found_.FindNameplate(instance->uuid.value))
+      return done;
+  }
+  return {};
 }
 
 Result<void> Disposal::NoteNames(const store::Picture& rows) const {

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <mutex>
 #include <set>
 #include <string>
 
@@ -53,6 +54,9 @@ class Disposal {
   /// Notes the name on the disk, because the row may be gone when somebody looks for the files. If
   /// a member has another name there, it was taken out of its group, and leaves the group again.
   Result<void> NoteName(const Instance& instance) const;
+  /// Notes which members were taken, and repeats the takes that a restore has undone. If it fails,
+  /// the node must not report on its members, because that would offer them to a second owner.
+  Result<void> FollowTakes(const store::Picture& rows) const;
   /// Notes the names of all built instances and stored blobs of this node.
   Result<void> NoteNames(const store::Picture& rows) const;
 
@@ -69,7 +73,8 @@ class Disposal {
   store::Store& store_;
   images::BlobFiles& blobs_;
   const images::LostFound lost_found_;
-  Count entries_ = 0;  ///< SetAside() updates this and bytes_.
+  mutable std::mutex naming_;  ///< Several jobs note names, and would share a partial file.
+  Count entries_ = 0;          ///< SetAside() updates this and bytes_.
   Count bytes_ = 0;
 };
 

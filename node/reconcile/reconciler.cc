@@ -180,9 +180,12 @@ Result<Reconciler::Comparison> Reconciler::Gather() {
   TestPoint("reconcile", "look");
   const auto known = rows_.Known();
   if (!known) return WithoutDatabase(actual, known.error());
+  TRY(disposal_.FollowTakes(**known));
   Comparison found = Compare(**known, actual);
   if (std::ranges::none_of(found.actions, IsForStray) && !found.waits) return found;
-  return Compare(*TRY(rows_.Since(looked)), actual);
+  const auto newer = TRY(rows_.Since(looked));
+  TRY(disposal_.FollowTakes(*newer));
+  return Compare(*newer, actual);
 }
 
 // The remembered rows may be out of date, so they are only used to start guests again. Members of

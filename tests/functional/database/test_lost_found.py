@@ -100,11 +100,16 @@ class LostFound(ThreeNodes):
         self.assert_whole(rebuilt[:8])
         self.assert_whole("system/expired")
 
-    def test_a_restore_neither_returns_a_taken_instance_to_its_group_nor_ends_encryption(self):
+    def make_desks(self):
+        """Creates a group, and returns its only member."""
         self.client.call("POST", "/groups", {"name": "desks", "keep": 1, "instance": {
             "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}})
         self.addCleanup(self.client.call, "DELETE", "/groups/desks")
         wait_for(lambda: self.client.call("GET", "/groups/desks")["complete"], 60, "the group is complete")
+        return self.client.show("desks-1")["uuid"]
+
+    def test_a_restore_neither_returns_a_taken_instance_to_its_group_nor_ends_encryption(self):
+        self.make_desks()
         self.bed.sql(self.database, "INSERT INTO cluster VALUES ('mesh_encryption', '0')")
         self.tool("backup", "/srv/before")
         taken = self.client.call("POST", "/groups/desks/take", {"name": "ada"})["uuid"]
@@ -112,7 +117,34 @@ class LostFound(ThreeNodes):
         self.assertEqual("ada", self.client.show(taken)["name"])
         self.assertNotIn(taken, str(self.client.call("GET", "/groups/desks")["members"]))
         wait_for(lambda: self.client.show(taken)["power_state"] == "on", 30, "its node reports on it")
-        self.assertNotIn("mesh_encryption", self.bed.sql(self.database, "SELECT name FROM cluster"))
+        self.assertNotIn(["mesh_encryption"], self.bed.sql(self.database, "SELECT name FROM cluster"))
+
+    def test_a_node_that_stops_before_it_hears_of_a_take_still_knows_the_owner(self):
+        member = self.make_desks()
+        self.tool("backup", "/srv/before")
+        # This imitates a take on another node, whose hint has not arrived.
+        self.bed.sql(self.database, "UPDATE instances SET name = 'ada', group_uuid = '', member_ready = FALSE,"
+                     f" version = version + 1 WHERE uuid = '{member}'")
+        self.restore("/srv/before")
+        self.assertEqual("ada", self.client.show(member)["name"])
+
+    def test_a_node_that_outlasts_a_restore_never_offers_a_taken_instance(self):
+        member = self.make_desks()
+        self.tool("backup", "/srv/before")
+        self.client.call("POST", "/groups/desks/take", {"name": "ada"})
+        wait_for(lambda: self.client.call("GET", "/groups/desks")["complete"], 60, "the place is filled again")
+        self.bed.sql(self.database, f"DROP DATABASE {self.database}; CREATE DATABASE {self.database}")
+        wait_for(lambda: self.node.figure("database_up") == 0, 30, "the node misses its database")
+        self.node.freeze()  # A restore only begins while no node reaches the database.
+        try:
+            self.bed.sql(self.database, "KILL USER sf")
+            wait_for(lambda: self.node.tool("restore", "/srv/before").returncode == 0, 10, "the backup is restored")
+        finally:
+            self.node.thaw()
+        reported = f"SELECT name FROM instances WHERE uuid = '{member}' AND power_state = 'on'"
+        rows = wait_for(lambda: self.bed.sql(self.database, reported), 30, "its node reports on it")
+        self.assertEqual([["ada"]], rows)
+        self.wait_entries("system/desks-1")  # The backup does not know the member that filled the place.
 
     def upload(self, name):
         upload = self.client.call("POST", "/upload")["uuid"]
