@@ -46,9 +46,9 @@ class Encryption(ThreeNodes):
 
     def pings(self):
         """Pings with frames as large as those of guests that were started before the switch."""
-        return " 0% packet loss" in self.bed.run(
-            "h1", "sh", "-c", f"ip netns exec a ping -c 3 -i 0.01 -W 1 -M dont -s 1422 -p {MARK} "
-            f"{self.far['ipv4']}; true")
+        # Each packet has its own ping, because after a first answer, ping waits only for two round trips.
+        ping = f"ip netns exec a ping -c 1 -W 1 -M dont -s 1422 -p {MARK} {self.far['ipv4']}"
+        return self.bed.run("h1", "sh", "-c", f"{ping}; {ping}; {ping}; true").count(" 0% packet loss") == 3
 
     def line(self):
         """Returns whether the guests reach each other, and whether a capture shows their data."""
