@@ -19,6 +19,7 @@
 #include "node/base/log.h"
 #include "node/base/number.h"
 #include "node/base/release.h"
+#include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_metrics.h"
 #include "node/daemon/certificates.h"
@@ -228,6 +229,7 @@ Result<void> Daemon::Run() {
   front_.api.context.health.Sample();
   auto local_server = ServeLocally(core_.config, front_.api.router);
   front_.server.Start();
+  TestPoint("daemon", "serve");
   Schedule();
   log::Info("ready node={} port={} gossip_port={} virt_type={}", core_.config.node_name,
             core_.config.api_port, core_.config.gossip_port,

@@ -57,7 +57,7 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
              .files = blobs,
              .copier = copier,
              .cluster = core.view}),
-      disposal(core.self, core.config.storage_path, *core.store, blobs, core.metrics),
+      disposal(core.self, core.config.storage_path, *core.store, core.rows, blobs, core.metrics),
       fetcher({.self = core.self,
                .store = *core.store,
                .cache = cache,

@@ -41,10 +41,11 @@ std::chrono::duration<double> AgeOf(const Upload& upload) {
 }  // namespace
 
 Disposal::Disposal(NodeId self, const fs::path& storage, store::Store& store,
-                   images::BlobFiles& blobs, Metrics& metrics)
+                   store::CurrentPicture& rows, images::BlobFiles& blobs, Metrics& metrics)
     : self_(std::move(self)),
       storage_(storage),
       store_(store),
+      rows_(rows),
       blobs_(blobs),
       lost_found_(storage) {
   metrics.Gauge("shakenfist_lost_found_entries",
@@ -142,11 +143,12 @@ Result<void> Disposal::NoteName(const Instance& instance) const {
   const std::lock_guard lock(naming_);
   const auto noted = lost_found_.FindNameplate(uuid);
   if ((noted && noted->name == name) || !Exists(storage_ / "instances" / uuid)) return {};
+  if (!noted || instance.member.group.empty()) return lost_found_.PutNameplate(uuid, {name});
   // Only a take renames an instance. So the rows are older than that take, and the disks have an
   // owner.
-  if (noted && !instance.member.group.empty())
-    return store_.groups.TakeAgain(instance.uuid, noted->name.substr(noted->name.find('/') + 1));
-  return lost_found_.PutNameplate(uuid, {name});
+  TRY(store_.groups.TakeAgain(instance.uuid, noted->name.substr(noted->name.find('/') + 1)));
+  rows_.NoteChange();
+  return {};
 }
 
 Result<void> Disposal::FollowTakes(const store::Picture& rows) const {

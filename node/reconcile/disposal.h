@@ -11,7 +11,7 @@
 #include "images/lost_found.h"
 #include "images/upload_files.h"
 #include "node/base/metrics.h"
-#include "node/store/cache/picture.h"
+#include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
 #include "node/store/upload_store.h"
 
@@ -34,7 +34,7 @@ enum class Ending {
 class Disposal {
  public:
   Disposal(NodeId self, const std::filesystem::path& storage, store::Store& store,
-           images::BlobFiles& blobs, Metrics& metrics);
+           store::CurrentPicture& rows, images::BlobFiles& blobs, Metrics& metrics);
 
   /// Returns whether the instance has a folder that a guest has used.
   bool IsUsed(const InstanceId& id) const;
@@ -71,6 +71,7 @@ class Disposal {
   const NodeId self_;
   const std::filesystem::path storage_;
   store::Store& store_;
+  store::CurrentPicture& rows_;
   images::BlobFiles& blobs_;
   const images::LostFound lost_found_;
   mutable std::mutex naming_;  ///< Several jobs note names, and would share a partial file.

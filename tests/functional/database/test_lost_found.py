@@ -27,12 +27,12 @@ class LostFound(ThreeNodes):
         self.assertEqual(0, done.returncode, done)
         return done.stdout
 
-    def restore(self, name, change=None):
+    def restore(self, name, change=None, **variables):
         self.node.stop()
         wait_for(lambda: self.node.tool("restore", "--replace", name).returncode == 0, 10, "the backup is restored")
         if change:
             self.bed.sql(self.database, change)
-        self.node.start()
+        self.node.start(**variables)
 
     def used_instance(self, name, **fields):
         """Returns an instance that is off, with data on its disk."""
@@ -113,7 +113,7 @@ class LostFound(ThreeNodes):
         self.bed.sql(self.database, "INSERT INTO cluster VALUES ('mesh_encryption', '0')")
         self.tool("backup", "/srv/before")
         taken = self.client.call("POST", "/groups/desks/take", {"name": "ada"})["uuid"]
-        self.restore("/srv/before")
+        self.restore("/srv/before", SF_HOLD_AT="daemon:serve")  # The node answers before it begins its own work.
         self.assertEqual("ada", self.client.show(taken)["name"])
         self.assertNotIn(taken, str(self.client.call("GET", "/groups/desks")["members"]))
         wait_for(lambda: self.client.show(taken)["power_state"] == "on", 30, "its node reports on it")
