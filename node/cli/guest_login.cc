@@ -148,6 +148,7 @@ Result<Guest> ReachGuest(ApiClient& client, const json& instance) {
   Guest guest{instance};
   const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
   if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
+  if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
   if (guest.login.host_keys.empty()) {
     Hint(fmt::format("{} has not reported its host keys, so the first one is trusted",
                      TextAt(instance, "name")));

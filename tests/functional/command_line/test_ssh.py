@@ -156,6 +156,16 @@ class AsALocalCommand(ShellTest):
                          {one["uuid"] for one in self.client.call("GET", "/instances", {"all": True})})
 
 
+class SilentGuest(ShellTest):
+    def test_ssh_and_cp_say_why_they_stop_waiting(self):
+        make_key(self.home / ".ssh/id_ed25519")
+        self.sf("instance", "create", "mute", self.empty, "--memory", "128")
+        for command in ("ssh mute true", "cp mute:file ."):
+            status, said = self.shell(f"sf --async continue {command}")
+            self.assertNotEqual(0, status)
+            self.assertIn("its console has been silent for 0 s; trying to log in anyway (see --async)", said)
+
+
 class Inventory(ShellTest):
     def test_silent_guests_share_one_deadline_and_tags_keep_their_letters(self):
         for number in range(3):
