@@ -29,7 +29,9 @@ class RunTest(SfTest):
 
     def environment(self, client=None, **more):
         path = f"{self.tools}:{super().environment(client)['PATH']}"
-        return super().environment(client, **{"HOME": str(self.home), "PATH": path, **more})
+        # On a busy machine, an emulated kernel is silent for more than the minute that sf ssh waits by default.
+        settings = {"HOME": str(self.home), "PATH": path, "SHAKENFIST_ASYNC": "block"}
+        return super().environment(client, **{**settings, **more})
 
     def start(self, *words, **environment):
         process = subprocess.Popen([SF, "run", *words], env=self.environment(**environment), cwd=self.here,
