@@ -32,6 +32,9 @@ class ManyNodes(unittest.TestCase):
         cls.bed.hosts("db", "sql", f"SET GLOBAL max_connections = {DEFAULT_CONNECTIONS}")
         # All hosts share the processors. With the share of one host, the database could not greet its clients in time.
         cls.bed.weigh("infra", COUNT)
+        # On the whole hosts, Docker and libvirtd would use up that share, and their nodes would be taken for dead.
+        for number in range(1, WHOLE + 1):
+            cls.bed.weigh(f"h{number}", COUNT // 10)
         cls.nodes = [cls.make(number) for number in range(1, COUNT + 2)]
         cls.nodes[0].bootstrap()
         cls.pool = concurrent.futures.ThreadPoolExecutor(16)
