@@ -78,6 +78,8 @@ class Daemon {
   std::atomic<double> ram_ratio_ = 0;  ///< See RamRatio().
   std::atomic<std::int64_t> overhead_mb_ = 0;
   reconcile::LeaseWatch leases_;  ///< Only the job that writes heartbeats uses it.
+  /// Identifies the rows of the last heartbeat. Only the job that writes heartbeats uses it.
+  std::uint64_t changes_seen_ = 0;
   /// Maps the members of groups to their versions. Only the loop uses it.
   std::map<InstanceId, std::int64_t> members_;
   /// It is true once the database knows this node. Only the loop uses it.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
+#include <utility>
 
 #include "compute/host_usage.h"
 #include "node/base/log.h"
@@ -69,12 +70,12 @@ void Daemon::Heartbeat() {
 }
 
 // An idle node makes only this read. Other nodes announce changes that concern it, but a hint can
-// be lost.
+// be lost. A request or another job may have read such a change first, which wakes nobody. So the
+// rows are compared with those of the last heartbeat, and not with the cached ones.
 void Daemon::LookAtRows() {
-  const auto before = core_.rows.Last()->changes;
   const auto rows = core_.rows.Since(std::chrono::steady_clock::now());
   if (!rows) return;  // The jobs that need the rows log that failure.
-  if ((*rows)->changes != before) Wake();
+  if (std::exchange(changes_seen_, (*rows)->changes) != (*rows)->changes) Wake();
   (void)core_.workers.Submit("maintenance", [this] { TendFiles(); });
   FollowKeys((*rows)->cluster.key_ring);
   FollowDatabaseHosts(core_.config, core_.store->database, (*rows)->cluster.database_hosts);

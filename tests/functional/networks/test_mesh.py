@@ -57,6 +57,15 @@ class Mesh(ThreeNodes):
                      f"{node.name} is in the meshes {vnis} with {others}",
                      lambda node=node: f"{self.flooded(node)}\n{node.tail()}")
 
+    def change_vni(self, network, vni):
+        """Changes the row without a hint to any node."""
+        self.bed.sql(self.database, f"UPDATE networks SET vni = {vni}, version = version + 1"
+                     f" WHERE uuid = '{network['uuid']}'")
+
+    def heartbeat(self, node):
+        """The time of the node's last heartbeat."""
+        return float(self.bed.sql(self.database, f"SELECT heartbeat FROM nodes WHERE name = '{node.name}'")[0][0])
+
     def test_whoever_makes_a_network_all_are_in_its_mesh(self):
         networks = [self.create(node, f"net-{i}") for i, node in enumerate(self.nodes)]
         vnis = [network["vxid"] for network in networks]
@@ -166,14 +175,27 @@ class Mesh(ThreeNodes):
         self.bed.run(self.nodes[1].host, "ip", "link", "del", f"vxlan-{vni:06x}")
         self.wait_mesh([vni], self.nodes, 15)
 
+    def test_a_change_without_a_hint_is_made_at_the_next_heartbeat_even_if_a_request_read_it_first(self):
+        self.wait_well()
+        # The network node writes its row every second, so that row does not show its period.
+        node = next(node for node in self.nodes if node.name != self.holder(node)[0])
+        client = node.client()
+        # The new network delays the node's periodic pass until at least 6 s after the next heartbeat.
+        wait_for(lambda: time.time() - self.heartbeat(node) > 7, 60, "a heartbeat is due within 3 s")
+        network = self.create(node, "blue")
+        wait_for(lambda: network["vxid"] in self.flooded(node), 5, "it is in the mesh", node.tail)
+        self.change_vni(network, 43)
+        wait_for(lambda: client.call("GET", "/networks/blue")["vxid"] == 43, 5, "a request has read the change")
+        last = self.heartbeat(node)
+        wait_for(lambda: self.heartbeat(node) > last, 15, "it has sent a heartbeat", node.tail)
+        wait_for(lambda: 43 in self.flooded(node), 5, "it is in the changed mesh", node.tail)
+
     def test_a_strangers_link_is_not_touched(self):
         node = self.nodes[1]
         self.bed.run(node.host, "ip", "link", "add", "br-vxlan-00002a", "type", "bridge")
         self.addCleanup(self.bed.run, node.host, "ip", "link", "del", "br-vxlan-00002a")
-        network = self.create(self.nodes[0], "blue")
-        self.bed.sql("sf_mesh", "UPDATE networks SET vni = 42, version = version + 1 WHERE uuid = "
-                     f"'{network['uuid']}'; SELECT 1")
-        wait_for(lambda: 42 in self.flooded(self.nodes[0]), 15, "the others are in it")
+        self.change_vni(self.create(self.nodes[0], "blue"), 42)
+        wait_for(lambda: 42 in self.flooded(self.nodes[0]), 15, "the others are in it", self.nodes[0].tail)
         wait_for(lambda: "br-vxlan-00002a exists that Shaken Fist did not create" in node.tail(), 15, "it is named")
         # If the node serves the networks, its services remove their own links later.
         wait_for(lambda: not self.links(node), 15, "it has no link of the network", lambda: self.links(node))
