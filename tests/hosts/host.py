@@ -171,7 +171,7 @@ class Host:
     def environment(self):
         return {
             "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-            "HOME": "/root",
+            "HOME": "/run",
             "LANG": "C.UTF-8",
             "HOST_NAME": self.name,
             "HOST_DIR": str(self.dir),

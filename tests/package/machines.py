@@ -19,8 +19,9 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "hosts"))
 import cgroups
 
-# Empty folders replace these, because their content here has no part in the test and may change.
-FRESH = "srv var/lib/mysql var/lib/docker var/lib/libvirt/qemu"
+# Empty folders replace these, because their content here has no part in the test and may change. The first
+# ones would lead to the caller's cluster.
+FRESH = "root home etc/sf usr/local/bin srv var/lib/mysql var/lib/docker var/lib/libvirt/qemu"
 BOOT = """
 mount -t overlay overlay -o "lowerdir=$4,upperdir=$1/changes,workdir=$1/work" "$1/root"
 cd "$1/root"
