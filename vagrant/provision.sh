@@ -1,10 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat.
+# Installs the packages that building, running and testing Shaken Fist need. Every part is safe to repeat, and no
+# package is ever removed.
 #
 #   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
-#                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked, libc++
-#   provision.sh missing [GROUP...]    print those that are not installed
+#                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked, libc++;
+#                                      and of their parts: clang, hosts, format, tidy, unit, sanitizers, host,
+#                                      functional, debian, systemd
+#   provision.sh missing [GROUP...]    print those that are not installed; any Docker counts as Debian's
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
 #   provision.sh services stop         stop those that `services start` started
@@ -22,14 +25,13 @@ main() {
         stop) stop_services ;;
         *) usage ;;
       esac ;;
+    -h | --help) help ;;
     *) usage ;;
   esac
 }
 
-usage() {
-  sed -n '3,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}" >&2
-  exit 2
-}
+help() { sed -n '3,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"; }
+usage() { help >&2; exit 2; }
 
 die() { echo "provision: $*" >&2; exit 1; }
 need_root() { [ "$(id -u)" = 0 ] || die "this changes the machine: run it with sudo"; }
@@ -83,28 +85,44 @@ LIST
         dpkg-dev file help2man
 LIST
       ;;
-      # For the quick build, several hosts on one machine, and the small guest.
-      quickstart)
+      quickstart) packages clang hosts && echo slirp4netns ;;
+      # For the quick build.
+      clang) printf '%s\n' clang lld ;;
+      # For several hosts on one machine, and the small guest.
+      hosts)
         # Debian 12 has it in docker.io.
         is_debian_12 || echo docker-cli
         if is_amd64; then echo syslinux; else echo systemd-boot-efi; fi
         tr -s ' \n' '\n' <<'LIST'
-        clang python3 curl util-linux busybox-static cpio dosfstools kmod mtools
+        python3 curl util-linux busybox-static cpio dosfstools kmod mtools
         syslinux-common xz-utils dropbear-bin openssh-client
 LIST
       ;;
       test)
-        packages page
-        # Most tests have x86 guests on any machine. QEMU emulates them in either case.
-        if is_amd64; then echo grub-pc-bin; else printf '%s\n' qemu-system-x86 ovmf qemu-user-static g++-x86-64-linux-gnu; fi
+        packages format tidy unit sanitizers host functional debian systemd
         printf '%s\n' libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases, which need them.
-        tr -s ' \n' '\n' <<'LIST'
-        clang-format-19 libclang-rt-dev llvm openssl wrk chromium libfaketime systemd dbus
-        libxml2-utils iputils-arping python3-hypothesis python3-yaml tcpdump zstd zsh
-        isc-dhcp-client iperf3 wireguard-go keepalived ansible-core
-        mmdebstrap e2fsprogs fdisk grub-common genisoimage isolinux zip jq lintian gcovr
-LIST
+        printf '%s\n' wrk libfaketime gcovr
       ;;
+      format) echo clang-format-19 ;;
+      tidy) printf '%s\n' python3 git ;;
+      unit) printf '%s\n' qemu-utils genisoimage libxml2-utils bzip2 xz-utils zstd zsh openssl openssh-client ;;
+      sanitizers) printf '%s\n' libclang-rt-dev llvm ;;
+      host)
+        # Most tests have x86 guests on any machine. QEMU emulates them in either case.
+        printf '%s\n' qemu-system-x86 ovmf isc-dhcp-client iputils-arping
+      ;;
+      functional)
+        packages page unit host
+        is_amd64 || printf '%s\n' qemu-user-static g++-x86-64-linux-gnu mmdebstrap
+        printf '%s\n' chromium python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux zip jq
+      ;;
+      # To make a Debian in a folder or on a disk, and to manage it.
+      debian)
+        ! is_amd64 || echo grub-pc-bin
+        printf '%s\n' mmdebstrap e2fsprogs fdisk grub-common ansible-core
+      ;;
+      # To try our Debian packages on machines with systemd.
+      systemd) printf '%s\n' systemd dbus lintian mmdebstrap openssl wireguard-go ;;
       # tests/package/client installs these in a root of sid.
       libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
       lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
@@ -134,13 +152,38 @@ LIST
       ;;
       *) die "no such group of packages: $group (provision.sh --help lists them)" ;;
     esac
-  done | sed '/^$/d'
+  done | awk 'NF && !seen[$0]++'
 }
 
-installed() { dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' | sed -n 's/^ii  *//p'; }
+# Held packages count as well. Debian's Docker would replace the one from another source.
+installed() {
+  dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' | sed -n 's/^.i  *//p'
+  ! has_program dockerd || echo docker.io
+  ! has_program docker || echo docker-cli
+}
+
+# Looks only where test hosts look.
+has_program() { [ -x "$(PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin type -P "$1")" ]; }
 
 missing() { packages "$@" | { grep -vxF -f <(installed) || true; }; }
 
+# Prints the installed packages that apt would remove for these. If apt finds no solution, the installation says why.
+displaced_by() {
+  { apt-get --simulate --no-install-recommends --no-auto-remove install "$@" 2>/dev/null || true; } |
+    awk '$1 == "Remv" { print $2 }' | xargs
+}
+
+refuse_conflicts() {
+  local displaced package cause="the missing packages"
+  displaced=$(displaced_by "$@")
+  [ -n "$displaced" ] || return 0
+  for package; do
+    [ -z "$(displaced_by "$package")" ] || { cause=$package; break; }
+  done
+  die "installing $cause would remove $displaced. Nothing was installed: remove that yourself, or use a virtual machine"
+}
+
+# shellcheck disable=SC2086  # the list is words on purpose
 install_missing() {
   local missing attempt
   "$(dirname "${BASH_SOURCE[0]}")/require" apt >&2
@@ -150,10 +193,10 @@ install_missing() {
   export DEBIAN_FRONTEND=noninteractive
   ls /var/lib/apt/lists/*_Packages* >/dev/null 2>&1 || apt-get -qq update || true
   for attempt in 1 2 3; do
+    refuse_conflicts $missing
     # Debian installs updates soon after it has booted. So wait for apt's lock instead of failing.
-    # shellcheck disable=SC2086  # the list is words on purpose
-    if apt-get -qq -y --no-install-recommends -o DPkg::Lock::Timeout=300 -o Acquire::Retries=3 \
-      install $missing; then return; fi
+    if apt-get -qq -y --no-install-recommends --no-remove --no-auto-remove -o DPkg::Lock::Timeout=300 \
+      -o Acquire::Retries=3 install $missing; then return; fi
     echo "provision: attempt $attempt failed; refreshing the package lists" >&2
     sleep $((attempt * 5))
     apt-get -qq update || true
