@@ -1,10 +1,13 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Runs clang-tidy, shellcheck, flake8 and eslint on the files that were added after release 0.1.0:
-lint.py BUILD. BUILD is a folder with compile_commands.json. Run it at the top of the sources."""
+lint.py BUILD. BUILD is a folder with compile_commands.json. Run it at the top of the sources.
+
+The folder $SF_LINT_CACHE remembers the files that have passed, by the content of all that the linter reads."""
 
 import collections
 import concurrent.futures
+import hashlib
 import json
 import os
 import pathlib
@@ -13,6 +16,8 @@ import subprocess
 import sys
 
 LAST_UNLINTED = "ebc1711"
+RULES = (".clang-tidy", ".flake8", ".eslintrc.json", __file__)
+PROVISION = pathlib.Path(__file__).resolve().parents[2] / "vagrant/provision.sh"
 
 
 def git(*words):
@@ -73,12 +78,55 @@ def batches(paths, build):
         yield files, clang_tidy(str(source), files, build)
 
 
-def lint(base, build):
-    """Returns the findings for each file that has a linter: an empty text if there are none.
+class Passes:
+    """The files that have passed, in any checkout. Each is an empty file in `folder`, named by a digest."""
 
-    Most of clang-tidy's time goes into the headers of libraries, so it first checks a folder's files together.
-    If that fails, if only because two files use one name, it checks each of them alone."""
+    def __init__(self, folder, build):
+        self.folder = pathlib.Path(folder)
+        self.folder.mkdir(parents=True, exist_ok=True)
+        commands = pathlib.Path(build, "compile_commands.json")
+        # Our own definitions only hold paths and the commit.
+        flags = sorted(set(re.findall(r" (-std=\S+|-[fIU]\S+|-D(?!SF_)\S+)",
+                                      commands.read_text().replace(os.getcwd(), ".") if commands.exists() else "")))
+        self.include_path = [".", *(flag[2:] for flag in flags if flag.startswith("-I."))]
+        packages = subprocess.check_output([PROVISION, "packages", "build", "lint"], text=True).split()
+        self.tools = [flags, subprocess.check_output(["dpkg-query", "--show", "clang-tidy-*", *packages])]
+
+    def mark(self, path):
+        contents = [pathlib.Path(each).read_bytes() for each in (*RULES, *self.inputs(path))]
+        return self.folder / hashlib.sha256(repr([self.tools, path, contents]).encode()).hexdigest()
+
+    def inputs(self, path):
+        """The file, and those of ours that it includes. Scripts compute such paths, so each may include any."""
+        found = [path]
+        for each in found:
+            text = pathlib.Path(each).read_text()
+            included = [os.path.normpath(os.path.join(folder, name))
+                        for name in re.findall(r'(?m)^#include "(.*?)"', text)
+                        for folder in (os.path.dirname(each), *self.include_path)]
+            if re.search(r"(?m)^ *(\.|source) [\"$\w]", text):
+                included += git("ls-files", "-z", "*.sh")
+            found += sorted(set(filter(os.path.isfile, included)) - set(found))
+        return found
+
+
+def lint(base, build, cache):
+    """Returns the findings for each file that has a linter: an empty text if there are none."""
     commands = {path: command for path in new_files(base) if (command := linter_of(path, build))}
+    passes = Passes(cache, build)
+    marks = {path: passes.mark(path) for path in commands}
+    unknown = {path: command for path, command in commands.items() if not marks[path].exists()}
+    print(f"checking {len(unknown)} of {len(commands)} files; the others have passed as they are", flush=True)
+    results = run_linters(unknown, build)
+    for path, found in results.items():
+        if not found and passes.mark(path) == marks[path]:  # Somebody may have edited it meanwhile.
+            marks[path].touch()
+    return dict.fromkeys(commands, "") | results
+
+
+def run_linters(commands, build):
+    """Most of clang-tidy's time goes into the headers of libraries, so it first checks a folder's files together.
+    If that fails, if only because two files use one name, it checks each of them alone."""
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         together = [(files, pool.submit(findings, command)) for files, command in batches(commands, build)]
         results = {path: "" for files, found in together if not found.result() for path in files}
@@ -94,7 +142,7 @@ def main():
     except subprocess.CalledProcessError:
         print(f"skipped: these sources lack commit {LAST_UNLINTED}: use a whole clone")
         return
-    results = lint(LAST_UNLINTED, sys.argv[1])
+    results = lint(LAST_UNLINTED, sys.argv[1], os.environ.get("SF_LINT_CACHE", f"{sys.argv[1]}/lint/passed"))
     bad = [text for text in results.values() if text]
     print(*bad, f"test cases: {len(results)} | {len(results) - len(bad)} passed | {len(bad)} failed", sep="\n")
     sys.exit(bool(bad))

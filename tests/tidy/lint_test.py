@@ -3,6 +3,8 @@
 """Each real linter finds a mistake in a new file, and none looks at an old or a moved one."""
 
 import contextlib
+import io
+import os
 import pathlib
 import shutil
 import subprocess
@@ -27,11 +29,40 @@ def commit(command):
 
 
 class Lint(unittest.TestCase):
-    def test_only_new_files_are_checked(self):
+    def setUp(self):
+        self.cache = self.enterContext(tempfile.TemporaryDirectory())
         self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
         for settings in (".clang-tidy", ".flake8", ".eslintrc.json"):
             shutil.copy(ROOT / settings, ".")
         pathlib.Path("compile_flags.txt").write_text("-xc++\n")
+        pathlib.Path(".gitignore").write_text("lint/\n")
+
+    def failures(self):
+        """The files with findings, and how many files were checked."""
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            found = lint.lint("old", ".", self.cache)
+        return {path for path, text in found.items() if text}, int(printed.getvalue().split()[1])
+
+    def test_a_pass_holds_until_the_file_a_header_or_the_rules_change(self):
+        pathlib.Path("inner.h").write_text("constexpr int kParts = 2;\n")
+        pathlib.Path("outer.h").write_text('#include "inner.h"\n')
+        commit("git init -q -b main")
+        subprocess.run(["git", "tag", "old"], check=True)
+        pathlib.Path("a.cc").write_text('#include "outer.h"\nint Part() { return 8 / kParts; }\n')
+        pathlib.Path("a.py").write_text("print(12345)\n")
+        self.assertEqual((set(), 2), self.failures())
+        os.chdir(shutil.copytree(".", self.enterContext(tempfile.TemporaryDirectory()) + "/other"))
+        self.assertEqual((set(), 0), self.failures())
+
+        pathlib.Path("inner.h").write_text("constexpr int kParts = 0;\n")
+        for _ in range(2):
+            self.assertEqual(({"a.cc"}, 1), self.failures())
+        pathlib.Path("a.py").write_text("print(54321)\n")
+        self.assertEqual(({"a.cc"}, 2), self.failures())
+        pathlib.Path(".flake8").write_text("[flake8]\nmax-line-length = 10\n")
+        self.assertEqual(({"a.cc", "a.py"}, 2), self.failures())
+
+    def test_only_new_files_are_checked(self):
         pathlib.Path("net").mkdir()
         for name, (text, _) in MISTAKES.items():
             pathlib.Path("net", name).write_text(text)
@@ -41,7 +72,7 @@ class Lint(unittest.TestCase):
         commit("cp -r node tests && echo 'import sys' >node/a.py")
         pathlib.Path("good.cc").write_text('#include "node/a.h"\n')
 
-        found = lint.lint("old", ".")
+        found = lint.lint("old", ".", self.cache)
         self.assertEqual("", found.pop("good.cc"))
         self.assertEqual({f"tests/{name}" for name in MISTAKES}, set(found))
         for name, (_, rule) in MISTAKES.items():
