@@ -129,7 +129,11 @@ def run_linters(commands, build):
     If that fails, if only because two files use one name, it checks each of them alone."""
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         together = [(files, pool.submit(findings, command)) for files, command in batches(commands, build)]
-        results = {path: "" for files, found in together if not found.result() for path in files}
+        results = {}
+        for files, found in together:
+            if not found.result():
+                results |= dict.fromkeys(files, "")
+            print(f"{len(results)} of {len(commands)} files have passed, up to {os.path.dirname(files[0])}", flush=True)
         others = {path: command for path, command in commands.items() if path not in results}
         return results | dict(zip(others, pool.map(findings, others.values())))
 
