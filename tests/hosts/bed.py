@@ -14,6 +14,7 @@ from cuts import Cuts
 from host import Host, HostError
 
 CLAIMS = pathlib.Path("/run")  # shakenfist-bed-NUMBER is a link to the directory of its owner
+NETWORKS = "10.213"  # Each bed has a /24 of this /16. Their numbers begin at 1.
 SQL_USER, SQL_PASSWORD, SQL_DATABASE = "sf", "sfpass", "sf"
 
 
@@ -78,7 +79,7 @@ class Bed:
 
     @property
     def prefix(self):
-        return f"10.213.{self.number}"
+        return f"{NETWORKS}.{self.number}"
 
     @property
     def machine_link(self):

@@ -38,8 +38,6 @@ DONE = {
     "sf node devices": ("tests/functional/instances/test_devices.py", 'sf("node", "devices")'),
     "sf instance create win": ("tests/functional/instances/test_windows.py", '"--windows"'),
     "sf login": ("tests/functional/command_line/test_sf.py", '"login"'),
-    "curl -LO https://cloud.debian.org": ("tests/guests/debian", "cloud"),
-    "sf instance create shell": ("tests/functional/command_line/test_ssh.py", "sf instance create box"),
     "sf instance create web1 1 2G": ("tests/functional/command_line/test_sf.py", '"2G"'),
     "sf instance create box": ("tests/functional/command_line/test_rebuild.py", '"create", "box"'),
     "sf run": ("tests/functional/command_line/test_run.py", '"--in", "source", "--out"'),
