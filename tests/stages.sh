@@ -1,50 +1,57 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# The stages of tests/run: a row of the table and a function stage_NAME for each.
+# The stages of tests/run: a row of the table and a function stage_NAME for each. A stage with modules gets the chosen
+# ones as arguments, and runs all if it gets none.
 # shellcheck disable=SC2154  # tests/run sets the options
 
-# An estimate of the minutes that a stage adds on two cores, if all is compiled and if nothing is; its group, whose stages
-# run side by side; and what it needs. Needs are those of vagrant/require, and "compiler".
+# The group of a stage, whose members run side by side, and what it needs: needs of vagrant/require, or "compiler".
 stage_table() {
   cat <<'TABLE'
-format        0   0  -      program:clang-format-19
-tidy          0   0  -      program:/usr/bin/python3
-build         0   8  -      compiler
-unit          1   1  pure   compiler program:qemu-img program:isoinfo
-sim           1   1  pure   compiler
-host          4   4  hosts  hosts compiler
-package       4   4  hosts  hosts compiler
-functional   15  15  hosts  hosts compiler
-quickstart    1   4  -      hosts
-lint          8   8  -      apt packages:lint compiler
-cppcheck      3   3  -      packages:lint program:cppcheck
-address       1   7  -      compiler
-release       0   7  -      compiler
-asan          3  20  -      compiler
-tsan          3  15  -      compiler
-fuzz          2   4  -      compiler
-api_fuzz      2   2  -      hosts compiler
-chaos         4   4  -      hosts compiler
-upgrade      10  20  -      hosts compiler
-client       15  20  -      hosts compiler
-provider     15  15  -      hosts compiler
-life         15  25  -      hosts compiler
-busy         13  13  -      hosts compiler
-machine      25  25  -      hosts compiler
-arm64         4  20  -      hosts packages:arm64 compiler
-arm64_machine 12 25  -      hosts packages:arm64
-vagrant      45  45  -      hosts packages:vagrant compiler
-installation 20  20  -      hosts
-fresh        80  80  -      hosts
-bench       100 100  -      hosts packages:bench compiler
-coverage     10  40  -      hosts compiler
-clang-tidy   90 120  -      packages:lint compiler
+format         sources  packages:format program:clang-format-19
+tidy           sources  packages:tidy program:/usr/bin/python3
+build          sources  compiler
+unit           tests    compiler packages:unit program:qemu-img program:isoinfo
+sim            tests    compiler
+host           tests    hosts compiler packages:host
+scripts        tests    hosts packages:package packages:format packages:tidy
+package        tests    hosts compiler packages:systemd
+functional     tests    hosts compiler packages:functional
+alone          -        hosts compiler packages:functional
+quickstart     -        hosts compiler packages:quickstart packages:page
+lint           -        apt packages:lint compiler
+cppcheck       -        packages:lint program:cppcheck
+address        -        compiler packages:unit packages:sanitizers
+release        -        compiler
+asan           -        compiler packages:unit packages:sanitizers
+tsan           -        compiler packages:unit packages:sanitizers
+fuzz           -        compiler packages:sanitizers
+api_fuzz       -        hosts compiler packages:sanitizers
+chaos          -        hosts compiler packages:test
+upgrade        -        hosts compiler packages:test
+client         -        hosts compiler packages:test
+provider       -        hosts compiler packages:test
+life           -        hosts compiler packages:test
+busy           -        hosts compiler packages:test
+machine        -        hosts compiler packages:test
+arm64          -        hosts compiler packages:test packages:arm64
+arm64_machine  -        hosts compiler packages:test packages:arm64
+vagrant        -        hosts compiler packages:test packages:vagrant
+installation   -        hosts packages:tidy packages:debian
+fresh          -        hosts packages:tidy packages:debian
+bench          -        hosts compiler packages:test packages:bench
+coverage       -        hosts compiler packages:test
+clang-tidy     -        packages:lint compiler
 TABLE
 }
 
 # ---- parts of stages -------------------------------------------------------------------------
 
-configure() { cmake --preset "$1" >"$logs/cmake-$1.log" 2>&1 || { cat "$logs/cmake-$1.log"; return 1; }; }
+# Once for each run.
+configure() {
+  [ ! -e "$logs/$1.configured" ] || return 0
+  cmake --preset "$1" >"$logs/cmake-$1.log" 2>&1 || { cat "$logs/cmake-$1.log"; return 1; }
+  touch "$logs/$1.configured"
+}
 
 # build PRESET TARGET...: one at a time, because stages run side by side.
 build() {
@@ -62,10 +69,10 @@ sanitized() {
     setarch --addr-no-randomize "$@"
 }
 
-make_guests() {
-  tests/guests/tiny && tests/guests/tiny cirros && tests/guests/debian 13 &&
-    if [ -n "${SF_LONG:-}" ]; then tests/guests/debian 12; fi
-}
+make_guests() { tests/guests/tiny && tests/guests/tiny cirros; }
+
+# module STAGE.MODULE COMMAND...: runs the command, and tells tests/run which module has failed.
+module() { "${@:2}" || { echo "failed: $1"; return 1; }; }
 
 # Makes this many test hosts, linked to this machine, and sets the environment for the tests.
 bed() {
@@ -115,6 +122,7 @@ stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format-19
 
 stage_tidy() {
   /usr/bin/python3 -B tests/tidy/check_test.py
+  /usr/bin/python3 -B tests/tidy/tiers_test.py
   /usr/bin/python3 -B tests/tidy/check.py
 }
 
@@ -124,12 +132,15 @@ stage_lint() {
   tests/tidy/lint.py build/dev
 }
 
-# Makes beforehand what the later stages need, so that no compiler takes processors from tests with time limits.
+# Makes beforehand what the later stages need, so that they do not wait for each other.
 stage_build() {
-  local targets=(unit_tests sim_tests sim_seeds)
+  local targets=(sf-node sf)
+  if will_run unit; then targets+=(unit_tests); fi
+  if will_run sim; then targets+=(sim_tests sim_seeds); fi
+  if will_run host; then targets+=(host_tests); fi
   if will_run functional; then
-    targets+=(host_tests functional_programs)
-    { make_guests && tests/mysql && tests/promtool; } &
+    targets+=(functional_programs)
+    make_guests &
   fi
   local status=0
   build "$preset" "${targets[@]}" || status=$?
@@ -172,24 +183,43 @@ stage_release() {
   tests/package/hardened build/release/shakenfist_*.deb
 }
 
-stage_host() {
+# host_cases FILTER: runs these cases of tests/host on a new host.
+host_cases() {
   build "$preset" host_tests
-  local cases='~[.]'
-  [ -n "${SF_LONG:-}" ] || cases+='~[slow]'
   bed 1
-  sanitized "$hosts" exec h1 "$root/build/$preset/tests/host_tests" --durations yes "$cases"
+  sanitized "$hosts" exec h1 "$root/build/$preset/tests/host_tests" --durations yes --filenames-as-tags "$1"
 }
 
+# A module is a file of tests/host.
+stage_host() {
+  local name left_out='~[.]' wanted=()
+  [ -n "${SF_LONG:-}" ] || left_out+='~[slow]'
+  if is_short_tier; then left_out+='~[alone]'; fi
+  for name; do
+    [ -e "tests/host/${name#\~}_test.cc" ] || { echo "there is no module host.$name"; return 1; }
+    if [[ $name = \~* ]]; then left_out+="~[#${name#\~}_test]"; else wanted+=("[#${name}_test]"); fi
+  done
+  host_cases "$(printf "%s$left_out\n" "${wanted[@]}" | paste -sd ,)"
+}
+
+# The scripts behind the README's two commands.
+stage_scripts() {
+  tests/package/requirements
+  tests/package/provision
+}
+
+package_modules=(versions run cluster database)
 stage_package() {
   build "$preset" deb
-  local deb=(build/"$preset"/shakenfist_*.deb) old=()
-  # The first release whose data and programs every later one keeps working.
-  [ -z "${SF_LONG:-}" ] || old=("$(tests/package/of 9911278)")
-  tests/package/versions
-  tests/package/requirements
-  tests/package/run "${deb[0]}"
-  tests/package/cluster "${deb[0]}" "${old[@]}"
-  tests/package/database "${deb[0]}"
+  local name deb=(build/"$preset"/shakenfist_*.deb) packages
+  [ $# != 0 ] || set -- "${package_modules[@]}"
+  for name; do
+    packages=("${deb[0]}")
+    [ "$name" != versions ] || packages=()
+    # The first release whose data and programs every later one keeps working.
+    [[ $name != cluster || -z ${SF_LONG-} ]] || packages+=("$(tests/package/of 9911278)")
+    module "package.$name" "tests/package/$name" "${packages[@]}"
+  done
 }
 
 stage_upgrade() {
@@ -238,16 +268,30 @@ stage_arm64() {
   SF_LONG=1 SF_BUILD=$root/build/$preset tests/functional/run test_arm64
 }
 
-stage_quickstart() { tests/package/quickstart; }
+# The test has no network, so it cannot fetch the guest's kernel.
+stage_quickstart() {
+  if [ "$(uname -m)" = aarch64 ]; then tests/guests/tiny arm64; else tests/guests/tiny; fi
+  tests/package/quickstart
+}
+
 stage_installation() { tests/package/installation; }
 
 # The functional tests make their own hosts, in SF_HOSTS_DIR.
-# SF_MODULES: only these.
 stage_functional() {
   build "$preset" functional_programs
-  if [ -n "${SF_MODULES-}" ]; then tests/guests/tiny; else make_guests; fi
+  make_guests
+  if is_short_tier; then set -- --no-alone "$@"; fi
   # shellcheck disable=SC2086  # a list of words
-  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" ${SF_MODULES-}
+  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" "$@" ${SF_MODULES-}
+}
+
+# The tests of promised times.
+stage_alone() {
+  (host_cases '[alone]~[slow]')
+  "$hosts" down
+  build "$preset" functional_programs
+  make_guests
+  SF_LANE=alone SF_BUILD=$root/build/$preset sanitized tests/functional/run --alone
 }
 
 # Sends random requests to every route of a node with sanitizers. A finding ends the node.
@@ -284,13 +328,18 @@ stage_coverage() {
 }
 
 # Builds everything anew, without the compiler cache.
-stage_fresh() { tests/fresh; }
+fresh_modules=(trixie bookworm)
+stage_fresh() {
+  local suite
+  [ $# != 0 ] || set -- "${fresh_modules[@]}"
+  for suite; do module "fresh.$suite" tests/fresh "$suite"; done
+}
 
 # A suite is an executable of tests/bench. It writes its rows to the file in its argument.
 stage_bench() {
   local suite name
   /usr/bin/python3 -B tests/bench/gossip_goals_test.py
-  build release sf-node bench sim_tests
+  build release deb bench sim_tests host_tests
   [ -z "$beside" ] || build_beside
   tests/guests/tiny
   tests/guests/debian
@@ -299,14 +348,14 @@ stage_bench() {
   for suite in tests/bench/*; do
     if [ ! -f "$suite" ] || [ ! -x "$suite" ]; then continue; fi
     name=$(basename "${suite%.*}")
-    [[ ",${bench_suites:-$name}," = *,$name,* ]] || continue
+    [[ " ${*:-$name} " = *" $name "* ]] || continue
     printf '\n-- %s, %d s after the start\n' "$name" "$SECONDS"
     rm -f "build/bench/$name.beside.json"
     if [ -n "$beside" ]; then
       SF_BUILD=$root/build/beside/build/release "$suite" "$root/build/bench/$name.beside.json"
       "$hosts" down && bed 3 # without the images that the other one has fetched
     fi
-    SF_BUILD=$root/build/release "$suite" "$root/build/bench/$name.json"
+    SF_BUILD=$root/build/release module "bench.$name" "$suite" "$root/build/bench/$name.json"
     /usr/bin/python3 -B tests/bench/table.py "build/bench/$name"*.json
   done
 }
@@ -317,7 +366,7 @@ build_beside() {
   rm -rf "$there" && mkdir -p "$there"
   git -c safe.directory='*' archive "$beside" | tar -x -C "$there"
   (cd "$there" && CCACHE_BASEDIR=$PWD cmake --preset release >/dev/null &&
-    CCACHE_BASEDIR=$PWD cmake --build --preset release --parallel "$jobs" --target sf-node bench sim_tests)
+    CCACHE_BASEDIR=$PWD cmake --build --preset release --parallel "$jobs" --target deb bench sim_tests host_tests)
 }
 
 # Fuzzes every decoder of untrusted data, $jobs at a time. build/fuzz/corpus keeps useful inputs for the next

@@ -105,16 +105,16 @@ LIST
       ;;
       format) echo clang-format-19 ;;
       tidy) printf '%s\n' python3 git ;;
-      unit) printf '%s\n' qemu-utils genisoimage libxml2-utils bzip2 xz-utils zstd zsh openssl openssh-client ;;
+      unit) printf '%s\n' qemu-utils genisoimage libxml2-utils bzip2 xz-utils zstd zip zsh openssl openssh-client python3 ;;
       sanitizers) printf '%s\n' libclang-rt-dev llvm ;;
       host)
         # Most tests have x86 guests on any machine. QEMU emulates them in either case.
-        printf '%s\n' qemu-system-x86 ovmf isc-dhcp-client iputils-arping
+        printf '%s\n' qemu-system-x86 ovmf isc-dhcp-client iputils-arping iptables
       ;;
       functional)
         packages page unit host
         is_amd64 || printf '%s\n' qemu-user-static g++-x86-64-linux-gnu mmdebstrap
-        printf '%s\n' chromium python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux zip jq
+        printf '%s\n' chromium python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq
       ;;
       # To make a Debian in a folder or on a disk, and to manage it.
       debian)

@@ -15,6 +15,7 @@ import subprocess
 import sys
 
 from commands import check_commands
+from tiers import check_tiers
 
 # Allowed includes of our own headers: beginning of a file's path -> allowed beginnings of its
 # includes. The first line that matches a file counts. Tests and the top level (main, config,
@@ -139,7 +140,7 @@ def main():
              *(f for path, text in pages.items() for f in check_names(path, text, files)),
              *check_commands({path: text for path, text in pages.items()
                               if re.fullmatch(r"(README|docs/.*)\.md", path)}, reader(root)),
-             *check_anchors(pages), *check_contents(pages),
+             *check_anchors(pages), *check_contents(pages), *check_tiers(files, reader(root)),
              *(f for path in files for f in check_mentions(path, text_of(root / path), pages))]
     found.sort()
     for path, line, message in found:

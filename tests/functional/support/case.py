@@ -3,11 +3,12 @@
 
 import base64
 import os
+import subprocess
 import unittest
 import uuid
 
 from support import disk_images
-from support.cluster import AGAINST, GUESTS, cluster, wait_for
+from support.cluster import AGAINST, GUESTS, ROOT, cluster, wait_for
 
 
 class NodeTest(unittest.TestCase):
@@ -69,10 +70,12 @@ class NodeTest(unittest.TestCase):
 
 
 def guest(name):
-    """The bytes of a guest image that tests/guests has built."""
+    """The bytes of a guest image of tests/guests. Few tests need a Debian, so the first of them builds it."""
+    if name.startswith("debian") and not AGAINST:
+        subprocess.run([ROOT / "tests/guests/debian", name.removeprefix("debian")], check=True, timeout=3600)
     path = GUESTS / f"{name}.qcow2"
     if not path.exists():
-        raise unittest.SkipTest(f"{path} is not built: run tests/guests/{name}")
+        raise (unittest.SkipTest if AGAINST else AssertionError)(f"{path} is not built: see tests/guests")
     return path.read_bytes()
 
 
