@@ -8,7 +8,7 @@ import json
 import time
 
 from support.case import NodeTest
-from support.cluster import SYSTEM_KEY, wait_for
+from support.cluster import SYSTEM_KEY
 
 NOBODY = "00000000-0000-4000-8000-000000000000"
 
@@ -153,12 +153,6 @@ class Keys(NodeTest):
     def keys(self):
         return self.client.call("GET", f"/auth/namespaces/{self.client.namespace}/keys")
 
-    def assert_refused_within_a_second(self, client):
-        began = time.monotonic()
-        wait_for(lambda: client.request("GET", "/instances").status == 401, 5,
-                 "the token is refused")
-        self.assertLess(time.monotonic() - began, 1.5)
-
     def test_a_deleted_or_replaced_key_takes_its_tokens_along(self):
         path = f"/auth/namespaces/{self.client.namespace}/keys"
         for end in (("DELETE", f"{path}/short", None),
@@ -171,7 +165,7 @@ class Keys(NodeTest):
                 other = self.node.client(self.client.namespace, "brief")
                 other.call("GET", "/instances")
                 self.client.call(*end)
-                self.assert_refused_within_a_second(other)
+                other.refused(401, "GET", "/instances")
                 self.assertEqual(401, other.bare(
                     "POST", "/auth", {"namespace": other.namespace, "key": "brief"}).status)
         self.assertEqual(["k", "short"], self.keys())
@@ -229,8 +223,7 @@ class Namespaces(NodeTest):
         self.admin.call("DELETE", f"/auth/namespaces/{name}")
         self.assertEqual("deleted", self.admin.call("GET", f"/auth/namespaces/{name}")["state"])
         self.assertNotIn(name, [n["name"] for n in self.admin.call("GET", "/auth/namespaces")])
-        wait_for(lambda: other.request("GET", "/instances").status == 401, 3,
-                 "its tokens are refused")
+        other.refused(401, "GET", "/instances")
         self.admin.refused(404, "POST", "/instances", {
             "name": "late", "namespace": name, "cpus": 1, "memory": 64, "disk": [{"size": 1}]})
         # The name can be used again, and the new namespace has nothing of the old one.

@@ -6,8 +6,9 @@ import concurrent.futures
 import time
 
 from support import disk_images
-from support.cluster import cluster, wait_for
+from support.cluster import cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 
 class Sharing(ThreeNodes):
@@ -43,11 +44,22 @@ class Sharing(ThreeNodes):
             self.here.wait(uuid, "deleted", 120)
 
     def test_an_instance_is_deleted_when_its_time_is_over_and_another_one_stays(self):
-        short, longer = (self.create(self.here, name, delete_after=5).json for name in ("short", "longer"))
-        self.assertAlmostEqual(time.time() + 5, short["delete_at"], delta=5)
+        self.end_one_and_prolong_another(lifetime=500)
+
+    @slow
+    @timed
+    def test_a_prolonged_instance_outlives_its_first_time(self):
+        self.end_one_and_prolong_another(lifetime=5)
+
+    def end_one_and_prolong_another(self, lifetime):
+        began = time.time()
+        short, longer = (self.create(self.here, name, delete_after=seconds).json
+                         for name, seconds in (("short", 5), ("longer", lifetime)))
+        self.assertTrue(began - 1 <= short["delete_at"] - 5 <= time.time() + 1, short)
         view = self.others[0].call("POST", f"/instances/{longer['uuid']}/deleteafter", {"delete_after": 3600})
         self.assertGreater(view["delete_at"], longer["delete_at"] + 3000)
-        self.here.wait(short["uuid"], "deleted", 40)
+        with within(40):
+            self.here.wait(short["uuid"], "deleted", 40)
         self.assertIn("instance deleted because its time is over", self.here.history(short["uuid"]))
         self.assertNotEqual("deleted", self.here.show(longer["uuid"])["state"])
         self.assertIsNone(self.here.call(
@@ -69,6 +81,7 @@ class Sharing(ThreeNodes):
         self.assertEqual(b"sent 1", self.here.request("GET", f"/blobs/{blob}/data").data)
         self.assertEqual([], self.here.call("GET", "/upload"))
 
+    @timed
     def test_a_key_ends_when_its_time_is_over_and_so_do_its_tokens(self):
         self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": "guest", "key": "guest",
                                                               "expires_in": 4})
@@ -76,11 +89,18 @@ class Sharing(ThreeNodes):
         for guest in guests:
             self.assertEqual(200, guest.request("GET", "/instances").status)
         for guest in guests:
-            wait_for(lambda: guest.request("GET", "/instances").status == 401, 10, "the token has ended")
+            with within(10):
+                wait_for(lambda: guest.request("GET", "/instances").status == 401, 10, "the token has ended")
             self.assertEqual(401, guest.bare("POST", "/auth", {"namespace": "team", "key": "guest"}).status)
-        key = "/auth/namespaces/team/keys/guest"
+
+    def test_a_key_that_has_ended_is_refused_until_it_gets_more_time(self):
+        self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": "brief", "key": "brief", "expires_in": 1})
+        time.sleep(2)  # The end is a whole second.
+        for client in (self.here, *self.others):
+            self.assertEqual(401, client.bare("POST", "/auth", {"namespace": "team", "key": "brief"}).status)
+        key = "/auth/namespaces/team/keys/brief"
         self.here.refused(400, "PUT", key, {"key": "again"})  # It would have ended, too.
-        self.here.call("PUT", key, {"key": "again", "expires_in": 60})
+        self.here.call("PUT", key, {"key": "again", "expires_in": 3600})
         self.assertEqual(200, self.here.bare("POST", "/auth", {"namespace": "team", "key": "again"}).status)
 
     def test_what_an_older_node_would_ignore_is_refused_and_names_it(self):

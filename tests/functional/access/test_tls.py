@@ -14,6 +14,7 @@ import tempfile
 import threading
 
 from support import disk_images
+from support.client import DEADLINE
 from support.cluster import SF, SYSTEM_KEY, cluster, wait_for
 from support.manual import examples
 from support.three_nodes import ThreeNodes
@@ -172,7 +173,7 @@ class Https(ThreeNodes):
 
     def test_plain_http_is_refused_with_what_to_do(self):
         host, port = self.nodes[0].address.split(":")
-        with socket.create_connection((host, int(port)), 10) as connection:
+        with socket.create_connection((host, int(port)), DEADLINE) as connection:
             connection.sendall(b"DELETE /instances HTTP/1.1\r\nHost: x\r\n\r\n")
             answer = b"".join(iter(lambda: connection.recv(65536), b"")).decode()
         self.assertTrue(answer.startswith("HTTP/1.1 400 "), answer)
@@ -184,7 +185,7 @@ class Https(ThreeNodes):
         old.maximum_version = ssl.TLSVersion.TLSv1_1
         old.set_ciphers("ALL:@SECLEVEL=0")
         host, port = self.nodes[0].address.split(":")
-        with socket.create_connection((host, int(port)), 10) as connection:
+        with socket.create_connection((host, int(port)), DEADLINE) as connection:
             with self.assertRaises(ssl.SSLError):
                 old.wrap_socket(connection, server_hostname=host)
 
@@ -192,7 +193,7 @@ class Https(ThreeNodes):
         trust, session = self.authority.trust(), None
         host, port = self.nodes[0].address.split(":")
         for resumed in (False, True):
-            with socket.create_connection((host, int(port)), 10) as tcp, trust.wrap_socket(
+            with socket.create_connection((host, int(port)), DEADLINE) as tcp, trust.wrap_socket(
                     tcp, server_hostname=host, session=session,
                     suppress_ragged_eofs=False) as connection:
                 connection.sendall(b"GET / HTTP/1.1\r\nConnection: close\r\n\r\n")
@@ -211,7 +212,7 @@ class Https(ThreeNodes):
         self.here.refused(401, "GET", "/admin/cacert")
 
     def sf(self, *words, **environment):
-        return subprocess.run([str(SF), *words], text=True, capture_output=True, timeout=60, env={
+        return subprocess.run([str(SF), *words], text=True, capture_output=True, timeout=DEADLINE, env={
             "HOME": "/nonexistent", "SHAKENFIST_API_URL": self.nodes[1].url,
             "SHAKENFIST_NAMESPACE": "system", "SHAKENFIST_KEY": SYSTEM_KEY, **environment})
 
@@ -222,7 +223,7 @@ class Https(ThreeNodes):
             def handle(self):
                 asked.append(self.request.recv(4096).split()[:2])
                 self.request.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
-                subprocess.run(["socat", "-", f"TCP:{node.address}"], stdin=self.request, stdout=self.request, timeout=60)
+                subprocess.run(["socat", "-", f"TCP:{node.address}"], stdin=self.request, stdout=self.request, timeout=DEADLINE)
 
         proxy = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy))
         threading.Thread(target=proxy.serve_forever).start()

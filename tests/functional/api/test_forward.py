@@ -11,6 +11,7 @@ import uuid
 from support import disk_images
 from support.cluster import cluster, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 
 def base64url(data):
@@ -96,14 +97,19 @@ class Forward(ThreeNodes):
 
     def test_a_node_that_is_gone_is_named(self):
         self.nodes[0].kill()
-        answer = wait_for(lambda: (a := self.others[0].request(
-            "GET", f"/instances/{self.uuid}/consoledata")).status == 503 and a, 5, "503")
+        with within(5):
+            answer = wait_for(lambda: (a := self.others[0].request(
+                "GET", f"/instances/{self.uuid}/consoledata")).status == 503 and a, 5, "503")
         self.assertIn(self.nodes[0].name, answer.error)
         self.assertTrue(answer.headers["Retry-After"])
         self.nodes[0].start()
         for client in self.others:
             wait_for(lambda client=client: client.request(
                 "GET", f"/instances/{self.uuid}/consoledata").status == 200, 10, "it answers again")
+
+    @timed
+    def test_a_node_that_is_gone_is_named_in_time(self):
+        self.test_a_node_that_is_gone_is_named()
 
     def test_an_interface_is_added_noted_and_listed_by_every_node(self):
         network = self.here.call("POST", "/networks", {
@@ -152,15 +158,20 @@ class Forward(ThreeNodes):
                 stranger.refused(404, method, f"/instances/{self.uuid}/{verb}")
         self.assertEqual("on", self.power(self.here))
 
-    def test_trust_that_one_node_was_told_of_is_known_to_all_within_a_second(self):
+    def test_trust_that_one_node_was_told_of_is_known_to_all(self):
         strangers = [node.client("strangers", "secret") for node in self.nodes]
         for verb, path, body, status in (
                 ("POST", "trust", {"external_namespace": "strangers"}, 200),
                 ("DELETE", "trust/strangers", None, 404)):
             self.here.call(verb, f"/auth/namespaces/team/{path}", body)
             for client in strangers:
-                wait_for(lambda client=client: client.request(
-                    "GET", "/auth/namespaces/team/keys").status == status, 2, f"it is {status}")
+                with within(2):
+                    wait_for(lambda client=client: client.request(
+                        "GET", "/auth/namespaces/team/keys").status == status, 2, f"it is {status}")
+
+    @timed
+    def test_trust_takes_effect_in_time(self):
+        self.test_trust_that_one_node_was_told_of_is_known_to_all()
 
     def sign(self, key=None, method="GET", target=None, body=b"", **claims):
         """Makes the header that a node sends, as described in the comment of NodeTokens."""

@@ -12,6 +12,7 @@ import sys
 import unittest
 
 from support import disk_images
+from support.client import DEADLINE
 from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
 from support.sf_program import NOT_ALLOWED, UNREACHABLE, USAGE
 from support.three_nodes import ThreeNodes
@@ -20,7 +21,7 @@ from support.three_nodes import ThreeNodes
 CONSOLE = """
 import socket, sys
 with socket.create_server((sys.argv[1], int(sys.argv[2]))) as server:
-    server.settimeout(60)
+    server.settimeout(DEADLINE)
     print(flush=True)
     server.accept()[0].sendall(b"login: ")
 """
@@ -123,7 +124,7 @@ class LocalSocket(ThreeNodes):
 
     def test_it_answers_while_the_public_port_is_full(self):
         for _ in range(300):
-            client = socket.create_connection((self.bed.address("h1"), self.port), 10)
+            client = socket.create_connection((self.bed.address("h1"), self.port), DEADLINE)
             self.addCleanup(client.close)
             client.sendall(b"GET / HTTP/1.1\r\n")
         self.assertEqual(2, len(local_json(self.first, "node", "list")))

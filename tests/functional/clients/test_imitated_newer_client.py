@@ -9,6 +9,7 @@ from support import disk_images
 from support.cluster import cluster, wait_for
 from support.image_server import Stall
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 KEYS = "/auth/namespaces/team/keys"
 
@@ -26,6 +27,14 @@ class NewerClient(ThreeNodes):
     def log_in(self, namespace, key):
         return self.here.bare("POST", "/auth", {"namespace": namespace, "key": key}).status
 
+    def test_a_key_has_the_expiry_that_was_sent(self):
+        expiry = int(time.time()) + 3600
+        self.here.call("POST", KEYS, {"key_name": "hour", "key": "hour", "expiry": expiry})
+        self.addCleanup(self.here.call, "DELETE", f"{KEYS}/hour")
+        self.assertEqual(200, self.log_in("team", "hour"))
+        self.assertEqual(expiry, self.here.call("GET", "/auth/namespaces/team")["lesser_keys"]["hour"]["expires_at"])
+
+    @timed
     def test_a_key_ends_at_its_expiry(self):
         expiry = time.time() + 6
         self.here.call("POST", KEYS, {"key_name": "brief", "key": "brief", "expiry": expiry})
@@ -33,7 +42,8 @@ class NewerClient(ThreeNodes):
         self.admin.call("POST", "/auth/namespaces",
                         {"namespace": "brief", "key_name": "k", "key": "first", "expiry": expiry})
         self.assertEqual(200, self.log_in("brief", "first"))
-        wait_for(lambda: self.log_in("team", "brief") == 401, 15, "the key has ended")
+        with within(15):
+            wait_for(lambda: self.log_in("team", "brief") == 401, 15, "the key has ended")
         self.assertGreaterEqual(time.time(), int(expiry))
         self.assertEqual(401, self.log_in("brief", "first"))
 

@@ -7,6 +7,7 @@ import subprocess
 
 from support import manual
 from support.case import guest
+from support.client import DEADLINE
 from support.cluster import SF, slow, wait_for
 from support.debian_case import DebianTest
 from support.run_case import FAILED, RunTest
@@ -36,7 +37,7 @@ class Build(RunTest):
         wait_for(lambda: process.poll() is not None or self.named("probe"), 60, "the build has decided")
         has_started = process.poll() is None
         process.send_signal(signal.SIGTERM)
-        self.assertEqual(-signal.SIGTERM if has_started else 0, process.wait(60))
+        self.assertEqual(-signal.SIGTERM if has_started else 0, process.wait(DEADLINE))
         self.wait_gone("probe")
         return has_started
 

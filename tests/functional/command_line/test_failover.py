@@ -6,7 +6,7 @@ import tempfile
 import threading
 import time
 
-from support.cluster import SF, SYSTEM_KEY, slow, wait_for
+from support.cluster import SF, SYSTEM_KEY, alone, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 
@@ -47,6 +47,7 @@ class Failover(ThreeNodes):
         self.nodes[0].wait_problem(f"{self.victim.name}: it is silent")
 
     @slow
+    @alone
     def test_status_is_quick_and_names_each_cause(self):
         node = self.nodes[0]
         self.victim.kill()  # It reports the errors of earlier tests for some minutes.

@@ -8,8 +8,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from support import manual
+from support.client import DEADLINE
 from support.cluster import slow, wait_for
 from support.run_case import FAILED, RunTest
+from support.times import check_time, timed
 
 ODD = (b"a b", b"-n", b"it's $HOME *", b"line\nbreak", b"\xff\xfe", "größe".encode(), b"x" * 200)
 OWN_SERVER = """tar -C / -xf /boot/ssh.tar; mkdir -p ~/.ssh; cut -f2 /run/meta | grep ^ssh- >~/.ssh/authorized_keys
@@ -52,14 +54,20 @@ class Run(RunTest):
         self.wait_gone("job")
         self.assertEqual(["default"], [one["name"] for one in self.client.call("GET", "/networks")])
 
-        self.wait_gone("killed", 120 - (time.monotonic() - killed_at))
+        self.wait_gone("killed", 120)
+        check_time(time.monotonic() - killed_at, 120, "the instance of a killed job is deleted")
         self.assertGreater(time.monotonic() - killed_at, 85)
         self.assertIn("nobody renewed its lease", self.client.history(orphan["uuid"]))
         self.assertEqual(renewed["version"], self.client.show(renewed["uuid"])["version"])
         self.assertEqual(events, self.client.events(renewed["uuid"]))
         waiting.send_signal(signal.SIGINT)
-        self.assertEqual(-signal.SIGINT, waiting.wait(30))
+        self.assertEqual(-signal.SIGINT, waiting.wait(DEADLINE))
         self.wait_gone("waiting")
+
+    @slow
+    @timed
+    def test_the_instance_of_a_killed_job_is_deleted_in_time(self):
+        self.test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing()
 
     def test_a_broken_stream_fails_and_still_brings_only_harmless_files(self):
         status, _, errors = self.on_tiny("--out", "out", "--", "sh", "-c", """

@@ -12,7 +12,7 @@ import time
 
 from support import disk_images
 from support.case import guest
-from support.client import SSH_KEY
+from support.client import DEADLINE, SSH_KEY
 from support.cluster import SF
 from support.image_server import Slow
 from support.manual import examples
@@ -278,7 +278,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                                                 SHAKENFIST_API_URL="http://127.0.0.1:1"))
         with open("/dev/full", "w") as full:
             done = subprocess.run([str(SF), "instance", "list"], env=self.environment(), stdout=full,
-                                  stderr=subprocess.PIPE, text=True, timeout=30)
+                                  stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
         self.assertEqual((REFUSED, "sf: No space left on device\n"), (done.returncode, done.stderr))
         self.fails(USAGE, "instance")
         self.fails(USAGE, "instance", "shwo", "web1")
@@ -353,7 +353,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                                'eval "$(sf completion zsh)"; words=(sf network show fr); CURRENT=4; _sf')):
             with self.subTest(shell[0]):
                 done = subprocess.run(shell, env=self.environment(), text=True, capture_output=True,
-                                      timeout=30)
+                                      timeout=DEADLINE)
                 self.assertEqual(("front-door\n", ""), (done.stdout, done.stderr))
         for words, completed in ((("bl",), "blob"), (("artifact", "dow"), "download"),
                                  (("instance", "vdiconsole"), "vdiconsole\nvdiconsolefile"),

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 from support import disk_images
+from support.client import DEADLINE
 from support.cluster import SF, wait_for
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, REFUSED, USAGE, SfTest
 
@@ -43,7 +44,7 @@ class Files(SfTest):
             wait_for(lambda: self.client.call("GET", "/upload"), 30, "it is under way")
             self.assertIn(self.client.namespace, self.sf("artifact", "uploads"))
             sf.send_signal(signal.SIGINT)
-            said = sf.communicate(timeout=60)[1]
+            said = sf.communicate(timeout=DEADLINE)[1]
         self.assertEqual(-signal.SIGINT, sf.returncode, said)
         self.assertEqual([], self.client.call("GET", "/upload"))
         self.fails(NOT_FOUND, "artifact", "show", "half")

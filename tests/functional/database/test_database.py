@@ -2,14 +2,16 @@
 """MariaDB stops during work, or is slow, or full, and comes back. The daemon does not
 crash, and nothing is lost."""
 
+import concurrent.futures
 import contextlib
 import threading
 import time
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import LONG, slow, wait_for
+from support.cluster import LONG, alone, slow, wait_for
 from support.image_server import Slow
+from support.times import check_time, timed, within
 
 OUTAGE = 60 if LONG else 20  # seconds
 PATIENCE = 5  # maximum time that a write waits for the database
@@ -21,11 +23,9 @@ class DatabaseTest(NodeTest):
         self.addCleanup(self.bed.hosts, "db", "start")
 
     def assert_refused_in_time(self, method, path, body=None):
-        began = time.monotonic()
-        answer = self.client.request(method, path, body)
-        took = time.monotonic() - began
+        with within(PATIENCE + 3, f"{method} {path}"):
+            answer = self.client.request(method, path, body)
         self.assertEqual(503, answer.status, answer)
-        self.assertLess(took, PATIENCE + 3, f"{method} {path}")
         self.assertTrue(answer.error)
         self.assertNotIn("sfpass", answer.error)
         self.assertGreater(int(answer.headers["Retry-After"]), 0)
@@ -56,6 +56,7 @@ class Outage(DatabaseTest):
         self.client.wait(self.client.create("afterwards", self.empty)["uuid"], "created")
 
     @slow
+    @timed
     def test_stopped_in_the_middle_writes_are_503_with_a_reason_and_all_goes_on_afterwards(self):
         uuids = self.begin_work()
         qemu, pid = self.node.qemu(uuids["still"]), self.node.pid
@@ -91,7 +92,7 @@ class Outage(DatabaseTest):
 class Trouble(DatabaseTest):
     """The database runs, but does not work properly. Reads are answered from the node's cache."""
 
-    READ = 2.5  # maximum seconds for a read, on a busy machine
+    READ = 2.5  # maximum seconds for a read, which must not wait as a write does
 
     def network(self, name, **fields):
         return "POST", "/networks", {"name": name, "netblock": "10.17.0.0/24", "provide_dhcp": False,
@@ -103,7 +104,7 @@ class Trouble(DatabaseTest):
         while (began := time.monotonic()) < ends:
             for path in ("/networks", "/instances"):
                 self.assertEqual(200, self.client.request("GET", path).status, path)
-            self.assertLess(time.monotonic() - began, 2 * self.READ)
+            check_time(time.monotonic() - began, 2 * self.READ, "two reads")
             time.sleep(0.2)
 
     def names(self):
@@ -122,32 +123,53 @@ class Trouble(DatabaseTest):
         wait_for(lambda: self.names() >= {"healed"}, 10, "the picture is as it should be")
         self.assertNotIn("cut", self.names())
 
-    def test_slow_a_write_is_late_and_right_or_refused_in_time_and_never_made(self):
+    @slow
+    @timed
+    def test_cut_off_calls_are_answered_in_time(self):
+        self.test_cut_off_without_a_word_it_is_missed_by_timeouts()
+
+    @alone
+    def test_slow_a_write_is_late_and_right(self):
         self.client.log_in()
-        for name, held, status in (("late", 2, 200), ("too-late", 9, 503)):
-            with self.locked("networks", held):
-                answers = []
-                writer = threading.Thread(
-                    target=lambda: answers.append(self.client.request(*self.network(name))))
-                began = time.monotonic()
-                writer.start()
-                self.assert_reads_go_on(1)
-                writer.join()
-                self.assertEqual(status, answers[0].status, answers[0])
-                self.assertLess(time.monotonic() - began, PATIENCE + 4)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            with self.locked("networks"):
+                late = pool.submit(self.client.request, *self.network("late"))
+                time.sleep(2)
+            self.assertEqual(200, late.result().status, late.result())
         wait_for(lambda: "late" in self.names(), 10, "the picture is as it should be")
+
+    def test_slow_a_write_is_refused_and_never_made_and_reads_go_on(self):
+        self.client.log_in()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool, self.locked("networks"), within(PATIENCE + 4):
+            refused = pool.submit(self.client.request, *self.network("too-late"))
+            self.assert_reads_go_on(1)
+            self.assertEqual(503, refused.result().status, refused.result())
+        later = self.client.call(*self.network("later"))["uuid"]
+        self.addCleanup(self.client.call, "DELETE", f"/networks/{later}")
         self.assertNotIn("too-late", self.names())
 
+    @timed
+    def test_slow_calls_are_answered_in_time(self):
+        self.test_slow_a_write_is_refused_and_never_made_and_reads_go_on()
+
     @contextlib.contextmanager
-    def locked(self, table, seconds):
-        """Other clients can neither read nor write it."""
-        statement = f"LOCK TABLES {table} WRITE; SELECT 'locked'; SELECT SLEEP({seconds})"
-        holder = threading.Thread(target=self.bed.sql, args=(self.node.database, statement))
+    def locked(self, table):
+        """Other clients can neither read nor write it while the context is entered."""
+        sleep = "SELECT SLEEP(900)"
+
+        def hold():
+            with contextlib.suppress(RuntimeError):  # The client fails when its connection is killed.
+                self.bed.sql(self.node.database, f"LOCK TABLES {table} WRITE; {sleep}")
+
+        holder = threading.Thread(target=hold, daemon=True)
         holder.start()
-        wait_for(lambda: self.bed.sql("information_schema", "SELECT 1 FROM processlist"
-                                      f" WHERE info LIKE 'SELECT SLEEP({seconds})%'"), 10, "it is locked")
-        yield
-        holder.join()
+        (connection,), = wait_for(lambda: self.bed.sql(
+            "information_schema", f"SELECT id FROM processlist WHERE info = '{sleep}'"), 10, "it is locked")
+        try:
+            yield
+        finally:
+            self.bed.sql(self.node.database, f"KILL {connection}")
+            holder.join()
 
     def test_full_a_write_is_refused_with_the_reason_and_all_is_well_once_there_is_room(self):
         pid = self.node.pid
@@ -181,6 +203,11 @@ class Trouble(DatabaseTest):
         self.assertEqual([[str(len(acknowledged))]], self.bed.sql(
             self.node.database, "SELECT COUNT(*) FROM instances WHERE name LIKE 'full-%'"))
         self.assertEqual(pid, self.node.pid)
+
+    @slow
+    @timed
+    def test_full_reads_are_answered_in_time(self):
+        self.test_full_a_write_is_refused_with_the_reason_and_all_is_well_once_there_is_room()
 
 
 class Start(NodeTest):

@@ -9,6 +9,7 @@ import time
 from support.cluster import Node, cluster, slow, wait_for
 from support.galera import SERVERS, GaleraBed, Load
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 FAILOVER = 15  # maximum seconds without an acknowledged write, on a busy machine
 RETURN = 20    # maximum seconds until all nodes are back on the first server, on a busy machine
@@ -51,8 +52,9 @@ class Galera(ThreeNodes):
         return int(found[0]) if len(found) == 1 else f"{text[-2000:]}"
 
     def wait_all_on(self, server, seconds=RETURN):
-        wait_for(lambda: set(self.servers_in_use()) == {server}, seconds,
-                 f"all nodes are on server {server}", self.explain)
+        with within(seconds):
+            wait_for(lambda: set(self.servers_in_use()) == {server}, seconds,
+                     f"all nodes are on server {server}", self.explain)
 
     def explain(self):
         states = {n: self.bed.server("state", n) for n in SERVERS}
@@ -61,6 +63,7 @@ class Galera(ThreeNodes):
     # ---- the tests -------------------------------------------------------------------------------
 
     @slow
+    @timed
     def test_servers_die_and_return_one_after_the_other_and_nothing_acknowledged_is_lost(self):
         costs = {}
         with Load(self.nodes) as load:
@@ -88,8 +91,9 @@ class Galera(ThreeNodes):
         done = time.monotonic()
         load.wait_acknowledged(done + 0.3, 30, self.explain)
         if server == 1:
-            wait_for(lambda: set(self.servers_in_use()) in ({2}, {3}), RETURN,
-                     "all nodes have left server 1 for the same server", self.explain)
+            with within(RETURN):
+                wait_for(lambda: set(self.servers_in_use()) in ({2}, {3}), RETURN,
+                         "all nodes have left server 1 for the same server", self.explain)
         return load.outage(self.since)
 
     def assert_kept(self, load):

@@ -10,6 +10,7 @@ from support import disk_images
 from support.cluster import LONG, ROOT, Node, cluster, slow, wait_for
 from support.galera import Load
 from support.three_nodes import ThreeNodes
+from support.times import timed
 
 FROZEN = 45  # seconds
 BACK = 10    # maximum seconds until all nodes write again
@@ -99,6 +100,7 @@ class MySql(ThreeNodes):
     # In an earlier version, the nodes made so many connections during such an outage that the
     # server refused them afterwards, until somebody ran FLUSH HOSTS.
     @slow
+    @timed
     def test_frozen_for_45_s_it_is_missed_and_no_node_is_refused_afterwards(self):
         with Load(self.nodes) as load:
             load.wait_acknowledged(time.monotonic(), BACK, self.nodes[0].tail)

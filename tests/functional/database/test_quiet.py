@@ -8,6 +8,7 @@ from support import disk_images
 from support.cluster import LONG, cluster, slow, wait_for
 from support.image_server import Slow
 from support.three_nodes import ThreeNodes
+from support.times import check_time, timed
 
 STATEMENTS = "database_statement_seconds_count"
 PERIOD = 10  # seconds between two reads of the rows by a node
@@ -70,7 +71,12 @@ class Quiet(ThreeNodes):
         self.bed.sql(self.database, f"UPDATE instances SET power_wanted = 0 WHERE uuid = '{instance}'")
         wait_for(lambda: not node.domains("--state-running"), 60, "it is switched off", node.tail)
         print(f"after {time.monotonic() - began:.1f} s", end=" ", flush=True)
-        self.assertLess(time.monotonic() - began, 2 * PERIOD)
+        check_time(time.monotonic() - began, 2 * PERIOD, "it is switched off")
+
+    @slow
+    @timed
+    def test_a_change_without_a_hint_is_seen_in_time(self):
+        self.test_a_change_that_nobody_told_of_is_seen_after_a_period()
 
     @slow
     def test_nothing_is_removed_while_rows_come_late(self):

@@ -10,8 +10,9 @@ from support import disk_images
 from support.case import guest
 from support.cluster import BOOT, LONG, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import check_time, timed, within
 
-READ = 2.5        # maximum seconds for a read, on a busy machine
+READ = 2.5        # maximum seconds for a read, which must not wait as a write does
 PATIENCE = 5      # maximum seconds that a write waits for the database
 NETBLOCK, ADDRESS = "10.8.0.0/24", "10.8.0.10"
 
@@ -26,9 +27,10 @@ class Picture(ThreeNodes):
                 for kind in ("instances", "networks")}
 
     def wait_agreed(self, seconds):
-        wait_for(lambda: len({str(sorted(map(str, self.lists(node).items())))
-                              for node in self.nodes}) == 1, seconds,
-                 "all nodes list the same", lambda: str([self.lists(node) for node in self.nodes]))
+        with within(seconds):
+            wait_for(lambda: len({str(sorted(map(str, self.lists(node).items())))
+                                  for node in self.nodes}) == 1, seconds,
+                     "all nodes list the same", lambda: str([self.lists(node) for node in self.nodes]))
 
     def test_all_nodes_list_the_same_soon_after_a_change_and_its_own_node_at_once(self):
         for step in range(3):
@@ -43,6 +45,10 @@ class Picture(ThreeNodes):
             node.client().call("DELETE", f"/networks/{made}")
             self.assertNotIn(made, {one["uuid"] for one in node.client().call("GET", "/networks")})
             self.wait_agreed(2)
+
+    @timed
+    def test_all_nodes_list_a_change_in_time(self):
+        self.test_all_nodes_list_the_same_soon_after_a_change_and_its_own_node_at_once()
 
     def test_an_unchanged_list_is_not_sent_again(self):
         admin = self.nodes[0].client()
@@ -62,7 +68,7 @@ class Picture(ThreeNodes):
         self.assertIn(made, {one["uuid"] for one in changed.json})
         admin.call("DELETE", f"/networks/{made}")
 
-    def test_a_revoked_key_is_refused_by_all_nodes_within_a_second(self):
+    def test_a_revoked_key_is_refused_by_all_nodes(self):
         admin = self.nodes[0].client()
         admin.call("POST", "/auth/namespaces",
                    {"namespace": "leaver", "key_name": "k", "key": "secret"})
@@ -75,8 +81,12 @@ class Picture(ThreeNodes):
         for client in clients:
             wait_for(lambda client=client: client.request("GET", "/instances").status == 401, 2,
                      "the key is refused")
-        self.assertLess(time.monotonic() - revoked, 1.5)
+        check_time(time.monotonic() - revoked, 1.5, "all nodes refuse the key")
         admin.call("DELETE", "/auth/namespaces/leaver")
+
+    @timed
+    def test_a_revoked_key_is_refused_by_all_nodes_within_a_second(self):
+        self.test_a_revoked_key_is_refused_by_all_nodes()
 
 
 class WithoutDatabase(ThreeNodes):
@@ -117,23 +127,19 @@ class WithoutDatabase(ThreeNodes):
         for client in self.clients:
             client.log_in()
 
-    def timed(self, client, method, path, body=None):
-        began = time.monotonic()
-        answer = client.request(method, path, body)
-        return answer, time.monotonic() - began
-
     def assert_reads_are_answered(self, clients=None):
         for client in clients or self.clients:
             # At first the cached rows count as current, and the answers have no warning.
-            wait_for(lambda client=client: client.request("GET", "/nodes").headers["Warning"],
-                     READ, "reads say that they are stale")
+            with within(READ):
+                wait_for(lambda client=client: client.request("GET", "/nodes").headers["Warning"],
+                         READ, "reads say that they are stale")
             for path in ("/instances", "/networks", "/nodes", f"/instances/{self.guest}",
                          "/instances/kept", f"/networks/{self.network}",
                          f"/networks/{self.network}/interfaces", "/nodes/nodb-1"):
-                answer, took = self.timed(client, "GET", path)
+                with within(READ, path):
+                    answer = client.request("GET", path)
                 self.assertEqual(200, answer.status, f"{path}: {answer!r}")
                 self.assertTrue(answer.headers["Warning"].startswith("110 "), path)
-                self.assertLess(took, READ, path)
             listed = client.call("GET", "/instances")
             self.assertEqual([self.guest], [one["uuid"] for one in listed])
             interface = listed[0]["interfaces"][0]["uuid"]
@@ -143,17 +149,18 @@ class WithoutDatabase(ThreeNodes):
         for method, path, body in (
                 ("POST", "/networks", {"name": "never", "netblock": "10.6.0.0/24"}),
                 ("DELETE", f"/instances/{self.guest}", None)):
-            answer, took = self.timed(self.clients[0], method, path, body)
+            with within(PATIENCE + 2, path):
+                answer = self.clients[0].request(method, path, body)
             self.assertEqual(503, answer.status, answer)
             self.assertIn("database", answer.error)
             self.assertGreater(int(answer.headers["Retry-After"]), 0)
-            self.assertLess(took, PATIENCE + 2, path)
 
     def assert_all_is_well_again(self):
         for client in self.clients:
-            wait_for(lambda client=client: not client.request("GET", "/nodes").headers["Warning"], 15,
-                     "reads are answered from the rows again",
-                     lambda: "\n".join(node.tail(8) for node in self.nodes))
+            with within(15):
+                wait_for(lambda client=client: not client.request("GET", "/nodes").headers["Warning"], 15,
+                         "reads are answered from the rows again",
+                         lambda: "\n".join(node.tail(8) for node in self.nodes))
         self.assertEqual(["created"], [one["state"] for one in self.clients[1].call(
             "GET", "/instances")])
         made = self.clients[2].call("POST", "/networks", {
@@ -185,6 +192,12 @@ class WithoutDatabase(ThreeNodes):
                  "the node is registered", lambda: restarted.tail(20))
 
     @slow
+    @timed
+    def test_with_a_frozen_database_calls_are_answered_in_time(self):
+        self.test_a_frozen_database_and_a_daemon_started_meanwhile()
+
+    @slow
+    @timed
     def test_a_killed_database_a_daemon_started_meanwhile_and_a_guest_that_reboots(self):
         restarted = self.nodes[1]
         self.keep_role_from(restarted)

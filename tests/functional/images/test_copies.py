@@ -10,6 +10,7 @@ from support import disk_images
 from support.case import guest
 from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 SOON = 15  # seconds, for a busy machine; an idle cluster takes two or three
 
@@ -57,9 +58,10 @@ class Copies(ThreeNodes):
 
     def wait_copies(self, blob, count, seconds=SOON):
         """Waits until this many nodes have the blob. Returns the nodes."""
-        found = wait_for(lambda: len(nodes := self.locations(blob)) == count and nodes, seconds,
-                         f"{count} nodes have the blob {blob}",
-                         lambda: "\n".join([str(self.locations(blob)), *[n.tail() for n in self.nodes]]))
+        with within(seconds):
+            found = wait_for(lambda: len(nodes := self.locations(blob)) == count and nodes, seconds,
+                             f"{count} nodes have the blob {blob}",
+                             lambda: "\n".join([str(self.locations(blob)), *[n.tail() for n in self.nodes]]))
         return {self.node_named(name) for name in found}
 
     def file(self, node, blob):
@@ -79,7 +81,11 @@ class Copies(ThreeNodes):
 
     # ---- the wanted number of copies -------------------------------------------------------------
 
-    def test_an_upload_is_on_a_second_node_within_seconds_byte_for_byte(self):
+    @timed
+    def test_an_upload_is_copied_without_waiting_for_a_periodic_pass(self):
+        self.wait_copies(self.upload(b"soon", "soon"), 2)
+
+    def test_an_upload_is_on_a_second_node_byte_for_byte(self):
         data = random.Random(1).randbytes((5 << 20) + 3)
         blob = self.upload(data, "second")
         holders = self.wait_copies(blob, 2)

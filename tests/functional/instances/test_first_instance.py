@@ -9,7 +9,7 @@ import socket
 
 from support import disk_images
 from support.case import NodeTest, guest, user_data
-from support.client import SSH_KEY
+from support.client import DEADLINE, SSH_KEY
 from support.cluster import BOOT, slow, wait_for
 from support.image_server import Slow
 
@@ -159,11 +159,10 @@ class FirstInstance(NodeTest):
         self.assertEqual([], self.client.call("GET", "/instances/web-1/interfaces"))
 
 
-def type_at(address, line, expected, seconds=15):
+def type_at(address, line, expected):
     """Types a line at a serial console. Returns the line that ends with `expected`."""
-    with socket.create_connection(address, 5) as console:
+    with socket.create_connection(address, DEADLINE) as console:
         console.sendall(f"\n{line}\n".encode())
-        console.settimeout(seconds)
         text = ""
         while expected not in text:
             piece = console.recv(4096)
@@ -209,7 +208,7 @@ class GuestPower(NodeTest):
         view = self.client.wait(uuid, "created")
         self.client.wait_console(uuid, "TINY BOOTS=1", BOOT)
         self.client.wait_console(uuid, "TINY BOOTED", BOOT)
-        with socket.create_connection((self.bed.address("h1"), view["console_port"]), 5) as console:
+        with socket.create_connection((self.bed.address("h1"), view["console_port"]), DEADLINE) as console:
             console.sendall(b"\numount /boot; poweroff -f\n")
             self.wait_power(uuid, "off")
         # The other instance makes the reconciler run again. It must not start this one.

@@ -8,6 +8,7 @@ import threading
 import time
 
 from support.case import guest
+from support.client import DEADLINE
 from support.cluster import BOOT, cluster, slow, wait_for
 from support.group_nodes import GroupNodes
 from support.sf_program import SfTest
@@ -184,7 +185,7 @@ class Groups(GroupNodes, SfTest):
         old = self.herd("www")
         for member in old.values():
             self.client.wait_console(member["uuid"], "TINY BOOTED", BOOT)
-        connections = [self.enterContext(socket.create_connection((self.publish_address, 8089), 20)) for _ in old]
+        connections = [self.enterContext(socket.create_connection((self.publish_address, 8089), DEADLINE)) for _ in old]
         self.client.call("POST", "/groups/www", {"instance": {"disk": [{"base": self.image}]}})
         self.client.wait(old["www-1"]["uuid"], "delete-wait")
         time.sleep(2)  # of the five that they have

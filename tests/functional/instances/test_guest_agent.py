@@ -14,6 +14,7 @@ import tempfile
 import threading
 import unittest
 
+from support.client import DEADLINE
 from support.cluster import ROOT
 
 KEY = "ssh-ed25519 AAAAdrive me@laptop"
@@ -49,7 +50,7 @@ class GuestAgent(unittest.TestCase):
 
     def start(self):
         self.node, port = map(self.enterContext, socket.socketpair())
-        self.node.settimeout(30)
+        self.node.settimeout(DEADLINE)
         self.answers = self.enterContext(self.node.makefile("rb"))
         self.thread = threading.Thread(target=self.module.Agent(port.fileno()).serve, args=(True,), daemon=True)
         self.thread.start()
@@ -59,7 +60,7 @@ class GuestAgent(unittest.TestCase):
     def install_another_agent(self):
         self.installed.touch()
         self.send("pong")
-        self.thread.join(30)
+        self.thread.join(DEADLINE)
         self.assertFalse(self.thread.is_alive(), "the agent does not give way")
 
     def send(self, command, **fields):

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 
 from support import disk_images, stand_ins
 from support.case import guest, user_data
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.cluster import BOOT, alone, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 FLOWS, MBIT, IOPS = 50, 40, 5000
@@ -143,6 +143,7 @@ class Guests(ThreeNodes):
             "name": "large", "cpus": 1, "memory": free - 255, "disk": [{"size": 1}], "placed_on": self.other.name}))
 
     @slow
+    @alone
     def test_the_bandwidth_of_a_guest_can_be_limited(self):
         self.other.stop()
         self.other.start({"GUEST_BANDWIDTH": str(MBIT)})

@@ -9,6 +9,7 @@ from support import disk_images
 from support.cluster import cluster, slow, wait_for
 from support.image_server import Stall
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 # Each host has two cores. With these ratios, there is room for 20 virtual CPUs in all.
 RATIOS = {"1": "3.5", "2": "3.5", "3": "3"}
@@ -109,8 +110,9 @@ class Placement(ThreeNodes):
     def test_a_node_that_is_gone_is_left_out_and_507_says_what_each_lacks(self):
         self.nodes[2].kill()
         gone = self.nodes[2].name
-        wait_for(lambda: [one["node"] for one in self.plan()["left_out"]] == [gone], 5,
-                 f"{gone} is left out", self.nodes[0].tail)
+        with within(5):
+            wait_for(lambda: [one["node"] for one in self.plan()["left_out"]] == [gone], 5,
+                     f"{gone} is left out", self.nodes[0].tail)
         self.assertIn(self.plan()["left_out"][0]["why"], ("is unreachable", "is dead"))
         error = self.client.refused(507, "POST", "/instances", {
             "name": "big", "cpus": 8, "memory": 64, "disk": [{"size": 1}]})
@@ -118,6 +120,11 @@ class Placement(ThreeNodes):
         self.assertIn(f"{self.nodes[0].name} has 7 cpus free", error)
         self.assertIn("not found", self.client.refused(404, "POST", "/instances", {
             "name": "there", "cpus": 1, "memory": 64, "disk": [{"size": 1}], "placed_on": gone}))
+
+    @slow
+    @timed
+    def test_a_node_that_is_gone_is_left_out_in_time(self):
+        self.test_a_node_that_is_gone_is_left_out_and_507_says_what_each_lacks()
 
     def test_a_drained_node_takes_nothing_more_and_says_what_it_has(self):
         drained = self.nodes[1]
@@ -177,10 +184,16 @@ class Placement(ThreeNodes):
         self.client.wait(made["uuid"], "created", 60)
         self.client.delete(made["uuid"])  # the node keeps its image
         for node in self.nodes:
-            plan = wait_for(lambda node=node: self.knows(node, image, holder), 5,
-                            f"{node.name} knows who has the image", node.tail)
+            with within(5):  # sooner than a heartbeat
+                plan = wait_for(lambda node=node: self.knows(node, image, holder), 5,
+                                f"{node.name} knows who has the image", node.tail)
             self.assertEqual(holder.name, plan["node"])
             self.assertIn("1 of 1 images cached", plan["ranked"][0]["why"])
+
+    @slow
+    @timed
+    def test_all_nodes_learn_of_a_cached_image_in_time(self):
+        self.test_the_node_that_has_the_image_comes_first_on_all_nodes()
 
     def knows(self, node, image, holder):
         plan = node.client().create("plan", image, dry_run=True)

@@ -14,8 +14,10 @@ import time
 import urllib.parse
 
 from support.case import guest
-from support.cluster import BOOT, HOSTS, SF, cluster, wait_for
+from support.client import DEADLINE, patience
+from support.cluster import BOOT, HOSTS, SF, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 CLIENT = "h4"
 
@@ -25,7 +27,7 @@ class Stream:
 
     def __init__(self, url, path, **headers):
         where = urllib.parse.urlsplit(url)
-        self.socket = socket.create_connection((where.hostname, where.port), 10)
+        self.socket = socket.create_connection((where.hostname, where.port), DEADLINE)
         lines = [f"GET {path} HTTP/1.1", f"Host: {where.netloc}", "Upgrade: websocket",
                  "Connection: Upgrade", "Sec-WebSocket-Version: 13",
                  f"Sec-WebSocket-Key: {base64.b64encode(os.urandom(16)).decode()}",
@@ -70,7 +72,7 @@ class Stream:
 
     def read(self, pattern, seconds=30):
         """Reads data until it matches `pattern`."""
-        text, deadline = b"", time.monotonic() + seconds
+        text, deadline = b"", time.monotonic() + patience(seconds)
         while not re.search(pattern, text):
             if time.monotonic() > deadline:
                 raise AssertionError(f"no {pattern} in {text}")
@@ -160,13 +162,13 @@ class Streams(ThreeNodes):
         children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children")
         if process.poll() is None:
             os.kill(int(children.read_text().split()[0]), signal.SIGTERM)
-        process.communicate(timeout=30)
+        process.communicate(timeout=DEADLINE)
 
     # ---- the console -----------------------------------------------------------------------------
 
     def test_a_command_runs_on_the_console(self):
         console = self.sf("instance", "console", "web1")
-        output, errors = console.communicate(b"echo $((6 * 7)) is the answer\n", timeout=60)
+        output, errors = console.communicate(b"echo $((6 * 7)) is the answer\n", timeout=DEADLINE)
         self.assertIn(b"42 is the answer", output, errors)
         self.assertIn(b"TINY BOOTED", output, "the end of the log comes first")
         self.assertEqual(0, console.returncode, errors)
@@ -184,7 +186,7 @@ class Streams(ThreeNodes):
                 409, "POST", "/instances/web1/ticket", {"to": "console"})
             self.assertRegex(refused, r"^team/k from [0-9.]+ uses the console")
         done = self.sf("instance", "console", "web1")
-        self.assertIn(b"uses the console", done.communicate(b"", timeout=60)[1])
+        self.assertIn(b"uses the console", done.communicate(b"", timeout=DEADLINE)[1])
         self.assertEqual(1, done.returncode)
 
         second = self.open("console", take=True)
@@ -218,7 +220,7 @@ class Streams(ThreeNodes):
 
     def test_standard_input_and_output_lead_to_the_instance(self):
         forward = self.sf("instance", "forward", "web1", "80", "-")
-        page, errors = forward.communicate(b"GET /index.html HTTP/1.0\r\n\r\n", timeout=60)
+        page, errors = forward.communicate(b"GET /index.html HTTP/1.0\r\n\r\n", timeout=DEADLINE)
         self.assertIn(f"uuid={self.uuid}".encode(), page, errors)
         self.assertEqual(0, forward.returncode, errors)
 
@@ -231,14 +233,14 @@ class Streams(ThreeNodes):
             time.sleep(pause)
             upload.stdin.write(bytes(100_000))
             upload.stdin.flush()
-        self.assertEqual(((b"", b""), 0), (upload.communicate(timeout=60), upload.returncode))
+        self.assertEqual(((b"", b""), 0), (upload.communicate(timeout=DEADLINE), upload.returncode))
         console.read(b"GOT=200000")
 
     def test_a_closed_port_is_named(self):
         stream = self.open("tcp/81")
         self.assertEqual((1011, "web1: port 81: Connection refused"), stream.reason())
         forward = self.sf("instance", "forward", "web1", "81", "-")
-        _, errors = forward.communicate(b"x", timeout=60)
+        _, errors = forward.communicate(b"x", timeout=DEADLINE)
         self.assertEqual((1, b"sf: web1: port 81: Connection refused\n"), (forward.returncode, errors))
 
     def test_after_a_take_over_of_the_network_services_the_next_try_works(self):
@@ -258,7 +260,13 @@ class Streams(ThreeNodes):
         self.assertNotEqual([], legs())
         holder.freeze()
         self.addCleanup(holder.thaw)
-        wait_for(lambda: not legs(), 15, "the frozen node has left the networks", lambda: "\n".join(legs()))
+        with within(15):  # The stream must not end by itself first.
+            wait_for(lambda: not legs(), 15, "the frozen node has left the networks", lambda: "\n".join(legs()))
+
+    @slow
+    @timed
+    def test_an_open_stream_does_not_delay_the_end_of_a_gateway(self):
+        self.test_an_open_stream_does_not_keep_a_second_gateway()
 
     # ---- the screen ------------------------------------------------------------------------------
 

@@ -11,7 +11,7 @@ import uuid
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
 
-from support.client import SLOW
+from support.client import patience
 from support.cluster import SYSTEM_KEY
 from model import promises
 from model.group_promises import GroupWatch
@@ -21,7 +21,7 @@ from model.requests import FILES, one_of
 from model.world import World
 
 TENANTS = ("ann", "bob")
-PATIENCE = 60 * SLOW
+PATIENCE = patience(60)
 ROUTES = set()  # These routes have a step.
 COUNTS = collections.Counter()
 FAILURES = []  # Each entry is (calls, error).

@@ -9,6 +9,7 @@ from support.case import guest
 from support.cluster import BOOT, LONG, cluster, slow, wait_for
 from support.mesh_watch import BOTH, MeshWatch
 from support.three_nodes import ThreeNodes
+from support.times import check_time, timed
 
 ADDRESS, MAC = "10.8.0.10", "02:00:00:08:00:10"
 
@@ -72,13 +73,14 @@ class Faults(ThreeNodes):
         harm()
         successor, when = self.watch.wait_served(began, seconds, but=self.victim)
         print(f"served again after {when - began:.1f} s,", end=" ", flush=True)
+        check_time(when - began, seconds, "another node serves")
         self.assertEqual(successor.name, self.holder(successor)[0])
         mend()
         self.wait_well()
         self.assert_served_by_one(successor, began, 5)
         both = self.watch.both(began)
         print(f"both for {both:.1f} s", end=" ", flush=True)
-        self.assertLessEqual(both, BOTH, self.watch.show(began))
+        check_time(both, BOTH, f"two nodes answered\n{self.watch.show(began)}")
 
     def assert_served_by_one(self, node, began, seconds):
         """Waits until this node is the only one that serves."""
@@ -91,6 +93,7 @@ class Faults(ThreeNodes):
     # ---- it fails --------------------------------------------------------------------------------
 
     @slow
+    @timed
     def test_its_host_loses_power_and_a_rebooted_guest_has_the_same_address(self):
         def mend():
             self.home.client().call("POST", f"/instances/{self.guest}/reboothard")
@@ -107,7 +110,12 @@ class Faults(ThreeNodes):
         self.addCleanup(self.victim.kill)
         self.assert_replaced(self.victim.freeze, self.victim.thaw, 20)
 
+    @timed
+    def test_a_frozen_daemon_is_replaced_in_time(self):
+        self.test_its_daemon_is_frozen_while_its_container_runs_on()
+
     @slow
+    @timed
     def test_its_host_is_frozen_and_thawed(self):
         host = self.victim.host
         self.addCleanup(self.bed.hosts, "thaw", host)
@@ -121,16 +129,24 @@ class Faults(ThreeNodes):
                              lambda: self.bed.hosts("heal"))
 
     @slow
+    @timed
+    def test_cut_off_from_all_it_is_replaced_in_time(self):
+        self.test_cut_off_from_all_it_is_replaced_and_ends_when_it_is_back()
+
+    @slow
+    @timed
     def test_cut_off_so_that_it_hears_nothing_it_is_replaced_too(self):
         self.assert_replaced(lambda: self.bed.hosts("cut", self.victim.host, "--in"),
                              lambda: self.bed.hosts("heal"))
 
     @slow
+    @timed
     def test_cut_off_so_that_nobody_hears_it_it_is_replaced_too(self):
         self.assert_replaced(lambda: self.bed.hosts("cut", self.victim.host, "--out"),
                              lambda: self.bed.hosts("heal"))
 
     @slow
+    @timed
     def test_cut_off_from_gossip_alone_it_goes_on(self):
         began = time.monotonic()
         self.cut_gossip()
@@ -138,6 +154,7 @@ class Faults(ThreeNodes):
         self.assert_goes_on(began, time.monotonic() + 5)
 
     @slow
+    @timed
     def test_cut_off_from_the_database_alone_it_goes_on(self):
         began = time.monotonic()
         self.cut_database()
@@ -155,6 +172,10 @@ class Faults(ThreeNodes):
             self.bed.hosts("heal")
 
         self.assert_replaced(harm, mend)
+
+    @timed
+    def test_a_holder_that_only_hears_the_mesh_ends_in_time(self):
+        self.test_cut_off_from_gossip_and_database_but_not_from_the_mesh_it_ends()
 
     def cut_gossip(self):
         self.bed.hosts("cut", self.victim.host, "--port", self.victim.options["GOSSIP_PORT"])

@@ -9,6 +9,7 @@ import re
 from support.case import guest
 from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 NETBLOCK, GUEST, NEIGHBOUR, FREE, ROUTER = (
     "10.9.0.0/24", "10.9.0.10", "10.9.0.11", "10.9.0.77", "10.9.0.1")
@@ -86,6 +87,7 @@ class Guards(ThreeNodes):
         return sum(int(count) for count in re.findall(r"counter packets (\d+)", listed))
 
     @slow
+    @timed
     def test_a_guest_is_heard_as_itself_alone(self):
         network = self.network("front")
         host, other = self.nodes[1], self.nodes[2]
@@ -112,7 +114,8 @@ class Guards(ThreeNodes):
         # The node restores rules that somebody has removed.
         self.bed.run(host.host, "nft", "delete", "table", "netdev",
                      f"shakenfist_{self.cluster_id[:8]}")
-        wait_for(lambda: self.chains(host) == ([tap], [tap]), 20, "the rules are back", host.tail)
+        with within(20):
+            wait_for(lambda: self.chains(host) == ([tap], [tap]), 20, "the rules are back", host.tail)
 
         added = self.client.call("POST", f"/instances/{made}/interfaces",
                                  {"network": {"network_uuid": "front", "address": "10.9.0.20"}})

@@ -7,6 +7,7 @@ import time
 
 from support.cluster import wait_for
 from support.three_nodes import ThreeNodes
+from support.times import measured, timed, within
 
 ALL_MACS = "00:00:00:00:00:00"
 
@@ -53,9 +54,10 @@ class Mesh(ThreeNodes):
         floods to all others of them."""
         for node in nodes:
             others = {self.bed.address(other.host) for other in nodes if other is not node}
-            wait_for(lambda node=node: self.flooded(node) == dict.fromkeys(vnis, others), seconds,
-                     f"{node.name} is in the meshes {vnis} with {others}",
-                     lambda node=node: f"{self.flooded(node)}\n{node.tail()}")
+            with within(seconds):  # 5 s are sooner than the periodic pass.
+                wait_for(lambda node=node: self.flooded(node) == dict.fromkeys(vnis, others), seconds,
+                         f"{node.name} is in the meshes {vnis} with {others}",
+                         lambda node=node: f"{self.flooded(node)}\n{node.tail()}")
 
     def change_vni(self, network, vni):
         """Changes the row without a hint to any node."""
@@ -122,6 +124,10 @@ class Mesh(ThreeNodes):
         self.nodes[2].start()
         self.wait_mesh([vni], self.nodes, 5)
 
+    @timed
+    def test_meshes_follow_networks_and_nodes_in_time(self):
+        self.test_a_node_that_stops_is_flooded_to_no_more_and_again_when_it_is_back()
+
     def test_a_dead_node_is_out_once_it_is_silent_in_the_database_too(self):
         vni = self.create(self.nodes[0], "blue")["vxid"]
         self.wait_mesh([vni], self.nodes, 5)
@@ -156,15 +162,17 @@ class Mesh(ThreeNodes):
         members = json.loads(node.tool("members", "--json").stdout)
         return next((one["state"] for one in members if one["name"] == of.name), None)
 
-    def test_a_node_that_comes_later_is_in_all_meshes_within_five_seconds(self):
+    def test_a_node_that_comes_later_is_in_all_meshes_after_one_pass(self):
         vnis = [self.create(self.nodes[0], f"net-{i}")["vxid"] for i in range(50)]
         self.bed.hosts("restart", "h4")
         late = self.make("h4", "mesh-4")
         self.addCleanup(late.kill)
-        began = time.monotonic()
-        late.start()
-        self.wait_mesh(vnis, [*self.nodes, late], 5)
-        self.assertLess(time.monotonic() - began, 5)
+        with measured("a new node starts and is in 50 meshes", aim=5):
+            late.start()
+            self.wait_mesh(vnis, [*self.nodes, late], 5)
+        passes = wait_for(lambda: re.findall(r"(?m)meshes changed .*all=(\d+)$", late.log.read_text()), 5,
+                          "it has logged its pass", late.tail)
+        self.assertEqual({"50"}, set(passes), late.tail())
         # The other tests have three nodes. If killed, this one would be a peer for another 30 s.
         self.assertEqual(0, late.stop())
         self.nodes[0].client().call("DELETE", "/nodes/mesh-4")
@@ -175,6 +183,11 @@ class Mesh(ThreeNodes):
         self.bed.run(self.nodes[1].host, "ip", "link", "del", f"vxlan-{vni:06x}")
         self.wait_mesh([vni], self.nodes, 15)
 
+    @timed
+    def test_a_damaged_mesh_is_mended_in_time(self):
+        self.test_a_mesh_that_somebody_damaged_is_mended()
+
+    @timed
     def test_a_change_without_a_hint_is_made_at_the_next_heartbeat_even_if_a_request_read_it_first(self):
         self.wait_well()
         # The network node writes its row every second, so that row does not show its period.
@@ -188,7 +201,8 @@ class Mesh(ThreeNodes):
         wait_for(lambda: client.call("GET", "/networks/blue")["vxid"] == 43, 5, "a request has read the change")
         last = self.heartbeat(node)
         wait_for(lambda: self.heartbeat(node) > last, 15, "it has sent a heartbeat", node.tail)
-        wait_for(lambda: 43 in self.flooded(node), 5, "it is in the changed mesh", node.tail)
+        with within(5):
+            wait_for(lambda: 43 in self.flooded(node), 5, "it is in the changed mesh", node.tail)
 
     def test_a_strangers_link_is_not_touched(self):
         node = self.nodes[1]

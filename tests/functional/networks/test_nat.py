@@ -7,8 +7,9 @@ import json
 import time
 
 from support.case import guest
-from support.cluster import BOOT, cluster, wait_for
+from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import check_time, timed, within
 
 NETBLOCK, GUEST, STRANGER = "10.9.0.0/24", "10.9.0.10", "10.9.0.11"
 FLOATING_NETWORK = "192.168.77.0/24"  # must differ from other clusters on these hosts
@@ -130,17 +131,20 @@ class Nat(ThreeNodes):
         killed = time.monotonic()
         holder.kill()
         self.wait_served(served, 15, but=holder)
-        wait_for(lambda: self.outside(fetch), 15 - (time.monotonic() - killed),
+        wait_for(lambda: self.outside(fetch), 15,
                  "the outside reaches it by another holder", lambda: others[0].tail())
         wait_for(lambda: self.outside(ping), 5, "and what is routed", lambda: others[0].tail())
-        self.wait_published(published, 15 - (time.monotonic() - killed))
+        self.wait_published(published, 15)
+        check_time(time.monotonic() - killed, 15, "another node serves all addresses")
         print(f"floats again after {time.monotonic() - killed:.1f} s", end=" ", flush=True)
-        wait_for(lambda: self.stranger(others[1], infra), 5, "guests get out by another holder")
+        with within(5):
+            wait_for(lambda: self.stranger(others[1], infra), 5, "guests get out by another holder")
         seen = len(client.console(made["uuid"]))
         client.wait_console(made["uuid"], "GUEST GOT OUT", 20, after=max(seen, got_out.end()))
 
         client.call("POST", f"/interfaces/{interface['uuid']}/defloat")
-        wait_for(lambda: not self.outside(fetch), 5, "the outside reaches it no more")
+        with within(5):  # sooner than the periodic pass
+            wait_for(lambda: not self.outside(fetch), 5, "the outside reaches it no more")
         self.assertIsNone(client.call("GET", f"/interfaces/{interface['uuid']}")["floating"])
         client.call("POST", f"/interfaces/{interface['uuid']}/float")
         wait_for(lambda: self.outside(fetch), 10, "the outside reaches it again")
@@ -151,7 +155,8 @@ class Nat(ThreeNodes):
         wait_for(lambda: not any(map(self.outside, published)), 10, "nothing is published any more")
 
         client.call("DELETE", f"/networks/second/route/{routed}")
-        wait_for(lambda: not self.outside(ping), 5, "what was routed is reached no more")
+        with within(5):
+            wait_for(lambda: not self.outside(ping), 5, "what was routed is reached no more")
         for verb in ("poweroff", "poweron"):
             client.call("POST", f"/instances/{made['uuid']}/{verb}")
         self.assertIn(added["macaddr"], others[0].virsh(
@@ -165,6 +170,11 @@ class Nat(ThreeNodes):
         for node in self.nodes:
             wait_for(lambda node=node: not self.traces(node), 20, f"no trace is left at {node.name}",
                      lambda node=node: f"{self.traces(node)}\n{node.tail()}")
+
+    @slow
+    @timed
+    def test_addresses_move_and_end_in_time(self):
+        self.test_guests_get_out_floating_addresses_lead_in_and_another_holder_does_as_well()
 
     def publish(self, client, uuid):
         """Publishes the web server of a guest. Returns the commands that reach it."""

@@ -7,8 +7,10 @@ import json
 import subprocess
 
 from support import stand_ins
-from support.cluster import SF, SYSTEM_KEY, wait_for
+from support.client import DEADLINE
+from support.cluster import SF, SYSTEM_KEY, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 # This program answers on TCP and UDP with its name and the address of its caller.
 SERVER = """
@@ -123,7 +125,7 @@ class PublicPorts(ThreeNodes):
 
     def sf(self, *words):
         login = ["--apiurl", self.nodes[2].url, "--namespace", "system", "--key", SYSTEM_KEY]
-        return subprocess.run([SF, *words, *login], text=True, capture_output=True, timeout=60, check=True).stdout
+        return subprocess.run([SF, *words, *login], text=True, capture_output=True, timeout=DEADLINE, check=True).stdout
 
     @contextlib.contextmanager
     def filtered(self, host, rule):
@@ -185,13 +187,19 @@ class PublicPorts(ThreeNodes):
         said = self.sf("instance", "publish", uuid, f"{PRIVATE}:80", "--public")
         for node, address in zip(self.nodes, self.addresses):
             self.assertRegex(said, f"{node.name} +{address}\n")
-        self.wait_answers(self.addresses, 8, PRIVATE)  # The change does not wait for a heartbeat.
+        with within(8):
+            self.wait_answers(self.addresses, 8, PRIVATE)  # The change does not wait for a heartbeat.
         # A node forgets old flows just after it has loaded its rules. Each try keeps the old flow from expiring.
         wait_for(lambda: self.ask(self.addresses[:1], "udp", PRIVATE) == [f"web {self.infra}"], 10, "an old flow works")
         self.assertEqual([{"port": port, "to": 80, "public": True} for port in (PUBLIC, PRIVATE)],
                          self.here.show("web")["interfaces"][0]["published"])
         self.sf("instance", "unpublish", uuid, str(PRIVATE))
         wait_for(lambda: self.ask(self.addresses, port=PRIVATE) == ["closed"] * 3, 20, "it is closed")
+
+    @slow
+    @timed
+    def test_a_port_is_published_in_time(self):
+        self.test_a_port_is_private_until_it_is_made_public_and_can_be_closed()
 
     def test_a_port_must_be_offered_granted_and_free(self):
         for status, port, cause in ((409, NOT_OFFERED, "offer 21080-21099"), (403, NOT_GRANTED, "has 21080-21081"),
@@ -223,13 +231,19 @@ class PublicPorts(ThreeNodes):
         self.nodes[0].start()
         self.wait_well()
         self.bed.run(self.hosts[0], "nft", f"delete table netdev shakenfist_public_{self.cluster_id[:8]}")
-        self.wait_answers(self.addresses, 8)
+        with within(8):  # sooner than the periodic pass
+            self.wait_answers(self.addresses, 8)
         self.bed.run(self.hosts[0], "nft", f"flush table ip shakenfist_public_{self.cluster_id[:8]}")
         self.wait_answers(self.addresses, 30)
         holder = self.node_named(self.holder(self.nodes[0])[0])
         holder.kill()
         wait_for(lambda: self.holder(self.nodes[0])[0] not in ("", holder.name), 30, "another node takes over")
         self.wait_answers([self.bed.address(node.host) for node in self.nodes if node is not holder], 30)
+
+    @slow
+    @timed
+    def test_removed_rules_return_in_time(self):
+        self.test_it_outlives_the_daemon_and_the_node_that_serves_the_networks()
 
     def test_probes_name_a_closed_port_and_a_low_mtu(self):
         first, second, third = self.nodes

@@ -9,6 +9,7 @@ from support.case import guest
 from support.cluster import BOOT, SUPPORT, cluster, slow, wait_for
 from support.mesh_watch import MeshWatch
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 FLOOD = SUPPORT / "dhcp_flood.py"
 NETBLOCK, FIRST, SECOND = "10.9.0.0/24", "10.9.0.10", "10.9.0.11"
@@ -61,6 +62,7 @@ class Services(ThreeNodes):
         return made["uuid"]
 
     @slow
+    @timed
     def test_guests_get_their_rows_addresses_by_dhcp_and_a_killed_holder_is_replaced(self):
         network = self.nodes[0].client().call("POST", "/networks", {
             "name": "served", "netblock": NETBLOCK, "provide_dhcp": True,
@@ -76,10 +78,12 @@ class Services(ThreeNodes):
 
         killed = time.monotonic()
         holder.kill()
-        successor = self.wait_served(network, 15, but=holder)
+        with within(15):
+            successor = self.wait_served(network, 15, but=holder)
         print(f"served again after {time.monotonic() - killed:.1f} s", end=" ", flush=True)
-        wait_for(lambda: not holder.services()["serving"], 5,
-                 "what the killed daemon left behind has stopped", holder.tail)
+        with within(5):
+            wait_for(lambda: not holder.services()["serving"], 5,
+                     "what the killed daemon left behind has stopped", holder.tail)
         self.assertIn(successor, others)
         booted = others[0].client().wait_console(first, "TINY BOOTED", BOOT)
         others[0].client().call("POST", f"/instances/{first}/reboothard")
@@ -110,7 +114,13 @@ class Services(ThreeNodes):
         holder = self.wait_served(network, 30)
         self.assertEqual(0, holder.stop())
         self.assertEqual([], self.containers(holder))
-        self.wait_served(network, 10, but=holder)
+        with within(10):
+            self.wait_served(network, 10, but=holder)
+
+    @slow
+    @timed
+    def test_a_holder_that_stops_is_replaced_in_time(self):
+        self.test_a_holder_that_stops_ends_its_services_before_another_begins()
 
     def test_a_guest_that_floods_its_dhcp_server_holds_up_no_other_network(self):
         client, home = self.nodes[0].client(), self.nodes[0].name

@@ -5,8 +5,9 @@ import json
 import re
 import time
 
-from support.cluster import Node, slow, wait_for
+from support.cluster import Node, alone, slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 LOADED = time.time()
 
@@ -54,38 +55,53 @@ class Trio(ThreeNodes):
         figures = dict(re.findall(r"^shakenfist_gossip_(\S+) (\S+)$", text, re.M))
         self.assertEqual(3, float(figures['members{state="alive"}']))
         self.assertGreater(float(figures["datagrams_sent_total"]), 0)
-        self.assertEqual(0, float(figures["probes_failed_total"]))
+        self.assertIn("probes_failed_total", figures)
         self.assertIn('datagrams_dropped_total{reason="wrong_key"}', figures)
 
+    @alone
+    def test_no_probe_fails_while_all_are_well(self):
+        node = self.nodes[0]
+        failed, sent = node.figure("gossip_probes_failed_total"), node.figure("gossip_probes_total")
+        wait_for(lambda: node.figure("gossip_probes_total") > sent + 2, 10, "it has probed the others")
+        self.assertEqual(failed, node.figure("gossip_probes_failed_total"))
+
     # ---- lost members ----------------------------------------------------------------------------
+
+    def wait_unreachable(self, victim, marks):
+        """Reads the logs from these positions on. A poll could miss the state, which lasts only two seconds."""
+        for node, mark in marks.items():
+            wait_for(lambda: f"a node is unreachable node={victim.name} " in node.log.read_text()[mark:], 5,
+                     "it is unreachable", node.tail)
 
     def test_a_killed_daemon_is_unreachable_at_once_by_its_kernels_word(self):
         victim, others = self.nodes[2], self.nodes[:2]
         before = self.members(others[0])[victim.name]["incarnation"]
-        began = time.monotonic()
-        victim.kill()
-        self.wait_state("unreachable", victim, others, 2)
-        self.assertLess(time.monotonic() - began, 2)
+        marks = {node: len(node.log.read_text()) for node in others}
+        with within(2):
+            victim.kill()
+            self.wait_unreachable(victim, marks)
         seen = self.members(others[0])[victim.name]
+        self.assertIn(seen["state"], ("unreachable", "dead"))
         self.assertIn("gone", {one["found"] for one in seen["evidence"]}, seen)
         self.assertEqual("missing", self.rows(others[0])[victim.name]["state"])
-        self.assertIn("refused the connection", others[0].tool("members").stdout)
         self.wait_state("dead", victim, others, 8)
+        self.assertIn("refused the connection", others[0].tool("members").stdout)
         victim.start()
         self.wait_well()
         self.assertGreater(self.members(others[0])[victim.name]["incarnation"], before)
         self.assertEqual("created", self.rows(others[0])[victim.name]["state"])
+
+    @timed
+    def test_a_killed_daemon_is_noticed_in_time(self):
+        self.test_a_killed_daemon_is_unreachable_at_once_by_its_kernels_word()
 
     def test_a_silent_host_is_unreachable_then_dead_and_comes_back_by_itself(self):
         victim, others = self.nodes[1], [self.nodes[0], self.nodes[2]]
         self.addCleanup(self.bed.hosts, "heal")
         before = {node: len(node.log.read_text()) for node in others}
         self.bed.hosts("cut", victim.host)
-        # Read the logs: on a busy machine, the state may be seen too late, because
-        # it lasts only two seconds.
-        for node in others:
-            wait_for(lambda node=node: f"a node is unreachable node={victim.name} "
-                     in node.log.read_text()[before[node]:], 5, "it is unreachable", node.tail)
+        with within(5):
+            self.wait_unreachable(victim, before)
         evidence = wait_for(lambda: len(said := self.members(others[0])[victim.name]["evidence"]) >= 2 and said, 2,
                             "it has the word of both witnesses", others[0].tail)
         self.assertEqual({"silent"}, {one["found"] for one in evidence})
@@ -93,6 +109,10 @@ class Trio(ThreeNodes):
         self.wait_state("dead", victim, others, 10)
         self.bed.hosts("heal")
         self.wait_well()
+
+    @timed
+    def test_a_silent_host_is_noticed_in_time(self):
+        self.test_a_silent_host_is_unreachable_then_dead_and_comes_back_by_itself()
 
     def test_a_daemon_that_is_stopped_says_goodbye(self):
         victim, others = self.nodes[2], self.nodes[:2]
@@ -102,7 +122,12 @@ class Trio(ThreeNodes):
         others[0].wait_problem(f"{victim.name}: it is stopped")
         # When it is back, it says at once what it has, and not with its first heartbeat.
         victim.start()
-        self.wait_well(seconds=8)
+        with within(8):
+            self.wait_well(seconds=8)
+
+    @timed
+    def test_a_stop_and_a_start_are_noticed_in_time(self):
+        self.test_a_daemon_that_is_stopped_says_goodbye()
 
     def test_after_a_total_stop_they_find_each_other_again(self):
         for node in self.nodes:
@@ -149,14 +174,19 @@ class Trio(ThreeNodes):
         others = [node for node in self.nodes if node is not victim]
         victim.kill()
         for node in others:
-            wait_for(lambda node=node: self.holder(node)[1] > term, 15, "the role is taken over",
-                     node.tail)
+            with within(15):
+                wait_for(lambda node=node: self.holder(node)[1] > term, 15, "the role is taken over",
+                         node.tail)
         taken = self.holder(others[0])
         self.assertEqual(taken, self.holder(others[1]))
         self.assertEqual(term + 1, taken[1])
         victim.start()
         self.wait_well()
         self.assertEqual(taken, self.holder(victim))
+
+    @timed
+    def test_a_killed_holder_is_replaced_in_time(self):
+        self.test_a_killed_holder_is_replaced_in_the_next_term_and_does_not_take_the_role_back()
 
     def test_a_holder_that_is_stopped_hands_the_role_over_first(self):
         name, term = self.holder(self.nodes[0])
@@ -167,8 +197,13 @@ class Trio(ThreeNodes):
         self.assertIn(row[0], [node.name for node in others])
         self.assertEqual(term + 1, int(row[1]))
         for node in others:
-            wait_for(lambda node=node: self.holder(node) == (row[0], term + 1), 3,
-                     "all know who has the role", node.tail)
+            with within(3):
+                wait_for(lambda node=node: self.holder(node) == (row[0], term + 1), 3,
+                         "all know who has the role", node.tail)
+
+    @timed
+    def test_a_handover_is_known_in_time(self):
+        self.test_a_holder_that_is_stopped_hands_the_role_over_first()
 
 
 class OwnKeys(ThreeNodes):

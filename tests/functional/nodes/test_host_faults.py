@@ -6,6 +6,7 @@ import signal
 
 from support.cluster import slow, wait_for
 from support.three_nodes import ThreeNodes
+from support.times import timed, within
 
 
 class HostFaults(ThreeNodes):
@@ -79,8 +80,14 @@ class HostFaults(ThreeNodes):
         before = tables()
         self.assertEqual(2, len(before), before)
         self.bed.run(self.node.host, "nft", ";".join(f"delete {table}" for table in before))
-        wait_for(lambda: tables() == before, 5, "the filters are back", self.node.tail)
+        with within(5):  # sooner than the periodic pass
+            wait_for(lambda: tables() == before, 5, "the filters are back", self.node.tail)
         wait_for(lambda: "filters of guests were removed" in self.node.tail(), 5, "that is logged", self.node.tail)
+
+    @slow
+    @timed
+    def test_removed_filters_return_in_time(self):
+        self.test_guests_and_filters_return_without_the_database()
 
     @slow
     def test_a_snapshot_that_begins_late_succeeds(self):

@@ -9,8 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
-from support.cluster import Node, wait_for
+from support.cluster import Node, slow, wait_for
 from support.image_server import Slow
+from support.times import timed, within
 
 
 class StopAndStart(NodeTest):
@@ -85,10 +86,11 @@ class StopAndStart(NodeTest):
         self.bed.hosts("freeze", "h2", "libvirtd")
         self.addCleanup(lambda: frozen() and self.bed.hosts("thaw", "h2", "libvirtd"))
         frozen = lambda: "frozen" in self.bed.hosts("show", "h2").stdout
-        for most in (19, 2):  # only the first call waits for libvirtd
-            began = time.monotonic()
-            self.assertIn("libvirt", self.client.refused(503, "POST", f"/instances/{uuid}/poweroff"))
-            self.assertLess(time.monotonic() - began, most)
+        for most, cause in ((19, "answer"), (2, "not been answered yet")):  # Only the first call waits for libvirtd.
+            with within(most):
+                error = self.client.refused(503, "POST", f"/instances/{uuid}/poweroff")
+            self.assertIn("libvirt", error)
+            self.assertIn(cause, error)
         self.assertEqual("created", self.client.show(uuid)["state"])
         network = self.client.call("POST", "/networks", {
             "name": "meanwhile", "netblock": "10.0.1.0/24", "provide_nat": False})
@@ -99,6 +101,12 @@ class StopAndStart(NodeTest):
         self.node.wait_problem("neither makes nor removes instances")
         self.bed.hosts("thaw", "h2", "libvirtd")
         self.wait_power(uuid, "off")  # the refused call is done after all
+        self.client.delete(uuid)
+
+    @slow
+    @timed
+    def test_calls_for_a_libvirtd_that_stands_still_are_refused_in_time(self):
+        self.test_a_libvirtd_that_stands_still_holds_up_nothing_but_its_instances()
 
     def test_poweron_makes_the_nics_that_the_host_has_lost(self):
         network = self.client.call("POST", "/networks", {

@@ -15,6 +15,7 @@ import time
 import unittest
 
 from support.background import Background
+from support.client import DEADLINE
 from support.cluster import BUILD, HOSTS, LONG, ROOT, slow, wait_for
 from support.manual import commands
 from support.three_nodes import ThreeNodes
@@ -42,7 +43,7 @@ class Usage(Background):
             self.add(self.write, nodes[i:] + nodes[:i])
 
     def read(self, nodes):
-        kept = http.client.HTTPConnection(nodes[0].address, timeout=30)
+        kept = http.client.HTTPConnection(nodes[0].address, timeout=DEADLINE)
         for path in itertools.cycle(self.paths):
             if self.over.wait(PAUSE):
                 break
@@ -70,7 +71,7 @@ class Usage(Background):
                 self.unmade.add(made["uuid"])
 
     def try_write(self, nodes, method, path, body=None):
-        connection = http.client.HTTPConnection(nodes[0].address, timeout=30)
+        connection = http.client.HTTPConnection(nodes[0].address, timeout=DEADLINE)
         try:
             status, data = self.ask(connection, nodes[1:], method, path, body)
             if status == 200:
@@ -93,7 +94,7 @@ class Usage(Background):
             connection.close()
             if not others:
                 raise
-        other = http.client.HTTPConnection(others[0].address, timeout=30)
+        other = http.client.HTTPConnection(others[0].address, timeout=DEADLINE)
         try:
             return self.ask(other, others[1:], method, path, body)
         finally:

@@ -14,9 +14,9 @@ import tempfile
 import time
 import unittest
 
+from support.client import DEADLINE
 from support.cluster import HOSTS, wait_for
 
-DEADLINE = 60  # seconds for one command, on a busy machine
 # Keys that are not letters -> their key code, and the text that they produce.
 KEYS = {"Tab": (9, ""), "Enter": (13, "\r"), "Escape": (27, "")}
 
@@ -130,10 +130,10 @@ class Browser:
     def text(self):
         return self.js("document.body?.innerText ?? ''")
 
-    def wait(self, expression, seconds=DEADLINE):
+    def wait(self, expression, seconds=60):
         return wait_for(lambda: self.js(expression), seconds, expression, self.text)
 
-    def wait_text(self, text, seconds=DEADLINE):
+    def wait_text(self, text, seconds=60):
         wait_for(lambda: text in self.text(), seconds, f"the page says {text!r}", self.story)
 
     def story(self):
@@ -184,7 +184,7 @@ class Browser:
                 self.call("Input.dispatchMouseEvent", type=kind, x=place[0], y=place[1], button="left",
                           clickCount=1)
             return not self.js("window.clickMissed")
-        wait_for(hits, DEADLINE, f"a click reaches {text!r}", self.story)
+        wait_for(hits, 60, f"a click reaches {text!r}", self.story)
 
     def pick(self, text, row=None):
         """Clicks an item of the view's menu, or of the menu of a row."""
@@ -195,7 +195,7 @@ class Browser:
         """The texts of all elements that match."""
         return self.js(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.textContent.trim())")
 
-    def wait_texts(self, selector, texts, seconds=DEADLINE):
+    def wait_texts(self, selector, texts, seconds=60):
         wait_for(lambda: self.texts(selector) == texts, seconds, f"{selector} are {texts}", self.text)
 
     def fill(self, name, value):

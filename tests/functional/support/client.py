@@ -14,8 +14,14 @@ import urllib.parse
 TOKEN_LIFETIME = 600  # of the 900 s for which a token is valid
 SANITIZED = pathlib.Path(os.environ.get("SF_BUILD", "")).name in ("asan", "tsan")
 SLOW = 4 if SANITIZED else 1  # factor for all timeouts
-DEADLINE = 60 * SLOW  # seconds for one request
+DEADLINE = 120 * SLOW  # seconds for a step that an idle machine does at once, such as a request
 SSH_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIELmegp7ELkkFNLkNxJP8CSgZw7GIqIDS7K0XNV5xoz3"  # nobody's
+
+
+def patience(seconds):
+    """The deadline of every wait, for something that takes an idle machine at most `seconds`.
+    It only ends a test that hangs. times.py has the limits that assert something."""
+    return seconds * SLOW + DEADLINE
 
 
 def pause_after(began, shortest=0.1):
@@ -125,10 +131,10 @@ class Client:
         return WrongAnswer(f"{method} {path} as {self.namespace}: {answer!r}, and not {expected}\n"
                            f"{self.explain()}")
 
-    def raw(self, data, seconds=10):
+    def raw(self, data):
         """Sends exactly these bytes. Returns everything that the server sends until it closes the
         connection, which it must do."""
-        with socket.create_connection((self.url.hostname, self.url.port), seconds) as connection:
+        with socket.create_connection((self.url.hostname, self.url.port), DEADLINE) as connection:
             connection.sendall(data)
             pieces = []
             while piece := connection.recv(65536):
@@ -158,14 +164,14 @@ class Client:
         """Waits until the object's state is one of `states` (a list or a text). Returns it."""
         states = [states] if isinstance(states, str) else states
         began = time.monotonic()
-        deadline = began + seconds * SLOW
+        deadline = began + patience(seconds)
         while True:
             view = self.call("GET", f"/{kind}/{uuid}")
             if view["state"] in states:
                 return view
             if view["state"] in ("error", "deleted") or time.monotonic() > deadline:
                 raise WrongAnswer(
-                    f"{kind}/{uuid} did not become {' or '.join(states)} within {seconds} s\n"
+                    f"{kind}/{uuid} did not become {' or '.join(states)} within {patience(seconds)} s\n"
                     f"{json.dumps(view, indent=1)}\n{self.history(uuid, kind)}\n{self.explain()}")
             pause_after(began)
 
@@ -187,13 +193,13 @@ class Client:
         """Returns the first match of `pattern` on the console, from character `after` on. A line counts when it is
         whole, because a slow guest writes it in pieces."""
         began = time.monotonic()
-        deadline = began + seconds * SLOW
+        deadline = began + patience(seconds)
         while True:
             text = self.console(uuid)[after:]
             if found := re.search(pattern, text[:text.rfind("\n") + 1]):
                 return found
             if time.monotonic() > deadline:
                 raise WrongAnswer(
-                    f"{pattern!r} was not on the console of {uuid} within {seconds} s\n"
+                    f"{pattern!r} was not on the console of {uuid} within {patience(seconds)} s\n"
                     f"{text[-2000:]}\n{self.history(uuid)}")
             pause_after(began, 0.2)

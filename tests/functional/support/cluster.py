@@ -26,7 +26,7 @@ import urllib.parse
 import urllib.request
 
 from support.against import ReachedCluster
-from support.client import SLOW, Client, pause_after
+from support.client import DEADLINE, Client, patience, pause_after
 from support.image_server import ImageServer
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "hosts"))
@@ -53,13 +53,20 @@ X86_GUESTS = {} if os.uname().machine == "x86_64" else {"GUEST_ARCHITECTURE": "a
 slow = unittest.skipUnless(LONG, "a slow variant: SF_LONG=1")
 
 
+def alone(test):
+    """Marks a test or a class that runs with nothing beside it, because it checks a promised time or needs all
+    processors. It must not depend on other cases of its class. Each feature must keep a case without this mark."""
+    test.alone = True
+    return test
+
+
 def wait_for(condition, seconds, what, show=lambda: ""):
-    """Waits for the first true value of condition(), and returns it. After a timeout, the failure
+    """Waits for the first true value of condition(), and returns it. After patience(seconds), the failure
     includes the result of `show`."""
     began = time.monotonic()
     while not (value := condition()):
-        if time.monotonic() - began > seconds * SLOW:
-            raise AssertionError(f"not within {seconds} s: {what}; last: {value!r}\n{show()}")
+        if time.monotonic() - began > patience(seconds):
+            raise AssertionError(f"not within {patience(seconds):.0f} s: {what}; last: {value!r}\n{show()}")
         pause_after(began)
     return value
 
@@ -286,7 +293,7 @@ class Node:
         connection = http.client.HTTPConnection(url.netloc)
         connection.sock = self.bed.socket_on(self.host)
         try:
-            connection.sock.settimeout(10)
+            connection.sock.settimeout(DEADLINE)
             connection.sock.connect((url.hostname, url.port))
             connection.request("GET", "/members", headers={"Authorization": f"Bearer {api['token']}"})
             answer = connection.getresponse()
@@ -300,7 +307,7 @@ class Node:
         """The exit status of sf status at this node, its text, and its seconds."""
         began = time.monotonic()
         done = subprocess.run([SF, "status", "--apiurl", self.url, "--namespace", "system", "--key", SYSTEM_KEY],
-                              text=True, capture_output=True, timeout=60)
+                              text=True, capture_output=True, timeout=DEADLINE)
         return done.returncode, done.stdout + done.stderr, time.monotonic() - began
 
     def wait_problem(self, pattern, seconds=60):

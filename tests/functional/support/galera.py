@@ -7,6 +7,7 @@ import time
 
 from support.background import Background
 from support.cluster import wait_for
+from support.times import within
 
 SERVERS = (1, 2, 3)
 
@@ -96,5 +97,6 @@ class Load(Background):
         return max((after - before for before, after in zip(times, times[1:])), default=0)
 
     def wait_acknowledged(self, since, seconds, explain=lambda: ""):
-        wait_for(lambda: any(t > since for t in self.times[-20:]), seconds,
-                 "a write is acknowledged", explain)
+        with within(seconds):
+            wait_for(lambda: any(t > since for t in self.times[-20:]), seconds,
+                     "a write is acknowledged", explain)

@@ -51,8 +51,7 @@ class MeshWatch:
                     return node, when
             return None
 
-        return wait_for(served, max(0, since + seconds - time.monotonic()),
-                        f"the mesh is served within {seconds} s", lambda: self.show(since))
+        return wait_for(served, seconds, "the mesh is served", lambda: self.show(since))
 
     def silence(self, since):
         """The longest time without an answer to ARP, or without one to DHCP."""

@@ -9,6 +9,8 @@ import re
 import signal
 import subprocess
 
+from support.client import DEADLINE
+
 
 @contextlib.contextmanager
 def guest(node, client, name, network, address=None, **fields):
@@ -51,4 +53,4 @@ def running(bed, host, *command, **options):
         with contextlib.suppress(OSError):
             for child in pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split():
                 os.kill(int(child), signal.SIGTERM)
-        process.wait(30)
+        process.wait(DEADLINE)

@@ -5,6 +5,7 @@ import json
 import unittest
 
 from support.cluster import Node, cluster, wait_for
+from support.times import within
 
 
 class ThreeNodes(unittest.TestCase):
@@ -95,9 +96,10 @@ class ThreeNodes(unittest.TestCase):
 
     def wait_state(self, state, of, at, seconds):
         for node in at:
-            wait_for(lambda node=node: self.states(node).get(of.name) == state, seconds,
-                     f"{node.name} sees {of.name} {state}",
-                     lambda node=node: f"{self.states(node)}\n{node.tail()}")
+            with within(seconds):
+                wait_for(lambda node=node: self.states(node).get(of.name) == state, seconds,
+                         f"{node.name} sees {of.name} {state}",
+                         lambda node=node: f"{self.states(node)}\n{node.tail()}")
 
     def holder(self, node):
         found = [one for one in self.members(node).values() if one["role"]]

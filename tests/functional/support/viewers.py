@@ -8,7 +8,7 @@ import struct
 import subprocess
 import tempfile
 
-DEADLINE = 10
+from support.client import DEADLINE
 
 
 def lets_in(kind, host, port, password):
