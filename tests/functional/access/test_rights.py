@@ -313,8 +313,9 @@ class Rights(ThreeNodes):
 
         for _ in range(30):  # successful logins do not count
             self.assertEqual(200, status("guessed", "right"))
+        began = time.monotonic()
         self.assertEqual([401] * 20, [status("guessed", f"wrong {i}") for i in range(20)])
-        for _ in range(5):
+        for _ in range(5 + int(time.monotonic() - began) // 3):  # The node gives another try every 3 s.
             answer = client.bare("POST", "/auth", {"namespace": "guessed", "key": "wrong"})
             if answer.status == 429:
                 break

@@ -4,12 +4,13 @@ and the formatting of the answers. A missing key or a wrong type there would end
 the client with a traceback."""
 
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
 from support.client import SSH_KEY
 from support.cluster import wait_for
-from support.image_server import Slow
+from support.image_server import Held
 from support.openapi import Description
 from support.sf_client import Command, Refused, instance, network
 from support.sf_client_lines import (print_event, print_instance, print_instance_row, print_interface,
@@ -96,10 +97,14 @@ class Session(CommandTest):
             self.assertTrue(answer.error)
 
     def test_what_is_too_early_is_asked_for_again_and_nothing_was_done(self):
-        slow = self.client.create("slow", self.offer("slow", Slow(
-            disk_images.qcow2(), seconds=3)))
+        held = self.enterContext(Held(disk_images.qcow2()))
+        slow = self.client.create("slow", self.offer("slow", held))
         command = self.command()
-        self.assertIsNone(command("POST", "/instances/slow/pause"))
+        with ThreadPoolExecutor(1) as pool:
+            paused = pool.submit(command, "POST", "/instances/slow/pause")
+            wait_for(lambda: command.statuses[3:], 10, "the first call is answered")
+            held.release()
+            self.assertIsNone(paused.result())
         self.assertEqual({406}, set(command.statuses[3:-1]))
         self.assertEqual("paused", self.client.show(slow["uuid"])["power_state"])
         self.client.delete(slow["uuid"])

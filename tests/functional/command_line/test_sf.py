@@ -14,7 +14,7 @@ from support import disk_images
 from support.case import guest
 from support.client import DEADLINE, SSH_KEY
 from support.cluster import SF
-from support.image_server import Slow
+from support.image_server import Held
 from support.manual import examples
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, REFUSED, UNREACHABLE, USAGE, SfTest
 
@@ -294,14 +294,15 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
         self.assertRegex(done.stdout, r"\nState: +error\n")
         self.fails(REFUSED, "instance", "await", "broken")
 
-        url = self.offer("slow.qcow2", Slow(disk_images.qcow2(), seconds=6))
+        held = self.enterContext(Held(disk_images.qcow2()))
+        url = self.offer("slow.qcow2", held)
         self.sf("--async", "continue", "instance", "create", "slow", "1", "256", "-d", f"1@{url}")
         # On a terminal, sf shows the progress of a wait on one line, and clears it at the end.
         status, shown = self.on_terminal("instance", "await", "slow", interrupt=True)
         self.assertEqual(-signal.SIGINT, status, shown)
         self.assertRegex(shown, r"\r\x1b\[Kslow: starting.*  \d+ s")
         self.assertTrue(shown.endswith("\r\x1b[KNo longer waiting; what was begun goes on.\r\n"), shown)
-        status, shown = self.on_terminal("instance", "await", "slow")
+        status, shown = self.on_terminal("instance", "await", "slow", on_output=held.release)
         self.assertEqual(0, status, shown)
         self.assertTrue(shown.endswith("\r\x1b[K"), shown)
 

@@ -3,14 +3,15 @@
 the life cycle of its machine."""
 import os
 import pathlib
+import re
 import signal
 import stat
 import subprocess
-import time
 
 from support.case import guest
 from support.cluster import wait_for
 from support.run_case import FAILED, RunTest
+from support.times import measured
 
 
 def make_key(path, passphrase=""):
@@ -167,13 +168,22 @@ class SilentGuest(ShellTest):
 
 
 class Inventory(ShellTest):
+    POLLS = 0
+
+    def lists(self):
+        """The number of times that clients have read instances."""
+        counts = re.findall(r'_count{method="GET",route="/instances.*"} (\S+)', self.client.call("GET", "/metrics"))
+        return sum(map(float, counts))
+
     def test_silent_guests_share_one_deadline_and_tags_keep_their_letters(self):
+        make_key(self.home / ".ssh/id_ed25519")  # sf only waits for guests that have a login.
         for number in range(3):
             self.assertEqual(0, self.shell(
                 f"""sf instance create mute{number} {self.empty} --memory 128 -m 'tags=["größe-1"]'""")[0])
-        began = time.monotonic()
-        status, said = self.shell("sf inventory")
-        self.assertLess(time.monotonic() - began, 29, "it has waited for each guest in turn")
+        before = self.lists()
+        with measured("sf inventory with three silent guests", aim=29):
+            status, said = self.shell("sf inventory")
+        self.assertLessEqual(self.lists() - before, self.POLLS, "it has waited for each guest in turn")
         self.assertEqual((0, 3), (status, said.count("shows no SSH host keys")))
         self.assertIn("größe_1", said)
 

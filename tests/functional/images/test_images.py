@@ -9,16 +9,17 @@ from concurrent.futures import ThreadPoolExecutor
 from support import disk_images
 from support.case import NodeTest
 from support.cluster import slow, wait_for
-from support.image_server import Half, Lie, Slow, Stall, Status, Whole
+from support.image_server import Half, Held, Lie, Stall, Status, Whole
 
 
 class OneFetch(NodeTest):
     @slow
     def test_twenty_creates_at_once_on_an_uncached_url_fetch_it_once(self):
-        # Slow enough that all twenty instances ask for it during the download.
-        url = self.offer("image", Slow(disk_images.raw(b"twenty"), 2))
+        held = self.enterContext(Held(disk_images.raw(b"twenty")))
+        url = self.offer("image", held)
         with ThreadPoolExecutor(20) as pool:
             made = list(pool.map(lambda i: self.client.create(f"many-{i}", url)["uuid"], range(20)))
+        held.release()
         for uuid in made:
             self.client.wait(uuid, "created", 90)
         answers = self.images.statuses(self.path("image"))
@@ -297,7 +298,8 @@ class Revalidation(NodeTest):
 class Progress(NodeTest):
     def test_progress_shows_while_a_slow_server_sends(self):
         size = 4 << 20
-        url = self.offer("slow", Slow(disk_images.raw(b"slow", size), 5))
+        held = self.enterContext(Held(disk_images.raw(b"slow", size)))
+        url = self.offer("slow", held)
         uuid = self.client.call("POST", "/artifacts", {"url": url})["uuid"]
         seen = wait_for(lambda: self.midway(uuid, size), 15, "some but not all bytes are shown",
                         self.node.tail)
@@ -306,6 +308,7 @@ class Progress(NodeTest):
             lambda: (now := self.midway(uuid, size)) and now["bytes"] > seen["bytes"] and now, 10,
             "more bytes are shown")
         self.assertLess(later["bytes"], size)
+        held.release()
         done = self.client.wait(uuid, "created", kind="artifacts")
         self.assertEqual({"bytes": size, "total_bytes": size}, done["progress"])
         events = self.client.events(uuid, "artifacts", event_type="status")

@@ -11,7 +11,7 @@ from support import disk_images
 from support.case import NodeTest, guest, user_data
 from support.client import DEADLINE, SSH_KEY
 from support.cluster import BOOT, slow, wait_for
-from support.image_server import Slow
+from support.image_server import Held
 
 
 class FirstInstance(NodeTest):
@@ -319,7 +319,8 @@ class Deletion(NodeTest):
         self.assertEqual([], [left for uuid in uuids for left in self.node.leftovers(uuid)])
 
     def test_an_instance_may_be_deleted_while_its_image_is_fetched(self):
-        url = self.offer("slow", Slow(disk_images.raw(b"early"), 2))
+        held = self.enterContext(Held(disk_images.raw(b"early")))
+        url = self.offer("slow", held)
         uuid = self.client.create("early", url)["uuid"]
         self.client.delete(uuid, seconds=10)
         self.assertEqual([], self.node.leftovers(uuid))
@@ -336,7 +337,8 @@ class Refusals(NodeTest):
         self.client.delete(uuid)
 
     def test_power_calls_on_what_is_not_created_are_406(self):
-        url = self.offer("slow", Slow(disk_images.raw(b"wait"), 1))
+        held = self.enterContext(Held(disk_images.raw(b"wait")))
+        url = self.offer("slow", held)
         uuid = self.client.create("waiting", url)["uuid"]
         self.client.refused(406, "POST", f"/instances/{uuid}/poweroff")
         self.client.delete(uuid)

@@ -8,8 +8,8 @@ import threading
 import time
 
 from support.case import guest
-from support.client import DEADLINE
-from support.cluster import BOOT, cluster, slow, wait_for
+from support.client import DEADLINE, patience
+from support.cluster import BOOT, alone, cluster, slow, wait_for
 from support.group_nodes import GroupNodes
 from support.sf_program import SfTest
 
@@ -127,8 +127,9 @@ class Groups(GroupNodes, SfTest):
         self.wait_complete()
         before = self.herd()
         self.client.call("POST", "/groups/web", {"instance": {"memory": 80}})
-        fewest = 3
+        fewest, deadline = 3, time.monotonic() + patience(self.complete_within)
         while not (group := self.show())["complete"]:
+            self.assertLess(time.monotonic(), deadline, group)
             fewest = min(fewest, sum(member["state"] in ("ready", "outdated") for member in group["members"]))
             time.sleep(0.02)  # A replacement takes many times as long.
         self.assertEqual(2, fewest)
@@ -179,6 +180,14 @@ class Groups(GroupNodes, SfTest):
         self.assertEqual([], [one for one in answers if "hostname=www-" not in one])
 
     def test_a_published_port_is_the_health_check_and_open_connections_have_their_time(self):
+        self.replace_under_open_connections(pause=0)
+
+    @slow
+    @alone
+    def test_open_connections_have_two_of_their_five_seconds(self):
+        self.replace_under_open_connections(pause=2)
+
+    def replace_under_open_connections(self, pause):
         self.create_servers("www", 2, ready=None)
         self.client.call("POST", "/groups/www/ports", {"port": 8089, "to": 80})
         self.wait_complete("www", BOOT)
@@ -188,7 +197,7 @@ class Groups(GroupNodes, SfTest):
         connections = [self.enterContext(socket.create_connection((self.publish_address, 8089), DEADLINE)) for _ in old]
         self.client.call("POST", "/groups/www", {"instance": {"disk": [{"base": self.image}]}})
         self.client.wait(old["www-1"]["uuid"], "delete-wait")
-        time.sleep(2)  # of the five that they have
+        time.sleep(pause)
         for connection in connections:
             connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
         self.assertEqual([b"HTTP/1"] * 2, [connection.recv(6) for connection in connections])

@@ -12,7 +12,7 @@ import time
 from support import disk_images
 from support.case import NodeTest
 from support.cluster import SF, slow, wait_for
-from support.image_server import Slow
+from support.image_server import Held
 
 # These are parts of the step `libvirt`. They are in the metrics, but the daemon cannot crash there.
 PARTS_OF_STEPS = {"libvirt_define", "libvirt_create"}
@@ -172,11 +172,14 @@ class Crash(NodeTest):
         self.assertEqual(qemu, self.node.qemu(uuid))
 
     def test_kill_in_the_middle_of_a_fetch_fetches_it_again(self):
-        url = self.offer("slow", Slow(disk_images.raw(b"killed"), 3))
+        held = self.enterContext(Held(disk_images.raw(b"killed")))
+        url = self.offer("slow", held)
         uuid = self.client.create("patient", url)["uuid"]
         wait_for(self.node.downloads, 10, "the download has begun", self.node.tail)
+        wait_for(lambda: self.images.statuses(self.path("slow")), 10, "the source has answered")
         time.sleep(0.5)  # the node has part of the file now
         self.node.kill()
+        held.release()
         self.assertNotEqual([], self.node.downloads())
         self.node.start()
         self.client.wait(uuid, "created")

@@ -4,14 +4,13 @@ the output of subcommands."""
 
 import os
 import signal
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from support import disk_images
 from support.case import NodeTest
 from support.cluster import Node, slow, wait_for
-from support.image_server import Slow
-from support.times import timed, within
+from support.image_server import Held
+from support.times import measured, timed, within
 
 
 class StopAndStart(NodeTest):
@@ -20,34 +19,32 @@ class StopAndStart(NodeTest):
     def setUp(self):
         self.addCleanup(lambda: self.node.running() or self.node.start())
 
-    def test_sigterm_ends_it_within_seconds_and_leaves_instances_running(self):
+    def test_sigterm_ends_it_and_leaves_instances_running(self):
         uuid = self.client.create("survivor", self.empty)["uuid"]
         self.client.wait(uuid, "created")
         qemu = self.node.qemu(uuid)
-        began = time.monotonic()
-        self.assertEqual(0, self.node.stop())
-        self.assertLess(time.monotonic() - began, 5)
+        with measured("a node stops", aim=5):
+            self.assertEqual(0, self.node.stop())
         self.assertEqual(qemu, self.node.qemu(uuid))
         state = self.bed.sql(self.node.database, "SELECT state FROM nodes")
         self.assertEqual([["stopped"]], state)
 
-        began = time.monotonic()
-        self.node.start()
-        self.assertLess(time.monotonic() - began, 5)
+        with measured("a node starts", aim=5):
+            self.node.start()
         self.assertEqual("created", self.admin.call("GET", "/nodes/h2")["state"])
         self.assertEqual("on", self.client.show(uuid)["power_state"])
         self.client.wait(self.client.create("next", self.empty)["uuid"], "created")
         self.assertEqual(qemu, self.node.qemu(uuid))
 
-    def test_sigterm_in_the_middle_is_quick_and_the_next_start_does_the_rest(self):
-        slow = self.offer("slow", Slow(disk_images.raw(b"sigterm"), 20))
-        waiting = self.client.create("waiting", slow)["uuid"]
+    def test_sigterm_waits_for_no_download_and_the_next_start_does_the_rest(self):
+        held = self.enterContext(Held(disk_images.raw(b"sigterm")))
+        url = self.offer("slow", held)
+        waiting = self.client.create("waiting", url)["uuid"]
         made = [self.client.create(f"made-{i}", self.empty)["uuid"] for i in range(5)]
         wait_for(self.node.downloads, 10, "the download has begun")
-        began = time.monotonic()
-        self.assertEqual(0, self.node.stop())
-        self.assertLess(time.monotonic() - began, 8)
-        self.offer("slow", disk_images.raw(b"sigterm"))
+        with measured("a node stops during a download and five builds", aim=8):
+            self.assertEqual(0, self.node.stop())
+        held.release()
         self.node.start()
         for uuid in (waiting, *made):
             self.client.wait(uuid, "created")

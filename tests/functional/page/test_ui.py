@@ -8,7 +8,7 @@ import uuid
 from support.case import NodeTest, guest, user_data
 from support.client import SSH_KEY
 from support.cluster import BOOT, GUESTS, LOGS, SYSTEM_KEY, cluster, slow, wait_for
-from support.image_server import Slow
+from support.image_server import Held
 from support.in_browser import InBrowser
 from support.three_nodes import ThreeNodes
 
@@ -106,7 +106,8 @@ class Dashboard(InBrowser, NodeTest):
     def test_an_instance_from_the_form_to_its_end(self):
         browser = self.browser
         self.with_network("front")
-        url = self.offer("like-cirros", Slow(guest("like-cirros"), 2))  # It has neither cloud-init nor an agent.
+        held = self.enterContext(Held(guest("like-cirros")))
+        url = self.offer("like-cirros", held)  # It has neither cloud-init nor an agent.
         self.be_user()
         browser.click("Create instance")
         browser.choose("image", "Another one")
@@ -118,6 +119,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Create")
         browser.wait("!!document.querySelector('progress')")
         browser.wait_texts("[aria-current=step]", ["Getting the image"])
+        held.release()
         browser.wait_text("TINY BOOTED", BOOT)
         browser.wait_text("TINY USERDATA hello from ä user")
         instance = self.client.show("web1")
@@ -311,13 +313,15 @@ class Dashboard(InBrowser, NodeTest):
 
     def test_an_artifact_is_fetched_and_events_are_chosen_by_kind(self):
         browser = self.browser
-        url = self.offer("disk", Slow(guest("tiny"), 1))
+        held = self.enterContext(Held(guest("tiny")))
+        url = self.offer("disk", held)
         self.be_user()
         browser.click("Images")
         browser.click("Fetch a URL")
         browser.fill("url", url)
         browser.click("Fetch")
         browser.wait("!!document.querySelector('progress')")
+        held.release()
         browser.click(url, ".list a")
         browser.wait_text("SHA-256")
         browser.wait("!!document.querySelector('.events tbody tr')")

@@ -55,6 +55,34 @@ class Slow(Whole):
             time.sleep(self.seconds / pieces)
 
 
+class Held(Whole):
+    """Sends half of the file, and the rest after release() or the end of the context. A few bytes drip meanwhile, so
+    that no timeout ends the download."""
+
+    DROP = 8
+
+    def __init__(self, data):
+        super().__init__(data)
+        self.released = threading.Event()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.release()
+
+    def release(self):
+        self.released.set()
+
+    def send(self, request, data):
+        sent = len(data) // 2
+        request.wfile.write(data[:sent])
+        while sent < len(data) and not self.released.wait(0.1):
+            request.wfile.write(data[sent:sent + self.DROP])
+            sent += self.DROP
+        request.wfile.write(data[sent:])
+
+
 class Half(Script):
     """Announces the length of the whole file, but ends after half of it, every time."""
 
@@ -64,12 +92,12 @@ class Half(Script):
 
 
 class Stall(Script):
-    """Sends half of the file, and then nothing for a minute."""
+    """Sends half of the file, and then nothing for ten minutes."""
 
     def answer(self, request):
         request.begin(200, {"Content-Length": len(self.data)})
         request.wfile.write(self.data[:len(self.data) // 2])
-        request.server.closing.wait(60)
+        request.server.closing.wait(600)
 
 
 class Status(Script):

@@ -74,7 +74,7 @@ class SfTest(NodeTest):
         os.close(leader)
         return process.returncode, shown.decode()
 
-    def on_terminal(self, *words, interrupt=False):
+    def on_terminal(self, *words, interrupt=False, on_output=lambda: None):
         """Runs sf with stderr on a terminal. Returns the exit status and the text there.
         `interrupt` sends Ctrl-C after the first text."""
         leader, follower = pty.openpty()
@@ -83,6 +83,7 @@ class SfTest(NodeTest):
             os.close(follower)
             shown = b""
             for shown in screens(leader, process):
+                on_output()
                 if interrupt:
                     process.send_signal(signal.SIGINT)
                     interrupt = False
