@@ -5,7 +5,7 @@ the second changes nothing."""
 from support.ansible_verbs import Failed, Verbs
 from support.case import NodeTest
 from support.client import SSH_KEY
-from support.cluster import wait_for
+from support.cluster import AGAINST, wait_for
 
 
 class Ansible(NodeTest):
@@ -29,7 +29,12 @@ class Ansible(NodeTest):
         with self.assertRaises(Failed):
             self.by_admin.namespace_absent(name)
         path = f"/auth/namespaces/{name}"
-        wait_for(lambda: self.admin.request("GET", path).status == 404, 12, "it is forgotten")
+        if AGAINST:
+            wait_for(lambda: self.admin.request("GET", path).status == 404, 12, "it is forgotten")
+        else:
+            self.bed.sql(self.node.database,
+                         f"UPDATE namespaces SET updated_at = updated_at - 10 WHERE name = '{name}'")
+        self.admin.refused(404, "GET", path)
         self.assertFalse(self.by_admin.namespace_absent(name))
         self.converges(self.by_admin.namespace_present, name)
         self.admin.call("DELETE", path)

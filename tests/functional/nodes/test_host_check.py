@@ -65,7 +65,7 @@ class HostCheck(unittest.TestCase):
 
     def check(self, part, **options):
         """The result of the check of one part of the host, its text, and its advice."""
-        done = self.node.tool("check", options=options)
+        done = self.node.tool("check", options={"SQL_URL": None, **options})  # A refusing database costs 5 s.
         found = re.search(rf"(?m)^{part} +(ok|note|FAILED) +(.*)(?:\n +-> (.*))?", done.stdout)
         self.assertTrue(found, done)
         return found.groups()
@@ -83,12 +83,12 @@ class HostCheck(unittest.TestCase):
         self.assertNotIn("172.17.0.1", log())
 
     def test_it_works_before_anything_is_set(self):
-        verdict, text, advice = self.check("MySQL", SQL_URL=None)
+        verdict, text, advice = self.check("MySQL")
         self.assertEqual("FAILED", verdict)
         self.assertIn("SQL_URL is not set", text)
         self.assertIn("/etc/shakenfist/node.conf", advice)
-        self.assertIn("waits for an address", self.check("mesh NIC", SQL_URL=None)[2])
-        self.assertEqual("ok", self.check("Docker", SQL_URL=None)[0])
+        self.assertIn("waits for an address", self.check("mesh NIC")[2])
+        self.assertEqual("ok", self.check("Docker")[0])
 
     def test_guests_ask_the_server_behind_the_local_one(self):
         self.give_address()

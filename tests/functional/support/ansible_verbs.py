@@ -158,7 +158,8 @@ class Verbs:
                 uuid = command("DELETE", path, body)["uuid"]
                 if wait:
                     command.until(f"/instances/{uuid}", lambda view: view["state"] == "deleted")
-                time.sleep(PAUSE)
+                else:
+                    time.sleep(PAUSE)
                 if command("GET", path, body)["state"] == "deleted":
                     return
             except Refused as refused:

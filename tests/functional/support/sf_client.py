@@ -5,6 +5,8 @@ a 401, and repeats a call while the answer is 406."""
 
 import time
 
+from support.client import pause_after
+
 AGENT = "Mozilla/5.0 (Ubuntu; Linux x86_64) Shaken Fist/0.7.5"
 PAUSE = 60  # s that the command line waits for its object; with `block` it waits 3600 s
 GONE = 404
@@ -89,11 +91,11 @@ class Command:
     # ---- waiting ---------------------------------------------------------------------------------
 
     def until(self, path, stops):
-        """Reads the object each second until `stops` accepts it or time is
-        up. Returns the last view."""
-        deadline = time.monotonic() + self.patience
-        while not stops(view := self("GET", path)) and time.monotonic() < deadline:
-            time.sleep(1)
+        """Reads the object until `stops` accepts it or time is up. Returns the last view.
+        The real client pauses for a second, which would only make the tests longer."""
+        began = time.monotonic()
+        while not stops(view := self("GET", path)) and time.monotonic() < began + self.patience:
+            pause_after(began)
         return view
 
     def create_instance(self, body):
