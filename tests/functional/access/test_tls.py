@@ -223,7 +223,8 @@ class Https(ThreeNodes):
             def handle(self):
                 asked.append(self.request.recv(4096).split()[:2])
                 self.request.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
-                subprocess.run(["socat", "-", f"TCP:{node.address}"], stdin=self.request, stdout=self.request, timeout=DEADLINE)
+                subprocess.run(["socat", "-", f"TCP:{node.address}"], stdin=self.request, stdout=self.request,
+                               timeout=DEADLINE)
 
         proxy = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy))
         threading.Thread(target=proxy.serve_forever).start()

@@ -168,7 +168,7 @@ class SilentGuest(ShellTest):
 
 
 class Inventory(ShellTest):
-    POLLS = 0
+    POLLS = 70  # The pauses of sf allow no more in one deadline of 10 s. A slow machine makes fewer.
 
     def lists(self):
         """The number of times that clients have read instances."""

@@ -248,9 +248,14 @@ class Streams(ThreeNodes):
         holder = self.node_named(self.holder(self.asked)[0])
         holder.kill()
         # The node that passes the stream on only sees that the connection ends.
-        with self.assertRaises((EOFError, AssertionError, ConnectionError)):
+        with within(10), self.assertRaises((EOFError, AssertionError, ConnectionError)):
             stream.read(rb"never")
         self.assertIn(self.uuid.encode(), wait_for(self.fetch_page, 60, "the next holder connects"))
+
+    @slow
+    @timed
+    def test_a_stream_ends_with_its_node_and_not_by_a_timeout(self):
+        self.test_after_a_take_over_of_the_network_services_the_next_try_works()
 
     def test_an_open_stream_does_not_keep_a_second_gateway(self):
         """The sockets of a stream would keep the network's namespace, and the gateway's address."""
