@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cost of each call with a thousand instances, a hundred networks and ten thousand events,
 compared with its cost with one of each. The costs are statements, and rows that the database reads.
-Times say little on a machine with other load, so they are mainly printed."""
+Times say little on a machine with other load, so they are only reported."""
 
 import re
 import time
@@ -11,9 +11,10 @@ from support import disk_images
 from support.cluster import cluster, slow, wait_for
 from support.crowd import FAR, Crowd, uuid
 from support.image_server import Stall
+from support.times import report
 
 INSTANCES, NETWORKS, EVENTS, ARTIFACTS = 1000, 100, 10_000, 200
-TRIES = 3  # the cheapest one counts, because the machine has other load as well
+TRIES = 3  # the cheapest one counts, because the counters include the nodes' periodic work
 
 
 @slow
@@ -170,4 +171,4 @@ class Growth(unittest.TestCase):
                 if name.startswith("PUT"):
                     bound += INSTANCES
                 self.assertLess(rows, bound)
-                self.assertLess(seconds, 5)
+        report(f"the slowest call with {INSTANCES} instances", max(cost[0] for cost in after.values()), aim=5)

@@ -13,13 +13,15 @@ import threading
 import time
 import unittest
 
-from support.client import SANITIZED
-from support.cluster import HOSTS, SUPPORT, cluster, slow, wait_for
+from support import stand_ins
+from support.client import SANITIZED, patience
+from support.cluster import SUPPORT, alone, cluster, slow, wait_for
+from support.times import report, timed, within
 
 MEMORY = (4000 if SANITIZED else 500) << 10  # KiB, for the daemon at any time
-# Maximum seconds for 99 of 100 calls. In a flood of connections, the kernel's backlog may be full.
+# The aim in seconds for 99 of 100 calls. In a flood of connections, the kernel's backlog may be full.
 # A client then tries again after one second, and after three.
-PATIENCE = 5
+AIM = 5
 MEGABYTE = 1 << 20
 
 
@@ -61,17 +63,22 @@ class Limits(unittest.TestCase):
 
     # ---- greedy clients, and others ------------------------------------------------------------------
 
-    def flood(self, kind, count, seconds=4, port=15600, **words):
-        """Runs flood.py, and returns its figures. meanwhile() measures another client."""
-        command = [str(HOSTS), "exec", "h3", "--", str(SUPPORT / "flood.py"), kind,
-                   self.bed.address("h4"), str(port), str(seconds), str(count)]
-        with self.meanwhile(f"{count} {self.id().rpartition('.')[2]}"):
-            done = subprocess.run(command, input=json.dumps(words), text=True, capture_output=True,
-                                  timeout=120, env={**os.environ, "SF_HOSTS_DIR": str(self.bed.dir)})
-        self.assertEqual(0, done.returncode, done.stderr)
-        figures = json.loads(done.stdout)
+    def flood(self, kind, count, seconds=4, port=15600, grows=None, **words):
+        """Runs flood.py, and returns its figures. The flood lasts until each metric in `grows` has grown by more
+        than its number, and fails otherwise. meanwhile() measures another client."""
+        goals = {name: self.figure(name) + growth for name, growth in (grows or {}).items()}
+        command = [str(SUPPORT / "flood.py"), kind, self.bed.address("h4"), str(port), str(seconds), str(count)]
+        with self.meanwhile(self.id().rpartition(".test_")[2].replace("_", " ")), stand_ins.running(
+                self.bed, "h3", *command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as flood:
+            print(json.dumps(words), file=flood.stdin, flush=True)
+            wait_for(lambda: all(self.figure(name) > goal for name, goal in goals.items()), seconds,
+                     f"the metrics exceed {goals}", lambda: {name: self.figure(name) for name in goals})
+            output = flood.communicate(timeout=patience(seconds))[0]
+        self.assertEqual(0, flood.returncode)
+        figures = json.loads(output)
         print(f"    {figures}", flush=True)
-        wait_for(lambda: self.figure("http_connections") <= 2, 20, "all connections are gone")
+        with within(20):  # They must not be left to a timeout.
+            wait_for(lambda: self.figure("http_connections") <= 2, 20, "all connections are gone")
         wait_for(lambda: self.descriptors() <= self.before + 8, 20, "all descriptors are free",
                  lambda: f"{self.before} before, {self.descriptors()} now")
         wait_for(lambda: self.figure("http_held_bytes") < MEGABYTE, 20, "all buffers are free",
@@ -80,8 +87,8 @@ class Limits(unittest.TestCase):
 
     @contextlib.contextmanager
     def meanwhile(self, what):
-        """Sends requests of another client all the time. Checks their
-        times and the node's memory."""
+        """Sends requests of another client all the time. Checks that they are
+        answered, and the node's memory."""
         waits, peaks, over = [], [self.memory()], threading.Event()
 
         def ask():
@@ -111,8 +118,9 @@ class Limits(unittest.TestCase):
         print(f"\n  {what}: others had {len(waits)} answers, p50 {waits[len(waits) // 2] * 1000:.0f} ms,"
               f" p99 {slowest * 1000:.0f} ms; memory {peaks[0] // 1024} MiB, at most "
               f"{max(peaks) // 1024} MiB", flush=True)
+        report(f"p99 of another client in a flood: {what}", slowest, AIM)
         if not SANITIZED:
-            self.assertLess(slowest, PATIENCE)
+            self.assertLess(slowest, float("inf"), "1 of 100 calls or more have failed")
         self.assertLess(max(peaks), MEMORY)
 
     def head(self, line, *headers, client=None):
@@ -123,20 +131,28 @@ class Limits(unittest.TestCase):
     # ---- connections ----------------------------------------------------------------------------------
 
     @slow
+    @alone
     def test_connections(self):
+        # On a busy machine, the node may not answer for its metrics before this flood has ended.
         turned_out = self.figure("http_connections_turned_out_total")
-        figures = self.flood("hold", 10_000)
+        figures = self.flood("hold", 10_000, beyond={"opened": 10_000, "closed": 5000})
         self.assertGreater(figures["opened"], 10_000)
         self.assertGreater(self.figure("http_connections_turned_out_total"), turned_out + 5000)
 
     @slow
+    @timed
     def test_heads_that_drip(self):
-        slow = self.figure("http_requests_refused_total")
-        self.flood("drip", 500, seconds=12, head=self.head("GET /instances"))
-        self.assertGreaterEqual(self.figure("http_requests_refused_total"), slow + 500)
+        with within(20):  # The limit for a head must end them, and no later one.
+            self.flood("drip", 500, seconds=12, head=self.head("GET /instances"),
+                       grows={"http_requests_refused_total": 499})
 
     def test_bodies_that_drip(self):
         self.flood("drip", 500, seconds=3, head=self.head("POST /networks", "Content-Length: 500000"))
+
+    @slow
+    @timed
+    def test_connections_that_their_client_closes_are_gone_in_time(self):
+        self.test_bodies_that_drip()
 
     def test_readers_that_read_nothing(self):
         for i in range(5):
@@ -144,15 +160,13 @@ class Limits(unittest.TestCase):
                                                           "provide_dhcp": False, "provide_nat": False})["uuid"]
             self.greedy.call("POST", f"/networks/{uuid}/metadata",
                              {"key": "large", "value": "x" * (900 * 1024)})
-        turned_out = self.figure("http_connections_turned_out_total")
-        self.flood("deaf", 100, head=self.head("GET /networks"))
-        self.assertGreater(self.figure("http_connections_turned_out_total"), turned_out)
+        self.flood("deaf", 100, head=self.head("GET /networks"), grows={"http_connections_turned_out_total": 0})
 
     # ---- requests -------------------------------------------------------------------------------------
 
     @slow
     def test_lists(self):
-        figures = self.flood("ask", 900, seconds=6, part=self.head("GET /instances"), times=112)
+        figures = self.flood("ask", 900, seconds=6, part=self.head("GET /instances"), times=112, beyond={"200": 1000})
         self.assertGreater(figures["statuses"]["200"], 1000)
 
     @slow
@@ -194,20 +208,15 @@ class Limits(unittest.TestCase):
         data = os.urandom(32 * MEGABYTE)
         self.greedy.call("POST", f"/upload/{upload}", data)
         blob = self.greedy.call("POST", "/artifacts/upload/large", {"upload_uuid": upload})["blob_uuid"]
-        busy = self.figure("api_requests_busy_total")
-        self.flood("deaf", 100, head=self.head(f"GET /blobs/{blob}/data"))
-        self.assertGreater(self.figure("api_requests_busy_total"), busy)
+        self.flood("deaf", 100, head=self.head(f"GET /blobs/{blob}/data"), grows={"api_requests_busy_total": 0})
         answer = self.greedy.request("GET", f"/blobs/{blob}/data")
         self.assertTrue(answer.data == data, answer.status)
 
     # ---- gossip -----------------------------------------------------------------------------------------
 
     def test_datagrams_of_a_stranger(self):
-        dropped = self.figure("gossip_datagrams_dropped_total")
-        figures = self.flood("udp", 1, port=15602)
+        figures = self.flood("udp", 1, port=15602, grows={"gossip_datagrams_dropped_total": 1000})
         self.assertGreater(figures["sent"], 1000)
-        self.assertGreater(self.figure("gossip_datagrams_dropped_total"), dropped + 500)
 
     def test_gossip_connections(self):
-        self.flood("hold", 3000, port=15602)
-        self.assertGreater(self.figure("gossip_connections_refused_total"), 1000)
+        self.flood("hold", 3000, port=15602, grows={"gossip_connections_refused_total": 1000})

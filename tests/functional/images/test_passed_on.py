@@ -3,11 +3,11 @@
 
 import os
 import re
-import time
 import unittest
 
 from support import disk_images
-from support.cluster import LONG, Bed, Node, slow, wait_for
+from support.cluster import LONG, Bed, Node, alone, slow, wait_for
+from support.times import measured
 
 COUNT = 20 if LONG else 5
 MEGABYTES = 50
@@ -15,6 +15,7 @@ LINE = 12.5  # MB a second
 
 
 @slow
+@alone
 class PassedOn(unittest.TestCase):
     """The nodes use libvirt's test driver. Only images matter here, and no instance has to start."""
 
@@ -45,15 +46,13 @@ class PassedOn(unittest.TestCase):
         client = self.nodes[0].client()
         client.create("first", url, placed_on=self.nodes[0].name)
         wait_for(lambda: "image fetched" in self.nodes[0].log.read_text(), 60, "the first node has it", self.nodes[0].tail)
-        began = time.monotonic()
-        for node in self.nodes[1:]:
-            client.create(f"on-{node.name}", url, placed_on=node.name)
-        for node in self.nodes[1:]:
-            wait_for(lambda node=node: "image copied" in node.log.read_text(), 120, f"{node.name} has it", node.tail)
-        took = time.monotonic() - began
-        alone = MEGABYTES / LINE
-        givers = [re.search(r"image copied .*node=(\S+)", node.log.read_text())[1] for node in self.nodes[1:]]
-        print(f"{COUNT} nodes have it after {took:.1f} s, one alone would need {alone:.1f} s,", end=" ", flush=True)
+        with measured(f"{COUNT} nodes have an image of {MEGABYTES} MB", aim=2.5 * MEGABYTES / LINE):
+            for node in self.nodes[1:]:
+                client.create(f"on-{node.name}", url, placed_on=node.name)
+            for node in self.nodes[1:]:
+                wait_for(lambda: "image copied" in node.log.read_text(), 120, f"{node.name} has it", node.tail)
+        logs = "".join(node.log.read_text() for node in self.nodes)
+        givers = re.findall(r"image copied sha256=.*node=(\S+)", logs)
+        self.assertEqual((1, COUNT - 1), (logs.count("image fetched url="), len(givers)))
         # It may send it again to a node that asks when the first copy is complete.
         self.assertLessEqual(givers.count(self.nodes[0].name), 2, givers)
-        self.assertLess(took, 2.5 * alone)

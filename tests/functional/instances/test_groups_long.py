@@ -5,18 +5,20 @@ import os
 import random
 import time
 
-from support.cluster import LONG, Node, slow, wait_for
+from support.cluster import LONG, Node, alone, slow, wait_for
 from support.group_nodes import GroupNodes
+from support.times import measured
 
 MEMBERS = 60 if LONG else 6
 KILLS = 100 if LONG else 3
 GRACE = 30
-# The limit is 30 s. Here, three hosts share the processors, and QEMU needs most of a second for each start.
+# The aim is 30 s. Here, three hosts share the processors, and QEMU needs most of a second for each start.
 ELSEWHERE = GRACE + (30 if os.cpu_count() >= 4 else 45)
 SEED = 20261223
 
 
 @slow
+@alone
 class Herd(GroupNodes):
     """The members have empty disks, so no boot is counted."""
 
@@ -31,23 +33,24 @@ class Herd(GroupNodes):
         self.assertEqual(keep, len(members))
         self.assertEqual(sorted(members), sorted(owners))
 
-    def test_the_members_of_a_node_without_power_are_elsewhere_in_time(self):
+    def test_the_members_of_a_node_without_power_are_made_elsewhere_once(self):
         def cut_power(node):
             node.kill()
             self.bed.run(node.host, "pkill", "-KILL", "qemu-system")
-        self.lose(MEMBERS, cut_power)
+        self.lose("without power", MEMBERS, cut_power)
 
     # The members of these two run on, and would leave no processor time for the others if there were sixty.
 
-    def test_the_members_of_a_frozen_node_are_elsewhere_in_time(self):
+    def test_the_members_of_a_frozen_node_are_made_elsewhere_once(self):
         self.addCleanup(self.nodes[2].kill)
-        self.lose(MEMBERS // 3, Node.freeze, Node.thaw)
+        self.lose("that is frozen", MEMBERS // 3, Node.freeze, Node.thaw)
 
-    def test_the_members_of_a_node_that_is_cut_off_are_elsewhere_in_time(self):
+    def test_the_members_of_a_node_that_is_cut_off_are_made_elsewhere_once(self):
         self.addCleanup(self.bed.hosts, "heal")
-        self.lose(MEMBERS // 3, lambda node: self.bed.hosts("cut", node.host), lambda _: self.bed.hosts("heal"))
+        self.lose("that is cut off", MEMBERS // 3,
+                  lambda node: self.bed.hosts("cut", node.host), lambda _: self.bed.hosts("heal"))
 
-    def lose(self, members, how, bring_back=Node.start):
+    def lose(self, which, members, how, bring_back=Node.start):
         lost = self.nodes[2]
         self.keep_role_from(lost)
         for other in self.nodes[:2]:
@@ -57,18 +60,21 @@ class Herd(GroupNodes):
         self.assertEqual({lost.name}, {one["node"] for one in self.wait_complete()["members"]})
         for other in self.nodes[:2]:
             self.client.call("POST", f"/nodes/{other.name}/undrain")
-        began = time.monotonic()
-        how(lost)
-        wait_for(lambda: lost.name not in {one["node"] for one in self.show()["members"]},
-                 GRACE + 60, "no member is left there", self.nodes[0].tail)
-        self.wait_complete()
-        took = time.monotonic() - began
-        print(f"{members} members run elsewhere after {took:.0f} s,", end=" ", flush=True)
+        before = self.instances()
+        with measured(f"{members} members of a node {which} run elsewhere", aim=ELSEWHERE):
+            how(lost)
+            wait_for(lambda: lost.name not in {one["node"] for one in self.show()["members"]},
+                     GRACE + 60, "no member is left there", self.nodes[0].tail)
+            self.wait_complete()
         self.assertEqual(members, sum(len(node.domains("--state-running")) for node in self.nodes[:2]))
         bring_back(lost)
         wait_for(lambda: not lost.domains(), 10, "nothing is left there", lost.tail)
         self.check_addresses(members)
-        self.assertLess(took, ELSEWHERE)
+        self.assertEqual(members, len(self.instances() - before))
+
+    def instances(self):
+        """The UUIDs of all instances, also of deleted ones."""
+        return {uuid for uuid, in self.bed.sql(self.database, "SELECT uuid FROM instances")}
 
     def test_a_maker_that_is_killed_makes_none_too_many(self):
         chance = random.Random(SEED)

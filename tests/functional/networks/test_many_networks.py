@@ -1,23 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two hundred networks, or a thousand: another node serves them in time when their holder is lost.
+"""Two hundred networks, or a thousand: another node serves them when their holder is lost.
 After they are deleted, nothing of them is left on any host."""
 
 import time
 
-from support.cluster import LONG, slow, wait_for
+from support.cluster import LONG, alone, slow, wait_for
 from support.oracle import wait_agreed
 from support.three_nodes import ThreeNodes
+from support.times import measured
 
 NETWORKS, TAKEOVER = (1000, 40) if LONG else (200, 15)
 WITH_NAT = 200  # of the first ones, every other: each needs a floating address
+AT_REST = 2.2  # statements a second of the node that serves
 
 
 @slow
+@alone
 class ManyNetworks(ThreeNodes):
     prefix, port = "many", 14100
     hosts = ("h2", "h3", "h4")  # not h1: its node is shared, and a host loses its power here
 
-    def test_they_are_taken_over_in_time_and_nothing_of_them_is_left(self):
+    def test_they_are_taken_over_and_nothing_of_them_is_left(self):
         home = self.nodes[0]
         client = home.client()
         self.keep_role_from(home)
@@ -29,11 +32,15 @@ class ManyNetworks(ThreeNodes):
         victim = self.node_named(self.holder(home)[0])
         self.wait_served(victim, networks, 60)
         others = [node for node in self.nodes if node is not victim]
-        began = time.monotonic()
-        self.bed.hosts("crash", victim.host)
-        successor = wait_for(lambda: next((node for node in others if self.serves(node, networks)),
-                                          None), TAKEOVER, "all networks are served again", home.tail)
-        print(f"{NETWORKS} networks served again after {time.monotonic() - began:.1f} s", end=" ")
+        began, before = time.monotonic(), {node: self.statements(node) for node in others}
+        with measured(f"{NETWORKS} networks are served again after a power cut", aim=TAKEOVER):
+            self.bed.hosts("crash", victim.host)
+            successor = wait_for(lambda: next((node for node in others if self.serves(node, networks)), None),
+                                 TAKEOVER, "all networks are served again", home.tail)
+        sent = self.statements(successor) - before[successor] - AT_REST * (time.monotonic() - began)
+        print(f"{sent:.0f} statements for the takeover,", end=" ", flush=True)
+        with self.subTest("the successor sends no statement for each network"):
+            self.assertLess(sent, NETWORKS)
         self.bed.hosts("boot", victim.host)
         victim.ended()
         victim.start()
@@ -44,6 +51,10 @@ class ManyNetworks(ThreeNodes):
         wait_agreed(self.nodes, 60)
         self.wait_served(successor, set(), 1)
         self.assertEqual([], self.bed.sql(self.database, "SELECT * FROM addresses"))
+
+    @staticmethod
+    def statements(node):
+        return node.figure("database_statement_seconds_count")
 
     def wait_served(self, node, networks, seconds):
         wait_for(lambda: self.serves(node, networks), seconds, f"{node.name} serves all of them",

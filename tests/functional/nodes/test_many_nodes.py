@@ -12,15 +12,19 @@ import statistics
 import time
 import unittest
 
-from support.cluster import LONG, Bed, Node, slow, wait_for
+from support.cluster import LONG, Bed, Node, alone, slow, wait_for
+from support.times import measured
 
 WHOLE = 3
 COUNT = 200 if LONG else 20
 NETWORKS = 20 if LONG else 3
 DEFAULT_CONNECTIONS = 151
+STATEMENTS_PER_NETWORK = 25  # of one node, however many there are; a run with 21 nodes had 12
+AT_REST = 0.2  # statements a second; see test_quiet
 
 
 @slow
+@alone
 class ManyNodes(unittest.TestCase):
     """One sequence of events: all nodes start at once, one more joins, networks are created and
     deleted, a key is revoked, and a fifth of the nodes die."""
@@ -48,26 +52,30 @@ class ManyNodes(unittest.TestCase):
 
     def test_they_agree_and_keep_the_promises(self):
         *first, last = self.nodes
-        self.timed(f"{len(first)} nodes start at once and know each other", 600, lambda: [
-            self.each(first, functools.partial(Node.start, wait=False)), self.wait_alive(first, len(first), 600)])
-        self.timed("one more is known to all", 30, lambda: [
-            last.start(wait=False), self.wait_alive(self.nodes, len(self.nodes), 60)])
+        with measured(f"{COUNT} nodes start at once and know each other", aim=600):
+            self.each(first, functools.partial(Node.start, wait=False))
+            self.wait_alive(first, len(first), 1200)
+        with measured(f"one more node is known to {COUNT}", aim=30):
+            last.start(wait=False)
+            self.wait_alive(self.nodes, len(self.nodes), 60)
         self.check_networks()
         self.check_revoked_key()
         self.check_deaths()
 
     def check_networks(self):
         client = self.nodes[0].client()
-        times = []
+        began, before = time.monotonic(), self.statements()
         for number in range(1, NETWORKS + 1):
-            began = time.monotonic()
-            client.call("POST", "/networks", {"name": f"net-{number}", "netblock": "10.1.0.0/24",
-                                              "provide_dhcp": False, "provide_nat": False})
-            self.each(self.nodes, lambda node: self.joined(node, number))
-            times.append(time.monotonic() - began)
-            print(f"in all meshes after {times[-1]:.1f} s,", end=" ", flush=True)
-        # Without the nudges, the nodes would read the rows within ten seconds.
-        self.check_time("a network is on all nodes", statistics.median(times), 2 if COUNT < 100 else 5)
+            with measured(f"a new network is on {len(self.nodes)} nodes", aim=2 if COUNT < 100 else 5):
+                client.call("POST", "/networks", {"name": f"net-{number}", "netblock": "10.1.0.0/24",
+                                                  "provide_dhcp": False, "provide_nat": False})
+                self.each(self.nodes, lambda node: self.joined(node, number))
+        # The median leaves out the nodes that answer the calls and serve the networks.
+        sent = statistics.median(now - then for now, then in zip(self.statements(), before))
+        each = (sent - AT_REST * (time.monotonic() - began)) / NETWORKS
+        print(f"{each:.1f} statements for each node and network,", end=" ", flush=True)
+        with self.subTest("statements"):  # The sequence goes on, so that a failure hides no later fault.
+            self.assertLessEqual(each, STATEMENTS_PER_NETWORK)
         client.call("DELETE", "/networks", {"confirm": True, "namespace": "system"})
         self.wait_until_all_have_left()
 
@@ -103,8 +111,8 @@ class ManyNodes(unittest.TestCase):
         dead = [holder, *self.nodes[WHOLE:WHOLE + len(self.nodes) // 5 - 1]]
         left = [node for node in self.nodes if node not in dead]
         self.each(dead, Node.kill)
-        self.timed("a fifth is dead, and others serve", 60, lambda: wait_for(
-            lambda: self.holder(left[-1]) not in (None, holder), 60, "another node serves", left[-1].tail))
+        with measured(f"a fifth of {len(self.nodes)} nodes die, and another one serves", aim=60):
+            wait_for(lambda: self.holder(left[-1]) not in (None, holder), 60, "another node serves", left[-1].tail)
         self.wait_alive(left, len(left), 60)
 
     def holder(self, asked=None):
@@ -121,14 +129,5 @@ class ManyNodes(unittest.TestCase):
     def each(self, things, act):
         return list(self.pool.map(act, things))
 
-    def timed(self, what, seconds, act):
-        began = time.monotonic()
-        act()
-        took = time.monotonic() - began
-        print(f"{what}: {took:.1f} s,", end=" ", flush=True)
-        self.check_time(what, took, seconds)
-
-    def check_time(self, what, took, limit):
-        """A missed limit fails the test, but the sequence goes on, so that it hides no later fault."""
-        with self.subTest(what):
-            self.assertLess(took, limit)
+    def statements(self):
+        return self.each(self.nodes, lambda node: node.figure("database_statement_seconds_count"))

@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sends DHCP requests without a pause: dhcp_flood VNI MAC SECONDS. It runs on a host that is in the
 mesh. Every second request is for the guest with this MAC, and the others are for a MAC that no
-guest has. Prints the number of requests."""
+guest has. After the seconds, it goes on until its input ends. Prints a line when it begins, and then
+the number of requests."""
 
 import socket
 import sys
 import time
 
+from flood import goes_on
 from mesh_probe import ask_for_address_of, port_of_mesh
 
 STRANGER = "02:53:46:00:00:01"
@@ -20,7 +22,8 @@ def main(vni, mac, seconds):
         mesh = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
         mesh.bind((link, 0))
         end = time.monotonic() + seconds
-        while time.monotonic() < end:
+        print("flooding", flush=True)
+        while goes_on(end):
             for question in questions:
                 sent += mesh.send(question) > 0
     print(sent)

@@ -1,9 +1,9 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """A client that overloads a server: flood KIND ADDRESS PORT SECONDS CONNECTIONS. It reads from
-standard input, as JSON, what to send on a connection: `head` once, then `part` until the time is
-over. The kinds that read answers go on until they have one, for a minute at most, because a busy
-machine takes longer to reach a limit.
+standard input, as a line of JSON, what to send on a connection: `head` once, then `part` until the
+time is over. A busy machine takes longer to reach a limit. So the flood goes on until the input ends,
+and until its figures or statuses exceed those in `beyond`. The kinds that read answers also wait for one.
 
     hold    opens connections, and replaces each that is closed
     drip    sends one byte a second on each connection
@@ -26,7 +26,13 @@ import sys
 import time
 
 PIECE = 1 << 16
-EXTRA_SECONDS = 60
+EXTRA_SECONDS = 600
+
+
+def goes_on(end, unfinished=False):
+    """Whether a flood that lasts at least until `end` must continue."""
+    late = time.monotonic() - end
+    return late < 0 or late < EXTRA_SECONDS and (unfinished or not select.select([sys.stdin], [], [], 0)[0])
 
 
 class Flood:
@@ -41,10 +47,10 @@ class Flood:
         self.figures = collections.Counter()
         self.statuses = collections.Counter()
 
-    def run(self, seconds):
+    def run(self, seconds, beyond):
         end = time.monotonic() + seconds
         due = time.monotonic()
-        while time.monotonic() < end + (EXTRA_SECONDS if self.lacks_answer() else 0):
+        while goes_on(end, self.lacks_answer() or not self.exceeds(beyond)):
             # Connect in bursts: more connections at once do not fit in the kernel's backlog.
             for _ in range(min(500, self.count - len(self.open))):
                 self.connect()
@@ -54,6 +60,9 @@ class Flood:
                 due += 1
                 for number in list(self.open):
                     self.send(number, 1)
+
+    def exceeds(self, counts):
+        return all(self.figures[name] + self.statuses[name] > count for name, count in counts.items())
 
     def lacks_answer(self):
         return self.kind in ("ask", "pour") and not self.statuses
@@ -116,7 +125,7 @@ class Flood:
 def send_datagrams(target, seconds):
     one = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     end, sent = time.monotonic() + seconds, 0
-    while time.monotonic() < end:
+    while goes_on(end):
         for size in (1, 40, 200, 1400):
             try:
                 one.sendto(os.urandom(size), target)
@@ -129,13 +138,13 @@ def send_datagrams(target, seconds):
 def main(kind, address, port, seconds, count):
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    words = json.load(sys.stdin)
+    words = json.loads(sys.stdin.readline())
     if kind == "udp":
         print(json.dumps(send_datagrams((address, int(port)), float(seconds))))
         return
     flood = Flood(kind, address, int(port), int(count), words.get("head", "").encode(),
                   words.get("part", "").encode() * words.get("times", 1))
-    flood.run(float(seconds))
+    flood.run(float(seconds), words.get("beyond", {}))
     print(json.dumps({**flood.figures, "statuses": flood.statuses}))
 
 
