@@ -24,7 +24,7 @@ class Manual(NodeTest):
             (pathlib.Path(folder) / "sf-client").symlink_to(STAND_IN)
             done = subprocess.run(
                 ["bash", "-eo", "pipefail", "-c", script.replace(IMAGE, url)], cwd=folder,
-                env={"PATH": f"{os.environ['PATH']}:{folder}:{SF.parent}",
+                env={"PATH": f"{folder}:{SF.parent}:{os.environ['PATH']}",
                      "HOME": folder, "SHAKENFIST_API_URL": self.node.url,
                      "SHAKENFIST_NAMESPACE": client.namespace, "SHAKENFIST_KEY": client.key},
                 stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=240)
