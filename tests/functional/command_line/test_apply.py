@@ -189,6 +189,9 @@ class Recipes(ApplyTest):
         self.assertIn(f"group web: 2 of 2 ready, port 80 at {group['address']}:80\n  next: sf group show web\n", said)
         self.assertEqual((2, [{"port": 80, "to": 80}]), (group["members_ready"], group["published"]))
 
+        # On a busy machine, the host keys may come later than sf inventory waits for them.
+        for member in group["members"]:
+            wait_for(lambda: self.client.show(member["uuid"])["login"]["host_keys"], 240, "it shows its host keys")
         playbook, script = manual.examples("Ansible")
         (self.here / "site.yaml").write_text(playbook)
         said = self.shell(
