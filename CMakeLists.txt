@@ -37,6 +37,12 @@ if(SF_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${SF_CCACHE})
 endif()
 
+option(SF_PREFER_LLD "Link with lld if it is installed: it is several times quicker")
+find_program(lld ld.lld NO_CACHE)
+if(SF_PREFER_LLD AND lld AND NOT CMAKE_CROSSCOMPILING)
+  add_link_options(-fuse-ld=lld)
+endif()
+
 find_package(CLI11 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -102,14 +108,15 @@ function(sf_use_precompiled target name)
 endfunction()
 sf_precompile(sf_headers)
 
-# sf_library(NAME SOURCE...): a static library. SF_BATCH files are compiled as one, so that common headers are read
-# only once. CMake's own unity build uses absolute paths, so a compiler cache would find nothing in another checkout.
+# sf_batches(RESULT NAME SIZE SOURCE...): sets RESULT to sources that each include up to SIZE files, so that common
+# headers are read only once. SIZE may be ALL. If SF_BATCH is 1, every file is compiled alone.
+# CMake's own unity build uses absolute paths, so a compiler cache would find nothing in another checkout.
 # A file is compiled alone if some program replaces it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 1 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
 set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi/openapi.cc
   node/api/openapi/typed_schemas.cc node/base/release.cc node/base/test_point.cc node/http/local_server.cc
   node/options/command_line.cc node/store/schema.cc)
-function(sf_library name)
+function(sf_batches result name size)
   set(alone "")
   set(batch "")
   set(count 0)
@@ -124,7 +131,7 @@ function(sf_library name)
       string(APPEND batch "#include \"${path}\"\n")
       math(EXPR count "${count} + 1")
     endif()
-    if(count EQUAL SF_BATCH OR (NOT ARGN AND batch))
+    if(count STREQUAL size OR (NOT ARGN AND batch))
       file(CONFIGURE OUTPUT batch/${name}_${number}.cc CONTENT "${batch}" @ONLY)
       list(APPEND alone ${CMAKE_CURRENT_BINARY_DIR}/batch/${name}_${number}.cc)
       math(EXPR number "${number} + 1")
@@ -132,7 +139,13 @@ function(sf_library name)
       set(count 0)
     endif()
   endwhile()
-  add_library(${name} STATIC ${alone})
+  set(${result} ${alone} PARENT_SCOPE)
+endfunction()
+
+# sf_library(NAME SOURCE...): a static library.
+function(sf_library name)
+  sf_batches(sources ${name} ${SF_BATCH} ${ARGN})
+  add_library(${name} STATIC ${sources})
   if(name MATCHES "^sf_(common|protocols|types|cli)$")
     sf_part_of_client(${name})
   else()

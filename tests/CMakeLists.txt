@@ -3,10 +3,14 @@
 # nor a network. host_tests need a host of tests/hosts.
 # Tests are found by name, so a new one needs no line here. Test cases are in files that end in _test.cc. The other .cc
 # files help them, for example with servers that misbehave.
+# Presets with batches compile all files of a folder as one, so their names must differ, also in unnamed namespaces.
+# Batches of a fixed size would shift with each new file, and make unrelated files collide.
 enable_testing()
 
 # Catch2's main is compiled once for all programs, because it takes longer than most of our tests.
-add_library(sf_test_main OBJECT unit_main.cc)
+add_library(sf_test_main OBJECT unit_main.cc paths.cc)
+set_property(SOURCE paths.cc PROPERTY
+  COMPILE_DEFINITIONS SF_SOURCES="${PROJECT_SOURCE_DIR}" SF_SERVICES="$<TARGET_FILE:sf-services>")
 target_link_libraries(sf_test_main PUBLIC sf_options PkgConfig::CATCH2)
 
 if(CATCH2_VERSION VERSION_LESS 3)
@@ -21,7 +25,8 @@ add_custom_target(unit_tests)
 function(sf_unit_tests folder library)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc)
   cmake_path(GET folder FILENAME name)
-  add_executable(${name}_tests ${sources} ${ARGN})
+  sf_batches(sources ${name}_tests ALL ${sources} ${ARGN})
+  add_executable(${name}_tests ${sources})
   set_target_properties(${name}_tests PROPERTIES RUNTIME_OUTPUT_DIRECTORY unit)
   target_link_libraries(${name}_tests PRIVATE sf_test_main ${library})
   target_compile_options(${name}_tests PRIVATE -O0) # They take longer to compile than to run.
@@ -52,20 +57,6 @@ sf_unit_tests(node/commands sf_commands)
 sf_unit_tests(node/cli sf_cli images/bad_server.cc)
 sf_unit_tests(node sf_daemon node/http/test_certificates.cc)
 
-# Only the files that use these paths get them, so that a compiler cache finds all others in another checkout.
-set_source_files_properties(gossip/recorded_test.cc PROPERTIES
-  COMPILE_DEFINITIONS SF_RECORDED="${CMAKE_CURRENT_SOURCE_DIR}/gossip/recorded")
-set_source_files_properties(host/schema_test.cc node/store/reserved_words_test.cc PROPERTIES
-  COMPILE_DEFINITIONS SF_STORE_SOURCES="${PROJECT_SOURCE_DIR}/node/store")
-set_source_files_properties(node/api/health_test.cc PROPERTIES
-  COMPILE_DEFINITIONS SF_ALERTS="${PROJECT_SOURCE_DIR}/templates/monitoring/alerts.yml")
-set_source_files_properties(sim/scenario_test.cc PROPERTIES
-  COMPILE_DEFINITIONS SF_SIM_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/sim/scenarios")
-set_source_files_properties(
-  host/dhcp_dns_test.cc host/nat_test.cc host/published_ports_test.cc host/services_container_test.cc
-  host/feature_pairs_test.cc host/open_ports_test.cc host/services_test.cc
-  PROPERTIES COMPILE_DEFINITIONS SF_SERVICES="$<TARGET_FILE:sf-services>")
-
 # The gossip core in virtual time. These are separate programs, because their seeds take minutes.
 file(GLOB SF_SIM_SOURCES CONFIGURE_DEPENDS sim/*.cc)
 set(SF_SIM_TESTS ${SF_SIM_SOURCES})
@@ -74,6 +65,7 @@ list(FILTER SF_SIM_SOURCES EXCLUDE REGEX "(_test|_main)\\.cc$")
 sf_library(sf_sim ${SF_SIM_SOURCES})
 target_link_libraries(sf_sim PUBLIC sf_options sf_gossip)
 target_compile_options(sf_sim PRIVATE -O2)
+sf_batches(SF_SIM_TESTS sim_tests ALL ${SF_SIM_TESTS})
 add_executable(sim_tests ${SF_SIM_TESTS})
 target_link_libraries(sim_tests PRIVATE sf_test_main sf_sim)
 target_compile_options(sim_tests PRIVATE -O2)
@@ -81,8 +73,19 @@ add_executable(sim_seeds sim/seeds_main.cc)
 target_link_libraries(sim_seeds PRIVATE sf_sim)
 add_test(NAME sim COMMAND sim_tests)
 
+# Files that use a database have their own batch, because rows and the kernel's objects share names such as Network.
 file(GLOB SF_HOST_SOURCES CONFIGURE_DEPENDS host/*.cc)
-add_executable(host_tests ${SF_HOST_SOURCES})
+foreach(source IN LISTS SF_HOST_SOURCES)
+  file(STRINGS ${source} uses_database REGEX "^#include .*(counters|private_mariadb|test_networks|test_store)\\.h")
+  if(uses_database)
+    list(APPEND SF_HOST_DATABASE ${source})
+  else()
+    list(APPEND SF_HOST_OTHERS ${source})
+  endif()
+endforeach()
+sf_batches(SF_HOST_DATABASE host_database ALL ${SF_HOST_DATABASE})
+sf_batches(SF_HOST_OTHERS host_others ALL ${SF_HOST_OTHERS})
+add_executable(host_tests ${SF_HOST_DATABASE} ${SF_HOST_OTHERS})
 target_link_libraries(host_tests PRIVATE sf_test_main sf_commands)
 target_compile_options(host_tests PRIVATE -O0)
 sf_use_precompiled(host_tests sf_test_headers)
@@ -92,6 +95,7 @@ set_tests_properties(host PROPERTIES LABELS "needs root and a test host: see tes
 
 add_executable(read_yaml functional/support/read_yaml.cc)
 target_link_libraries(read_yaml PRIVATE sf_cli)
+sf_part_of_client(read_yaml)
 
 # The programs that tests/functional and tests/chaos start.
 add_custom_target(functional_programs DEPENDS sf-node sf-node-crashable sf-node-next sf read_yaml)

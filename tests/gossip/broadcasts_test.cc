@@ -9,7 +9,7 @@
 namespace sf::gossip {
 namespace {
 
-constexpr std::uint64_t kStart = 12345;
+constexpr std::uint64_t kRingStart = 12345;
 
 NodeId Name(std::size_t i) { return NodeId("n" + std::to_string(i)); }
 Address AddressOf(std::size_t i) { return {.ip = static_cast<std::uint32_t>(i), .port = 1}; }
@@ -38,18 +38,18 @@ struct View {
   Member& At(std::size_t i) { return *members.Find(Name(i)); }
   std::vector<Datagram> Tick(Broadcasts& broadcasts, std::size_t self) {
     Outbox outbox;
-    broadcasts.Tick(now, kStart, ring, members, At(self), outbox);
+    broadcasts.Tick(now, kRingStart, ring, members, At(self), outbox);
     return outbox.Flush(now, Name(self), self, config.max_datagram);
   }
 };
 
 /// Delivers everything between the members at once, and acknowledges it.
-struct Cluster : View {
+struct Audience : View {
   std::deque<Broadcasts> nodes;
   std::vector<int> received;
   std::size_t datagrams = 0;
 
-  explicit Cluster(std::size_t n) : View(n), received(n) {
+  explicit Audience(std::size_t n) : View(n), received(n) {
     for (std::size_t i = 0; i < n; ++i) nodes.emplace_back(config, backoff, random);
   }
   /// One hop; false if nobody sent anything.
@@ -77,7 +77,7 @@ struct Cluster : View {
 
 TEST_CASE("Broadcasts: news reaches everyone once, after ceil(log4 n) hops") {
   for (const auto& [n, hops] : {std::pair(2, 1), {4, 1}, {16, 2}, {64, 3}, {256, 4}}) {
-    Cluster cluster(static_cast<std::size_t>(n));
+    Audience cluster(static_cast<std::size_t>(n));
     cluster.nodes[0].Spread(ItemOf(0), {}, cluster.now);
     int taken = 0;
     while (cluster.Hop()) ++taken;
@@ -88,7 +88,7 @@ TEST_CASE("Broadcasts: news reaches everyone once, after ceil(log4 n) hops") {
 }
 
 TEST_CASE("Broadcasts: news of one moment shares datagrams, whichever node starts it") {
-  Cluster cluster(100);
+  Audience cluster(100);
   for (std::size_t i = 0; i < 20; ++i) cluster.nodes[5 * i].Spread(ItemOf(5 * i), {}, cluster.now);
   cluster.Hop();
   const std::size_t first = cluster.datagrams;
@@ -193,7 +193,7 @@ TEST_CASE("Broadcasts: if a member stays silent, the sender informs its arc") {
 TEST_CASE("Broadcasts: suspects and the subject of the news need not forward it") {
   View view(100);
   Broadcasts broadcasts(view.config, view.backoff, view.random);
-  const Ring::Arc all = view.ring.All(kStart);
+  const Ring::Arc all = view.ring.All(kRingStart);
   const std::size_t self = 0;
   Statement accusation = view.ring.at(all.first).said;
   accusation.witnesses = {{Name(self), Evidence::kSilent}};

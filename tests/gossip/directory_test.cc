@@ -8,15 +8,15 @@
 namespace sf::gossip {
 namespace {
 
-const NodeId kPeer("peer");
+const NodeId kAdvertiser("peer");
 
-Event Announced(std::uint32_t key, std::string payload, BootId boot = 1) {
+Event Advertised(std::uint32_t key, std::string payload, BootId boot = 1) {
   return {.kind = Event::Kind::kAnnounced,
-          .said = {.name = kPeer, .address = {}, .boot = boot},
+          .said = {.name = kAdvertiser, .address = {}, .boot = boot},
           .item = {.key = key, .version = 1, .payload = std::move(payload)}};
 }
 Event Of(Event::Kind kind, BootId boot = 1) {
-  return {.kind = kind, .said = {.name = kPeer, .address = {}, .boot = boot}};
+  return {.kind = kind, .said = {.name = kAdvertiser, .address = {}, .boot = boot}};
 }
 
 /// A node that announces `advert` to a directory.
@@ -25,7 +25,7 @@ struct Author {
   bool Say(const Advert& advert, Directory& directory) {
     bool changed = false;
     for (const AdvertWriter::Change& change : writer.Update(advert)) {
-      changed |= directory.On(Announced(change.key, change.payload));
+      changed |= directory.On(Advertised(change.key, change.payload));
     }
     return changed;
   }
@@ -34,7 +34,7 @@ struct Author {
 Advert Some() {
   Advert advert;
   advert.identity = {.version = "1", .api_port = 13000, .mesh_ip = 5, .zone = "z"};
-  advert.role = {.highest = {.term = 2, .holder = kPeer}, .ready = true};
+  advert.role = {.highest = {.term = 2, .holder = kAdvertiser}, .ready = true};
   advert.capacity.instances = 2;
   advert.images = {7, 0xffffffff};
   return advert;
@@ -43,33 +43,33 @@ Advert Some() {
 TEST_CASE("Directory: shows the latest advert of each node") {
   Directory directory;
   Author author;
-  CHECK(directory.Find(kPeer) == nullptr);
+  CHECK(directory.Find(kAdvertiser) == nullptr);
   Advert advert = Some();
   CHECK(author.Say(advert, directory));
-  CHECK(*directory.Find(kPeer) == advert);
+  CHECK(*directory.Find(kAdvertiser) == advert);
 
   advert.images = {8};
   advert.capacity.instances = 3;
   advert.role.highest.term = 9;
   CHECK(author.Say(advert, directory));
-  CHECK(*directory.Find(kPeer) == advert);
+  CHECK(*directory.Find(kAdvertiser) == advert);
 
   CHECK(author.Say({}, directory));
-  CHECK(*directory.Find(kPeer) == Advert{});
+  CHECK(*directory.Find(kAdvertiser) == Advert{});
 }
 
 TEST_CASE("Directory: the instances of an older node, which announces each one, are counted") {
   Directory directory;
-  const auto count = [&] { return directory.Find(kPeer)->capacity.instances; };
+  const auto count = [&] { return directory.Find(kAdvertiser)->capacity.instances; };
   // [64, 262144, 4000, 1, 1, 1, 0]
   const std::string capacity("\x97\x40\xce\x00\x04\x00\x00\xcd\x0f\xa0\x01\x01\x01\x00", 14);
-  CHECK(directory.On(Announced(kFirstInstanceKey, "a")));
-  CHECK(directory.On(Announced(kCapacityKey, capacity)));
-  CHECK(directory.Find(kPeer)->capacity.limit.memory_mb == 262144);
+  CHECK(directory.On(Advertised(kFirstInstanceKey, "a")));
+  CHECK(directory.On(Advertised(kCapacityKey, capacity)));
+  CHECK(directory.Find(kAdvertiser)->capacity.limit.memory_mb == 262144);
   CHECK(count() == 1);
-  CHECK(directory.On(Announced(kFirstInstanceKey + 5, "b")));
+  CHECK(directory.On(Advertised(kFirstInstanceKey + 5, "b")));
   CHECK(count() == 2);
-  CHECK(directory.On(Announced(kFirstInstanceKey, "")));
+  CHECK(directory.On(Advertised(kFirstInstanceKey, "")));
   CHECK(count() == 1);
 }
 
@@ -80,15 +80,15 @@ TEST_CASE("Directory: a restarted node has announced nothing") {
   CHECK_FALSE(directory.On(Of(Event::Kind::kSuspected)));
   CHECK_FALSE(directory.On(Of(Event::Kind::kRecovered)));
   CHECK_FALSE(directory.On(Of(Event::Kind::kLeft)));
-  CHECK(directory.Find(kPeer) != nullptr);
+  CHECK(directory.Find(kAdvertiser) != nullptr);
   CHECK(directory.On(Of(Event::Kind::kRestarted, 2)));
-  CHECK(directory.Find(kPeer) == nullptr);
+  CHECK(directory.Find(kAdvertiser) == nullptr);
 
   // Even if its first news in that life is an item.
   (void)directory.On(
-      Announced(kRoleKey, EncodeItem(Role{.highest = {.term = 3, .holder = {}}}), 2));
-  (void)directory.On(Announced(kIdentityKey, EncodeItem(Some().identity), 3));
-  CHECK(directory.Find(kPeer)->role == Role{});
+      Advertised(kRoleKey, EncodeItem(Role{.highest = {.term = 3, .holder = {}}}), 2));
+  (void)directory.On(Advertised(kIdentityKey, EncodeItem(Some().identity), 3));
+  CHECK(directory.Find(kAdvertiser)->role == Role{});
   CHECK(directory.On(Of(Event::Kind::kForgotten, 3)));
   CHECK(directory.adverts().empty());
 }
@@ -97,12 +97,12 @@ TEST_CASE("Directory: malformed items are counted, and unknown ones are ignored"
   Directory directory;
   Author author;
   (void)author.Say(Some(), directory);
-  CHECK_FALSE(directory.On(Announced(kRoleKey, "rubbish")));
-  CHECK_FALSE(directory.On(Announced(kImagesKey, "\x91\xa1x")));
+  CHECK_FALSE(directory.On(Advertised(kRoleKey, "rubbish")));
+  CHECK_FALSE(directory.On(Advertised(kImagesKey, "\x91\xa1x")));
   CHECK(directory.malformed() == 2);
-  CHECK_FALSE(directory.On(Announced(0xffffffff, "rubbish")));
+  CHECK_FALSE(directory.On(Advertised(0xffffffff, "rubbish")));
   CHECK(directory.malformed() == 2);
-  CHECK(*directory.Find(kPeer) == Some());
+  CHECK(*directory.Find(kAdvertiser) == Some());
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ constexpr int kShare = 1;
 #endif
 constexpr int kSealed = 800'000 / kShare;
 constexpr int kOpen = 200'000 / kShare;
-constexpr std::size_t kLimit = 1200;
+constexpr std::size_t kFloodLimit = 1200;
 
 std::size_t MemoryInUse() { return mallinfo2().uordblks; }
 
@@ -51,8 +51,8 @@ void TellCost(const char* what, int count, std::clock_t began) {
 
 TEST_CASE("Flood: datagrams from strangers are counted and use no memory") {
   Random random(1);
-  Seal alice({Seal::Key{1}}, 1, kLimit);
-  Seal bob({Seal::Key{2}, Seal::Key{1}}, 2, kLimit);
+  Seal alice({Seal::Key{1}}, 1, kFloodLimit);
+  Seal bob({Seal::Key{2}, Seal::Key{1}}, 2, kFloodLimit);
   std::vector<std::string> genuine;
   for (std::size_t size : {0U, 40U, 200U, 1200U})
     genuine.push_back(alice.Close(std::string(size, 'x')));
@@ -153,7 +153,7 @@ class Flooded {
     return {.ip = 0x0a000000u + static_cast<std::uint32_t>(i), .port = 13002};
   }
   void Note(const NodeId& from, BootId boot, std::span<const std::string> parts) {
-    for (std::string& bytes : Assemble(from, boot, parts, kLimit)) {
+    for (std::string& bytes : Assemble(from, boot, parts, kFloodLimit)) {
       well_formed_.push_back(std::move(bytes));
     }
   }

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Time kStart{std::chrono::hours(1)};
 constexpr Time kQuiet = kStart + seconds(20);
-const NodeId kSelf("self");
+const NodeId kHonest("self");
 const Address kHere = {.ip = 0x0a000001, .port = 13002};
 const Address kThere = {.ip = 0x0a000002, .port = 13002};
 
@@ -39,11 +39,11 @@ std::vector<Part> Full(const Part& part) {
 // life. That was lower than its current one, so nobody believed it any more.
 TEST_CASE("Gossip: an incarnation never decreases") {
   Time now = kStart;
-  Gossip gossip({}, kSelf, kHere, 5, 1, now);
-  const Statement earlier_life = {kSelf, kThere, 3, 0, MemberState::kAlive};
-  (void)Hear(gossip, {Tell{earlier_life, kSelf}}, now);
-  const Statement accusation = {kSelf, kHere, 5, 10, MemberState::kSuspect, {{NodeId("x"), {}}}};
-  (void)Hear(gossip, {Tell{accusation, kSelf}}, now);
+  Gossip gossip({}, kHonest, kHere, 5, 1, now);
+  const Statement earlier_life = {kHonest, kThere, 3, 0, MemberState::kAlive};
+  (void)Hear(gossip, {Tell{earlier_life, kHonest}}, now);
+  const Statement accusation = {kHonest, kHere, 5, 10, MemberState::kSuspect, {{NodeId("x"), {}}}};
+  (void)Hear(gossip, {Tell{accusation, kHonest}}, now);
   REQUIRE(gossip.self().said.incarnation == 11);
   while (now < kStart + seconds(2)) {
     now = gossip.NextTick();
@@ -55,7 +55,7 @@ TEST_CASE("Gossip: an incarnation never decreases") {
 // Some switches, and loops in a network, return what they receive.
 TEST_CASE("Gossip: an echo does not count as an answer") {
   Time now = kStart;
-  Gossip gossip({}, kSelf, kHere, 5, 1, now);
+  Gossip gossip({}, kHonest, kHere, 5, 1, now);
   const Statement alive = {NodeId("liar"), kThere, 99, 0, MemberState::kAlive};
   std::vector<Datagram> echoes = Hear(gossip, {Tell{alive, NodeId("liar")}}, now).sends;
   while (now < kStart + seconds(10)) {
@@ -92,7 +92,7 @@ struct BigTable {
   }
 
   const Config config;
-  Gossip gossip{config, kSelf, kHere, 5, 1, kStart};
+  Gossip gossip{config, kHonest, kHere, 5, 1, kStart};
 };
 
 // A datagram that requested everything many times once got answers of 10,000 times its size.
@@ -105,7 +105,7 @@ TEST_CASE("Gossip: the answer to one datagram has a limited size") {
 
   CHECK(Bytes(Hear(table.gossip, Full(Buckets{{1}}), kQuiet)) <= bound);
   CHECK(Bytes(Hear(table.gossip, Full(Entries{.buckets = 1, .covered = {0}}), kQuiet)) <= bound);
-  CHECK(Bytes(Hear(table.gossip, Full(Want{kSelf, 5, 0}), kQuiet)) <= bound);
+  CHECK(Bytes(Hear(table.gossip, Full(Want{kHonest, 5, 0}), kQuiet)) <= bound);
   const std::vector<std::uint32_t> often(500, 0);
   CHECK(Bytes(Hear(table.gossip, {Entries{.buckets = 1, .covered = often}}, kQuiet)) <=
         once + 2000);
@@ -135,12 +135,12 @@ TEST_CASE("Gossip: the next comparison returns what did not fit into an answer")
   for (; table.members().size() < 302 && comparisons < 30; ++comparisons) {
     hear(Hear(big.gossip, {Summarise(table)}, kQuiet));
   }
-  for (; table.Find(kSelf)->complete < 100 && comparisons < 80; ++comparisons) {
-    hear(Hear(big.gossip, {Want{kSelf, 5, table.Find(kSelf)->complete}}, kQuiet));
+  for (; table.Find(kHonest)->complete < 100 && comparisons < 80; ++comparisons) {
+    hear(Hear(big.gossip, {Want{kHonest, 5, table.Find(kHonest)->complete}}, kQuiet));
   }
   CAPTURE(comparisons);
   CHECK(table.members().size() == 302);
-  CHECK(table.Find(kSelf)->complete == 100);
+  CHECK(table.Find(kHonest)->complete == 100);
 }
 
 }  // namespace

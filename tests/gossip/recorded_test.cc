@@ -13,12 +13,17 @@
 
 #include "gossip/codec.h"
 #include "tests/catch.h"
+#include "tests/paths.h"
 
 namespace sf::gossip {
 namespace {
 
+std::filesystem::path Recordings() {
+  return std::filesystem::path(test::SourceFolder()) / "tests/gossip/recorded";
+}
+
 const NodeId kFrom("n1");
-constexpr BootId kBoot = 0x6564'5a00'1234'5678;
+constexpr BootId kRecordedBoot = 0x6564'5a00'1234'5678;
 
 struct Recorded {
   std::string file;
@@ -28,10 +33,10 @@ struct Recorded {
 
 std::vector<Recorded> Version1() {
   const Address address = {.ip = 0x0a000002, .port = 13002};
-  const Statement alive = {NodeId("n2"), address, kBoot + 1, 0, MemberState::kAlive};
+  const Statement alive = {NodeId("n2"), address, kRecordedBoot + 1, 0, MemberState::kAlive};
   const Statement suspect = {NodeId("n2"),
                              address,
-                             kBoot + 1,
+                             kRecordedBoot + 1,
                              300,
                              MemberState::kSuspect,
                              {{NodeId("n1"), Evidence::kSilent},
@@ -47,18 +52,18 @@ std::vector<Recorded> Version1() {
           {"1_tell_alive", Tell{alive, NodeId("n2")}},
           {"1_tell_suspect", Tell{suspect, kFrom}},
           {"1_tell_left", Tell{left, NodeId("n3")}},
-          {"1_announced", Announced{NodeId("n2"), kBoot + 1, item, kFrom}},
+          {"1_announced", Announced{NodeId("n2"), kRecordedBoot + 1, item, kFrom}},
           {"1_heard", Heard{0xdeadbeef, false}},
           {"1_buckets", Buckets{{1, 0xffffffff, 0, 0x01020304}}},
           {"1_entries", Entries{64, {0, 63}, {{suspect, 4}, {left, 0}}}},
-          {"1_want", Want{NodeId("n2"), kBoot + 1, 3}},
-          {"1_delta", Delta{NodeId("n2"), kBoot + 1, 3, 10, {item, taken_back}}},
+          {"1_want", Want{NodeId("n2"), kRecordedBoot + 1, 3}},
+          {"1_delta", Delta{NodeId("n2"), kRecordedBoot + 1, 3, 10, {item, taken_back}}},
           {"1_nudge", Nudge{}}};
 }
 
 /// Reads a file of hexadecimal digits in any layout. Lines that begin with # are comments.
 std::string Read(const std::string& name) {
-  std::ifstream file(std::filesystem::path(SF_RECORDED) / (name + ".txt"));
+  std::ifstream file(Recordings() / (name + ".txt"));
   REQUIRE(file);
   std::string bytes;
   for (std::string line; std::getline(file, line);) {
@@ -73,7 +78,7 @@ std::string Read(const std::string& name) {
 }
 
 std::string Packed(std::span<const std::string> parts) {
-  const auto datagrams = Assemble(kFrom, kBoot, parts, 1200);
+  const auto datagrams = Assemble(kFrom, kRecordedBoot, parts, 1200);
   REQUIRE(datagrams.size() == 1);
   return datagrams.front();
 }
@@ -86,7 +91,7 @@ TEST_CASE("Codec: version 1 is decoded, and is still what this release sends") {
     const auto packet = Decode(bytes);
     REQUIRE(packet);
     CHECK(packet->from == kFrom);
-    CHECK(packet->boot == kBoot);
+    CHECK(packet->boot == kRecordedBoot);
     CHECK(packet->parts == std::vector<Part>{recorded.part});
     kinds.insert(recorded.part.index());
     const std::string encoded = EncodePart(recorded.part);
@@ -99,7 +104,7 @@ TEST_CASE("Codec: every recorded file is tested") {
   std::set<std::string> expected = {"newer_nested"};
   for (const Recorded& recorded : Version1()) expected.insert(recorded.file);
   std::set<std::string> found;
-  for (const auto& file : std::filesystem::directory_iterator(SF_RECORDED)) {
+  for (const auto& file : std::filesystem::directory_iterator(Recordings())) {
     found.insert(file.path().stem().string());
   }
   CHECK(found == expected);

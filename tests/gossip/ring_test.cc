@@ -10,7 +10,7 @@
 namespace sf::gossip {
 namespace {
 
-std::deque<Member> Members(std::size_t count) {
+std::deque<Member> RingMembers(std::size_t count) {
   std::deque<Member> members;
   for (std::size_t i = 0; i < count; ++i) {
     const std::string name = "n" + std::to_string(i);
@@ -27,7 +27,7 @@ Ring RingOf(const std::deque<Member>& members) {
 
 TEST_CASE("Ring: in each round, every member is probed by exactly one other") {
   for (const std::size_t n : {2U, 3U, 10U, 57U}) {
-    const std::deque<Member> members = Members(n);
+    const std::deque<Member> members = RingMembers(n);
     const Ring ring = RingOf(members);
     for (std::uint64_t round = 0; round < 50; ++round) {
       std::multiset<const Member*> probed;
@@ -44,7 +44,7 @@ TEST_CASE("Ring: in each round, every member is probed by exactly one other") {
 
 // Some are still missing: a member does not probe itself when it takes such a turn.
 TEST_CASE("Ring: live members take the turns of unreachable ones, so few probes are missing") {
-  std::deque<Member> members = Members(10);
+  std::deque<Member> members = RingMembers(10);
   for (const std::size_t i : {1U, 2U, 5U, 8U}) members[i].said.state = MemberState::kUnreachable;
   const Ring ring = RingOf(members);
   std::multiset<const Member*> probed;
@@ -62,7 +62,7 @@ TEST_CASE("Ring: live members take the turns of unreachable ones, so few probes 
 
 TEST_CASE("Ring: every other member is either before or after a given one") {
   for (const std::size_t n : {1U, 2U, 5U, 40U}) {
-    const std::deque<Member> members = Members(n);
+    const std::deque<Member> members = RingMembers(n);
     const Ring ring = RingOf(members);
     for (const Member& a : members) {
       CHECK(ring.Between(a.place, a.place).size == 0);
@@ -78,7 +78,7 @@ TEST_CASE("Ring: every other member is either before or after a given one") {
 }
 
 TEST_CASE("Ring: an arc may end at an unknown member") {
-  const std::deque<Member> members = Members(10);
+  const std::deque<Member> members = RingMembers(10);
   const Ring ring = RingOf(members);
   const Ring::Arc all = ring.All(members[3].place);
   CHECK(all.size == 10);
@@ -89,7 +89,7 @@ TEST_CASE("Ring: an arc may end at an unknown member") {
 }
 
 TEST_CASE("Ring: a suspicion is double-checked by live members that have not testified") {
-  std::deque<Member> members = Members(6);
+  std::deque<Member> members = RingMembers(6);
   const Ring all = RingOf(members);
   Member& accused = members[0];
   const auto next = all.Confirmers(accused, 3);

@@ -7,7 +7,7 @@
 namespace sf::gossip {
 namespace {
 
-constexpr std::size_t kLimit = 1200;
+constexpr std::size_t kSyncLimit = 1200;
 
 struct Node {
   Config config;
@@ -28,14 +28,15 @@ struct Node {
   }
   /// Its answer to one part of a comparison.
   std::vector<Part> On(const Part& part) {
-    if (const auto* buckets = std::get_if<Buckets>(&part)) return Answer(members, *buckets, kLimit);
+    if (const auto* buckets = std::get_if<Buckets>(&part))
+      return Answer(members, *buckets, kSyncLimit);
     if (const auto* delta = std::get_if<Delta>(&part)) members.Apply(*delta, events);
     if (const auto* want = std::get_if<Want>(&part)) {
-      return ItemsSince(*members.Find(want->owner), want->since, kLimit);
+      return ItemsSince(*members.Find(want->owner), want->since, kSyncLimit);
     }
     if (const auto* entries = std::get_if<Entries>(&part)) {
       for (const Entries::Entry& entry : entries->entries) Hear(entry.statement);
-      return Reconcile(members, *entries, kLimit);
+      return Reconcile(members, *entries, kSyncLimit);
     }
     return {};
   }
@@ -44,13 +45,13 @@ struct Node {
 /// Exchanges parts until nobody answers any more, without those for which `lost` returns true.
 /// Returns the number of parts.
 template <class Lost>
-std::size_t Compare(Node& asker, Node& other, const Lost& lost) {
+std::size_t CompareViews(Node& asker, Node& other, const Lost& lost) {
   std::vector<Part> to_other = {Summarise(asker.members)};
   std::size_t parts = 0;
   for (Node* hearer = &other; !to_other.empty(); hearer = hearer == &other ? &asker : &other) {
     std::vector<Part> answers;
     for (const Part& part : to_other) {
-      CHECK(EncodePart(part).size() <= kLimit);
+      CHECK(EncodePart(part).size() <= kSyncLimit);
       if (lost(parts++)) continue;
       for (Part& answer : hearer->On(part)) answers.push_back(std::move(answer));
     }
@@ -60,8 +61,8 @@ std::size_t Compare(Node& asker, Node& other, const Lost& lost) {
   return parts;
 }
 
-std::size_t Compare(Node& asker, Node& other) {
-  return Compare(asker, other, [](std::size_t) { return false; });
+std::size_t CompareViews(Node& asker, Node& other) {
+  return CompareViews(asker, other, [](std::size_t) { return false; });
 }
 
 TEST_CASE("Sync: after one comparison, a joiner has the full view with all items") {
@@ -70,7 +71,7 @@ TEST_CASE("Sync: after one comparison, a joiner has the full view with all items
     Node other("other");
     for (int i = 0; i < 300; ++i) other.HearOf("n" + std::to_string(i));
     for (std::uint32_t i = 1; i <= 60; ++i) other.HearItem("n7", i, i);
-    joiner_asks ? Compare(joiner, other) : Compare(other, joiner);
+    joiner_asks ? CompareViews(joiner, other) : CompareViews(other, joiner);
     CHECK(joiner.members.view() == other.members.view());
     CHECK(joiner.members.members().size() == 302);
     CHECK(joiner.members.Find(NodeId("n7"))->items().size() == 60);
@@ -92,7 +93,7 @@ TEST_CASE("Sync: if both nodes lack something, both receive it") {
   a.Hear(accused);
   a.HearItem("n4", 1, 1);
   b.HearItem("n8", 1, 1);
-  Compare(a, b);
+  CompareViews(a, b);
   CHECK(a.members.view() == b.members.view());
 }
 
@@ -103,8 +104,8 @@ TEST_CASE("Sync: only differences are sent") {
     a.HearOf("n" + std::to_string(i));
     b.HearOf("n" + std::to_string(i));
   }
-  Compare(a, b);
-  CHECK(Compare(a, b) == 2);  // the hashes, and the answer that they are equal
+  CompareViews(a, b);
+  CHECK(CompareViews(a, b) == 2);  // the hashes, and the answer that they are equal
   a.HearOf("one-more");
   const auto answer = b.On(Summarise(a.members));
   REQUIRE(answer.size() == 1);
@@ -118,8 +119,8 @@ TEST_CASE("Sync: a lost part only costs time") {
     for (int i = 0; i < 200; ++i) {
       (i % 2 == 0 ? a : b).HearOf("n" + std::to_string(i));
     }
-    Compare(a, b, [lost](std::size_t part) { return part == lost; });
-    Compare(a, b);
+    CompareViews(a, b, [lost](std::size_t part) { return part == lost; });
+    CompareViews(a, b);
     CHECK(a.members.view() == b.members.view());
   }
 }
@@ -129,7 +130,7 @@ TEST_CASE("Sync: dead members are not sent") {
   Node b("b");
   for (const char* name : {"x", "y", "z"}) a.HearOf(name);
   a.Hear({.name = NodeId("x"), .address = {}, .boot = 1, .state = MemberState::kLeft});
-  Compare(b, a);
+  CompareViews(b, a);
   CHECK(b.members.Find(NodeId("y")) != nullptr);
   CHECK(b.members.Find(NodeId("x")) == nullptr);
 }
@@ -141,11 +142,11 @@ TEST_CASE("Sync: items are sent in consecutive deltas without gaps") {
   const Member& owner = *a.members.Find(NodeId("owner"));
   std::uint64_t reached = 40;
   std::size_t items = 0;
-  const auto parts = ItemsSince(owner, reached, kLimit);
+  const auto parts = ItemsSince(owner, reached, kSyncLimit);
   CHECK(parts.size() > 1);
   for (const Part& part : parts) {
     const auto& delta = std::get<Delta>(part);
-    CHECK(EncodePart(part).size() <= kLimit);
+    CHECK(EncodePart(part).size() <= kSyncLimit);
     CHECK(delta.since == reached);
     reached = delta.through;
     items += delta.items.size();

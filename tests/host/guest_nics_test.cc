@@ -32,8 +32,6 @@ using sf::IpAddress;
 constexpr sf::net::Vni kVni = 5;
 constexpr char kTable[] = "netdev shakenfist_7e57c0de";
 
-IpAddress Ip(const char* text) { return IpAddress::Parse(text).value(); }
-
 GuestNic Nic(int number, std::set<IpAddress> addresses) {
   return {.interface = InterfaceId(fmt::format("{:08x}-1111-4000-8000-000000000000", number)),
           .instance = InstanceId(fmt::format("{:08x}-2222-4000-8000-000000000000", number)),
@@ -197,8 +195,6 @@ void InNewMesh(const std::function<void()>& body) {
     body();
   });
 }
-
-std::string Listed() { return Nftables::Open().value().Run("list ruleset").value(); }
 
 }  // namespace
 

@@ -80,8 +80,6 @@ void CallNode(Vni vni) {
   UNSCOPED_INFO(said);
 }
 
-std::string Listed() { return Nftables::Open().value().Run("list ruleset").value(); }
-
 /// How many bridges the rules name.
 int Guarded() {
   int bridges = 0;

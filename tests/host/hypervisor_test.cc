@@ -25,26 +25,17 @@ namespace fs = std::filesystem;
 using namespace sf::compute;
 using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
+using services_bed::Eventually;
 using sf::InstanceId;
 
 constexpr char kUri[] = "qemu:///system";
-constexpr char kCluster[] = "7e57c0de-0000-4000-8000-000000000001";
+constexpr char kOwnCluster[] = "7e57c0de-0000-4000-8000-000000000001";
 constexpr char kOtherCluster[] = "0badf00d-0000-4000-8000-000000000002";
-
-/// Waits for `condition`, at most 20 s.
-bool Eventually(const std::function<bool()>& condition) {
-  const auto end = std::chrono::steady_clock::now() + 20s;
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(20ms);
-  }
-  return true;
-}
 
 /// A domain of `cluster` without anything to boot from, which starts in a moment; gone at the end.
 class TestDomain {
  public:
-  explicit TestDomain(const char* cluster = kCluster, std::uint16_t port = 31900)
+  explicit TestDomain(const char* cluster = kOwnCluster, std::uint16_t port = 31900)
       : hypervisor(kUri, cluster) {
     REQUIRE(mkdtemp(folder_.data()) != nullptr);
     fs::permissions(folder_, fs::perms(0711));  // QEMU runs as a user of its own.
@@ -98,7 +89,7 @@ void KillLibvirtd() {
 
 void StartLibvirtd() {
   REQUIRE(std::system("libvirtd -d") == 0);
-  REQUIRE(Eventually([] { return Hypervisor(kUri, kCluster).Version().has_value(); }));
+  REQUIRE(Eventually([] { return Hypervisor(kUri, kOwnCluster).Version().has_value(); }));
 }
 
 constexpr DomainState kOn{Power::kOn, false};
@@ -240,13 +231,13 @@ TEST_CASE("Hypervisor: a domain that ends during a reset is not an internal erro
 }
 
 TEST_CASE("Hypervisor: a QEMU that hangs is ended, also when another call is stuck", "[host]") {
-  TestDomain first(kCluster, 31900);
-  TestDomain second(kCluster, 31910);
+  TestDomain first(kOwnCluster, 31900);
+  TestDomain second(kOwnCluster, 31910);
   for (TestDomain* domain : {&first, &second}) {
     REQUIRE(domain->Start());
     sf::test::FreezeProcess(domain->QemuPid());
   }
-  Hypervisor hasty(kUri, kCluster, 300ms);
+  Hypervisor hasty(kUri, kOwnCluster, 300ms);
   CHECK(hasty.RebootHard(second.spec.id).error().code == sf::Code::kUnavailable);
   CHECK(hasty.PowerOff(second.spec.id).error().code == sf::Code::kUnavailable);  // It goes on.
   CHECK(first.hypervisor.PowerOff(first.spec.id));
@@ -305,7 +296,7 @@ TEST_CASE("Hypervisor: without virtlogd nothing is started for now, and nothing 
 TEST_CASE("Hypervisor: calls to a frozen libvirtd time out", "[host]") {
   TestDomain domain;
   REQUIRE(domain.Start());
-  Hypervisor hasty(kUri, kCluster, 300ms);
+  Hypervisor hasty(kUri, kOwnCluster, 300ms);
   REQUIRE(hasty.List());
 
   const pid_t pid = LibvirtdPid();
@@ -336,9 +327,9 @@ TEST_CASE("Hypervisor: why a domain is off is forgotten when libvirtd restarts",
 }
 
 TEST_CASE("Hypervisor: threads share its connection", "[host]") {
-  TestDomain first(kCluster, 31900);
-  TestDomain second(kCluster, 31910);
-  Hypervisor shared(kUri, kCluster);
+  TestDomain first(kOwnCluster, 31900);
+  TestDomain second(kOwnCluster, 31910);
+  Hypervisor shared(kUri, kOwnCluster);
   const auto work = [&shared](const TestDomain& domain) {
     return shared.Start(domain.spec.id, domain.Xml()).has_value() && shared.List().has_value() &&
            shared.PowerOff(domain.spec.id).has_value();
@@ -352,9 +343,9 @@ TEST_CASE("Hypervisor: threads share its connection", "[host]") {
 }
 
 TEST_CASE("Hypervisor: Version() names the versions", "[host]") {
-  CHECK_THAT(Hypervisor(kUri, kCluster).Version().value(),
+  CHECK_THAT(Hypervisor(kUri, kOwnCluster).Version().value(),
              Contains("libvirt ") && Contains("QEMU "));
-  CHECK(Hypervisor("qemu+unix:///system?socket=/nonexistent", kCluster).List().error().code ==
+  CHECK(Hypervisor("qemu+unix:///system?socket=/nonexistent", kOwnCluster).List().error().code ==
         sf::Code::kUnavailable);
 }
 

@@ -11,12 +11,6 @@ using namespace sf;
 using namespace sf::test;
 using Catch::Matchers::Contains;
 
-template <class T>
-Code CodeOf(const Result<T>& result) {
-  REQUIRE_FALSE(result);
-  return result.error().code;
-}
-
 TEST_CASE(
     "InstanceStore: an instance that fails after it was built uses only disk until it is deleted",
     "[host]") {

@@ -22,12 +22,6 @@ std::vector<InstanceId> Ids(const Result<std::vector<Instance>>& listed) {
   return ids;
 }
 
-template <class T>
-Code CodeOf(const Result<T>& result) {
-  REQUIRE_FALSE(result);
-  return result.error().code;
-}
-
 /// Brings a new instance into `state` by the calls that a node makes.
 InstanceId MakeIn(TestStore& store, InstanceState state) {
   const InstanceId id = store.Make();

@@ -12,6 +12,7 @@
 #include "net/services_folder.h"
 #include "services_bed.h"
 #include "tests/catch.h"
+#include "tests/paths.h"
 
 /// The environment for tests of NAT by sf-services, with real links and rules: a namespace is the
 /// host, and others beside it are its guests and the outside.
@@ -22,8 +23,6 @@ using namespace sf::net;
 using namespace std::chrono_literals;
 using sf::IpAddress;
 using sf::Netblock;
-
-inline IpAddress Ip(const char* text) { return IpAddress::Parse(text).value(); }
 
 /// A machine beside the host, with a NIC `eth0` whose other end is `port` on the host.
 class Station {
@@ -79,8 +78,8 @@ class NatHost {
   }
 
   void Start() {
-    services_ =
-        std::make_unique<Process>(std::vector<std::string>{SF_SERVICES, home_.path().string()});
+    services_ = std::make_unique<Process>(
+        std::vector<std::string>{sf::test::ServicesProgram(), home_.path().string()});
     REQUIRE(Serves());
   }
   void Kill() {

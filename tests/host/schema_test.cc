@@ -8,6 +8,7 @@
 
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
+#include "tests/paths.h"
 
 namespace {
 
@@ -116,7 +117,8 @@ struct Break {
 };
 
 std::vector<std::string> StatementsOf(int version) {
-  std::ifstream file(fmt::format("{}/schema/{:03}.sql", SF_STORE_SOURCES, version));
+  std::ifstream file(
+      fmt::format("{}/node/store/schema/{:03}.sql", sf::test::SourceFolder(), version));
   return SplitStatements(std::string(std::istreambuf_iterator<char>(file), {}));
 }
 

@@ -11,6 +11,7 @@
 #include "heart.h"
 #include "services_bed.h"
 #include "tests/catch.h"
+#include "tests/paths.h"
 
 namespace services_bed {
 
@@ -29,8 +30,8 @@ class Served {
     for (const WantedNetwork& network : networks) MakeBridge(network);
     Want(networks);
     StartBeating();
-    process_ =
-        std::make_unique<Process>(std::vector<std::string>{SF_SERVICES, home_.path().string()});
+    process_ = std::make_unique<Process>(
+        std::vector<std::string>{sf::test::ServicesProgram(), home_.path().string()});
   }
 
   void Want(const std::vector<WantedNetwork>& networks) {

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "net/mesh.h"
+#include "net/nftables.h"
 #include "tests/catch.h"
 
 namespace services_bed {
@@ -41,6 +42,8 @@ std::string Shell(const std::string& command) {
   ::pclose(pipe);
   return said;
 }
+
+std::string Listed() { return Nftables::Open().value().Run("list ruleset").value(); }
 
 bool Eventually(const std::function<bool()>& is_so, std::chrono::milliseconds limit) {
   const auto end = std::chrono::steady_clock::now() + limit;

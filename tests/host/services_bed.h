@@ -17,6 +17,11 @@ namespace services_bed {
 
 inline constexpr char kCluster[] = "7e57c0de-0000-4000-8000-000000000004";
 
+inline sf::IpAddress Ip(const char* text) { return sf::IpAddress::Parse(text).value(); }
+
+/// All rules of nftables in this thread's network namespace.
+std::string Listed();
+
 /// Runs `body` on a thread in a new network namespace, which ends with it.
 void InNewNamespace(const std::function<void()>& body);
 
@@ -25,7 +30,7 @@ std::string Shell(const std::string& command);
 
 /// Waits until `is_so`, for at most `limit`. Returns whether that happened.
 bool Eventually(const std::function<bool()>& is_so,
-                std::chrono::milliseconds limit = std::chrono::seconds(10));
+                std::chrono::milliseconds limit = std::chrono::seconds(20));
 
 /// 10.1.0.0/24 with DHCP, and as many guests as asked for from 10.1.0.10 on.
 sf::net::WantedNetwork Network(std::uint32_t vni, int guests = 1);

@@ -10,6 +10,7 @@
 #include "net/services_image.h"
 #include "services_bed.h"
 #include "tests/catch.h"
+#include "tests/paths.h"
 
 namespace {
 
@@ -44,9 +45,9 @@ bool HasLegs() {
 }
 
 void MakeImage(Docker& docker) {
-  const auto tar = ServicesImage(SF_SERVICES, "/usr/sbin/dnsmasq");
+  const auto tar = ServicesImage(sf::test::ServicesProgram(), "/usr/sbin/dnsmasq");
   REQUIRE(tar);
-  CHECK(*tar == ServicesImage(SF_SERVICES, "/usr/sbin/dnsmasq").value());
+  CHECK(*tar == ServicesImage(sf::test::ServicesProgram(), "/usr/sbin/dnsmasq").value());
   REQUIRE(docker.EnsureImage(kImage, *tar, ServicesEntrypoint()));
   CHECK_FALSE(docker.EnsureImage(kImage, *tar, ServicesEntrypoint()).value());
 }
@@ -128,7 +129,7 @@ TEST_CASE("Services: how long many networks take in a container", "[.][bench]") 
     WARN(fmt::format("{}: {:.3f} s", what, std::chrono::duration<double>(now - last).count()));
     last = now;
   };
-  const std::string tar = ServicesImage(SF_SERVICES, "/usr/sbin/dnsmasq").value();
+  const std::string tar = ServicesImage(sf::test::ServicesProgram(), "/usr/sbin/dnsmasq").value();
   lap("tar");
   REQUIRE(docker.EnsureImage(kImage, tar, ServicesEntrypoint()));
   lap("import");

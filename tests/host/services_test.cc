@@ -13,6 +13,7 @@
 #include "services_bed.h"
 #include "tests/catch.h"
 #include "tests/host/freeze.h"
+#include "tests/paths.h"
 
 namespace {
 
@@ -333,7 +334,7 @@ TEST_CASE("Services: how long many networks take", "[.][bench]") {
     for (const auto& network : networks) MakeBridge(network);
     Folder home;
     ServicesFolder folder(home.path(), home.path());
-    const Process process({SF_SERVICES, home.path().string()});
+    const Process process({sf::test::ServicesProgram(), home.path().string()});
     REQUIRE(Eventually([&] { return folder.ReadStatus().has_value(); }));
     const BootTime begin = BootTimeNow();
     const auto since = [&] { return std::chrono::duration<double>(BootTimeNow() - begin).count(); };

@@ -40,6 +40,12 @@ auto Succeeded(const std::vector<Result<T>>& results) {
   return std::count_if(results.begin(), results.end(), [](const auto& r) { return r.has_value(); });
 }
 
+template <class T>
+Code CodeOf(const Result<T>& result) {
+  REQUIRE_FALSE(result);
+  return result.error().code;
+}
+
 /// A blob whose digests are made of one letter.
 inline Blob BlobOf(char letter) {
   Blob blob;

@@ -14,6 +14,7 @@
 
 #include "net/netlink.h"
 #include "tests/catch.h"
+#include "tests/host/services_bed.h"
 
 namespace {
 
@@ -22,9 +23,9 @@ using Catch::Matchers::Contains;
 using sf::IpAddress;
 using sf::NetworkId;
 
-constexpr char kCluster[] = "7e57c0de-0000-4000-8000-000000000001";
+constexpr char kMeshCluster[] = "7e57c0de-0000-4000-8000-000000000001";
 
-IpAddress Ip(const char* text) { return IpAddress::Parse(text).value(); }
+using services_bed::Ip;
 IpAddress Peer(std::uint32_t number) { return {Ip("10.99.0.1").value + number}; }
 
 std::set<IpAddress> Peers(std::uint32_t count) {
@@ -42,7 +43,7 @@ std::map<Vni, NetworkId> Networks(std::uint32_t count) {
 
 /// Runs `body` on a thread in a new network namespace, which has a NIC "mesh0" (a veth pair) and is
 /// gone with the thread.
-void InNewNamespace(const std::function<void(Netlink&)>& body) {
+void WithNewNetlink(const std::function<void(Netlink&)>& body) {
   std::exception_ptr failure;  // How Catch2 ends a case: to be thrown on its own thread.
   std::thread([&] {
     try {
@@ -63,7 +64,7 @@ void InNewNamespace(const std::function<void(Netlink&)>& body) {
 
 VxlanMesh OurMesh() {
   return VxlanMesh(
-      {.cluster_id = kCluster, .nic = "mesh0", .local = Ip("10.99.0.1"), .port = 4789});
+      {.cluster_id = kMeshCluster, .nic = "mesh0", .local = Ip("10.99.0.1"), .port = 4789});
 }
 
 VxlanMesh::Outcome Keep(const WantedMeshes& wanted) {
@@ -86,7 +87,7 @@ std::set<IpAddress> Flooded(Netlink& netlink, const std::string& name) {
 }  // namespace
 
 TEST_CASE("VxlanMesh: a second call after its creation changes nothing", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     const WantedMeshes wanted{.networks = {{5, NetworkId("blue")}}, .peers = Peers(3)};
     const auto made = Keep(wanted);
     CHECK(made.errors.empty());
@@ -101,7 +102,7 @@ TEST_CASE("VxlanMesh: a second call after its creation changes nothing", "[host]
       CHECK(link.mtu == 1450);
       CHECK(link.up);
       CHECK_FALSE(link.link_local);
-      CHECK(link.alias == fmt::format("shakenfist {} blue", kCluster));
+      CHECK(link.alias == fmt::format("shakenfist {} blue", kMeshCluster));
     }
     CHECK(Flooded(netlink, "vxlan-000005") == Peers(3));
     CHECK(Keep(wanted).changed == 0);
@@ -109,7 +110,7 @@ TEST_CASE("VxlanMesh: a second call after its creation changes nothing", "[host]
 }
 
 TEST_CASE("VxlanMesh: peers are added, removed, and come back", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     WantedMeshes wanted{.networks = Networks(3), .peers = Peers(2)};
     for (const auto& peers : {Peers(2), Peers(1), std::set<IpAddress>(), Peers(100), Peers(3)}) {
       wanted.peers = peers;
@@ -123,7 +124,7 @@ TEST_CASE("VxlanMesh: peers are added, removed, and come back", "[host][mesh]") 
 }
 
 TEST_CASE("VxlanMesh: follows the MTU of its NIC, up and down", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     const WantedMeshes wanted{.networks = Networks(2), .peers = Peers(1)};
     const int nic = netlink.FindLink("mesh0")->index;
     for (const int mtu : {1500, 9000, 1400}) {
@@ -139,7 +140,7 @@ TEST_CASE("VxlanMesh: follows the MTU of its NIC, up and down", "[host][mesh]") 
 }
 
 TEST_CASE("VxlanMesh: a foreign link is named in the error and not changed", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     REQUIRE(netlink.Do(AddBridge{500, "br-vxlan-000005"}));
     REQUIRE(netlink.Do(AddBridge{501, "br-lan"}));
     WantedMeshes wanted{.networks = {{5, NetworkId("blue")}, {6, NetworkId("green")}},
@@ -158,7 +159,7 @@ TEST_CASE("VxlanMesh: a foreign link is named in the error and not changed", "[h
 }
 
 TEST_CASE("VxlanMesh: 200 meshes are created and removed, and nothing is left", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     const std::size_t before = netlink.Links()->size();
     WantedMeshes wanted{.networks = Networks(200), .peers = Peers(3)};
     CHECK(Keep(wanted).errors.empty());
@@ -174,7 +175,7 @@ TEST_CASE("VxlanMesh: 200 meshes are created and removed, and nothing is left", 
 }
 
 TEST_CASE("Netlink: an error names the refused change and the reason", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     REQUIRE(netlink.Do(AddBridge{500, "twice"}));
     const auto again = netlink.Do(AddBridge{501, "twice"});
     REQUIRE_FALSE(again);
@@ -190,7 +191,7 @@ TEST_CASE("Netlink: an error names the refused change and the reason", "[host][m
 }
 
 TEST_CASE("Netlink: the changes for services are idempotent", "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     const int nic = netlink.FindLink("mesh0")->index;
     const auto outside = sf::Netblock::Parse("0.0.0.0/0").value();
     const auto block = sf::Netblock::Parse("192.0.2.1/32").value();
@@ -211,7 +212,7 @@ TEST_CASE("Netlink: the changes for services are idempotent", "[host][mesh]") {
 
 TEST_CASE("Netlink: one end of a pair is in the namespace of a process, and ends with it",
           "[host][mesh]") {
-  InNewNamespace([](Netlink& netlink) {
+  WithNewNetlink([](Netlink& netlink) {
     int ready[2];
     REQUIRE(::pipe(ready) == 0);
     const pid_t child = ::fork();

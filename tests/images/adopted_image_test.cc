@@ -10,9 +10,10 @@
 namespace sf::images {
 namespace {
 
+using test::Good;
 using namespace std::chrono_literals;
 
-ImageLimits Limits(std::chrono::seconds check_interval) {
+ImageLimits AdoptionLimits(std::chrono::seconds check_interval) {
   ImageLimits limits;
   limits.transfer.max_bytes = 64 << 20;
   limits.disk.max_unpacked_bytes = 64 << 20;
@@ -21,28 +22,22 @@ ImageLimits Limits(std::chrono::seconds check_interval) {
 }
 
 /// The cache of one node, and a server.
-struct Scene {
+struct AdoptionScene {
   test::TestDirectory directory;
   test::BadServer server;
   ImageCache cache;
 
   /// By default, every Fetch() asks the server.
-  explicit Scene(std::chrono::seconds check_interval = 0s)
-      : cache(directory / "images", Limits(check_interval)) {
+  explicit AdoptionScene(std::chrono::seconds check_interval = 0s)
+      : cache(directory / "images", AdoptionLimits(check_interval)) {
     REQUIRE(cache.Recover());
   }
   ImageUrl At(const std::string& path) const { return {server.Url(path), std::nullopt}; }
   Result<CachedImage> Fetch(const std::string& path) { return cache.Fetch(At(path), {}, {}); }
 };
 
-CachedImage Good(const Result<CachedImage>& fetched) {
-  INFO((fetched ? "" : fetched.error().message));
-  REQUIRE(fetched);
-  return *fetched;
-}
-
 /// Passes the image at `path` from one cache to another, as between two nodes.
-Result<void> Hand(const Scene& from, const std::string& path, ImageCache& to,
+Result<void> Hand(const AdoptionScene& from, const std::string& path, ImageCache& to,
                   const std::function<void(std::string&)>& change = {}) {
   const CachedImage image = from.cache.Find(from.At(path)).value();
   return to.Adopt([&](const std::filesystem::path& file) -> Result<ImageRecord> {
@@ -54,13 +49,13 @@ Result<void> Hand(const Scene& from, const std::string& path, ImageCache& to,
 }
 
 TEST_CASE("Adopted image: with the source's answer, it needs no request to the source") {
-  Scene giver;
+  AdoptionScene giver;
   giver.server.Put("/disk", {.body = test::RawDisk(1 << 20)});
   const CachedImage given = Good(giver.Fetch("/disk"));
   const std::string sha512 = test::AwaitSha512(giver.cache, given.sha256);
   CHECK(giver.cache.Held().at(0).file_sha256 == DigestFile(given.path)->sha256);
 
-  Scene taker(60s);
+  AdoptionScene taker(60s);
   REQUIRE(Hand(giver, "/disk", taker.cache));
   CHECK_FALSE(taker.cache.FreshEnough(giver.At("/disk")));
   taker.cache.Learn(giver.cache.Told(giver.At("/disk").url).value());
@@ -73,10 +68,10 @@ TEST_CASE("Adopted image: with the source's answer, it needs no request to the s
 }
 
 TEST_CASE("Adopted image: if the source's answer is too old, the source is asked again") {
-  Scene giver;
+  AdoptionScene giver;
   giver.server.Put("/disk", {.body = test::RawDisk(1 << 20), .headers = {{"ETag", "\"one\""}}});
   Good(giver.Fetch("/disk"));
-  Scene taker;
+  AdoptionScene taker;
   REQUIRE(Hand(giver, "/disk", taker.cache));
   taker.cache.Learn(giver.cache.Told(giver.At("/disk").url).value());
   CHECK_FALSE(Good(taker.cache.Fetch(giver.At("/disk"), {}, {})).fresh);
@@ -84,7 +79,7 @@ TEST_CASE("Adopted image: if the source's answer is too old, the source is asked
 }
 
 TEST_CASE("Adopted image: an older answer of the source does not replace a newer one") {
-  Scene scene;
+  AdoptionScene scene;
   scene.server.Put("/disk", {.body = test::RawDisk(1 << 20)});
   Good(scene.Fetch("/disk"));
   const std::string url = scene.At("/disk").url;
@@ -99,10 +94,10 @@ TEST_CASE("Adopted image: an older answer of the source does not replace a newer
 }
 
 TEST_CASE("Adopted image: a file from another node is checked like any untrusted one") {
-  Scene giver;
+  AdoptionScene giver;
   giver.server.Put("/disk", {.body = test::RawDisk(1 << 20)});
   Good(giver.Fetch("/disk"));
-  Scene taker;
+  AdoptionScene taker;
   CHECK_FALSE(Hand(giver, "/disk", taker.cache, [](auto& bytes) { bytes = test::RawDisk(4096); }));
   CHECK_FALSE(Hand(giver, "/disk", taker.cache,
                    [](auto& bytes) { bytes = test::Qcow2(1 << 20, "/etc/passwd"); }));

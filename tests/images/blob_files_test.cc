@@ -12,16 +12,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Scene {
+struct BlobScene {
   test::TestDirectory directory;
   BlobFiles blobs{directory / "blobs"};
 
-  Scene() { REQUIRE(blobs.Recover()); }
+  BlobScene() { REQUIRE(blobs.Recover()); }
   std::vector<std::string> Files() const { return test::FilesBelow(directory.path()); }
 };
 
 TEST_CASE("BlobFiles: a file is stored unchanged, once, under its digest") {
-  Scene scene;
+  BlobScene scene;
   const std::string bytes = std::string(3 << 20, 'x') + "end";
   const auto part = scene.blobs.NewPart();
   test::WriteFile(part, bytes);
@@ -42,7 +42,7 @@ TEST_CASE("BlobFiles: a file is stored unchanged, once, under its digest") {
 }
 
 TEST_CASE("BlobFiles: a file with the wrong digest leaves nothing behind") {
-  Scene scene;
+  BlobScene scene;
   const auto part = scene.blobs.NewPart();
   test::WriteFile(part, "bytes");
   const auto kept = scene.blobs.Keep(part, std::nullopt, Sha256("others"));
@@ -53,7 +53,7 @@ TEST_CASE("BlobFiles: a file with the wrong digest leaves nothing behind") {
 }
 
 TEST_CASE("BlobFiles: a restart removes what a crash left, and keeps all blobs") {
-  Scene scene;
+  BlobScene scene;
   const BlobFile kept = scene.blobs.KeepBytes("whole").value();
   test::WriteFile(scene.blobs.NewPart(), "half");
   REQUIRE(scene.blobs.Recover());
@@ -61,7 +61,7 @@ TEST_CASE("BlobFiles: a restart removes what a crash left, and keeps all blobs")
 }
 
 TEST_CASE("BlobFiles: only an old file without other names is given up, and only if permitted") {
-  Scene scene;
+  BlobScene scene;
   const BlobFile file = scene.blobs.KeepBytes("many have it").value();
   int asked = 0;
   bool may_go = false;
@@ -89,7 +89,7 @@ TEST_CASE("BlobFiles: only an old file without other names is given up, and only
 }
 
 TEST_CASE("BlobFiles: an old file that is not needed is reaped, unless it was stored again") {
-  Scene scene;
+  BlobScene scene;
   const BlobFile needed = scene.blobs.KeepBytes("needed").value();
   const BlobFile old = scene.blobs.KeepBytes("old").value();
   const BlobFile again = scene.blobs.KeepBytes("again").value();

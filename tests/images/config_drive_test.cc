@@ -10,7 +10,7 @@ namespace sf::images {
 namespace {
 
 using nlohmann::json;
-using std::string_literals::operator""s;
+using namespace std::string_literals;
 
 /// A config drive that is read back by another program.
 struct Drive {

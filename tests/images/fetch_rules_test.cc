@@ -16,7 +16,8 @@ FetchRules Rules(const std::vector<std::string>& allow, const std::vector<std::s
 }
 
 /// The error if `rules` forbid this request, or "".
-std::string Refusal(const FetchRules& rules, const std::string& host, const std::string& address) {
+std::string FetchRefusal(const FetchRules& rules, const std::string& host,
+                         const std::string& address) {
   const auto judged = rules.Judge({"http://" + host + "/x", host, address}, kNodes);
   if (judged) return "";
   CHECK(judged.error().code == Code::kForbidden);
@@ -70,7 +71,7 @@ TEST_CASE("FetchRules: by default, this host, its links and the nodes are not co
   }));
   CAPTURE(address);
   const FetchRules rules;
-  const std::string refusal = Refusal(rules, "images.example.com", address);
+  const std::string refusal = FetchRefusal(rules, "images.example.com", address);
   if (*why == '\0') {
     CHECK(refusal.empty());
     return;
@@ -80,12 +81,12 @@ TEST_CASE("FetchRules: by default, this host, its links and the nodes are not co
 
 TEST_CASE("FetchRules: an address in a URL is checked, whatever the connection's address is") {
   const FetchRules rules;
-  CHECK_THAT(Refusal(rules, "127.0.0.1", ""), Contains("loopback"));
-  CHECK_THAT(Refusal(rules, "[::1]", ""), Contains("loopback"));
-  CHECK_THAT(Refusal(rules, "[fe80::1%25eth0]", ""), Contains("link-local"));
+  CHECK_THAT(FetchRefusal(rules, "127.0.0.1", ""), Contains("loopback"));
+  CHECK_THAT(FetchRefusal(rules, "[::1]", ""), Contains("loopback"));
+  CHECK_THAT(FetchRefusal(rules, "[fe80::1%25eth0]", ""), Contains("link-local"));
   // through a proxy
-  CHECK_THAT(Refusal(rules, "169.254.169.254", "10.0.0.1"), Contains("169.254.169.254"));
-  CHECK(Refusal(rules, "images.example.com", "").empty());
+  CHECK_THAT(FetchRefusal(rules, "169.254.169.254", "10.0.0.1"), Contains("169.254.169.254"));
+  CHECK(FetchRefusal(rules, "images.example.com", "").empty());
 }
 
 TEST_CASE("FetchRules: IMAGE_ALLOW overrides the defaults, and IMAGE_DENY overrides both") {
@@ -93,24 +94,24 @@ TEST_CASE("FetchRules: IMAGE_ALLOW overrides the defaults, and IMAGE_DENY overri
       Rules({"127.0.0.0/8", "192.0.2.11", "*.inside.example.com", "mirror", "fe80::/16"},
             {"127.0.0.9", "10.1.0.0/16", "bad.inside.example.com", "*.evil.example",
              "2001:db8:bad::/48"});
-  CHECK(Refusal(rules, "x", "127.0.0.1").empty());
-  CHECK(Refusal(rules, "x", "192.0.2.11").empty());
-  CHECK(Refusal(rules, "x", "fe80::1").empty());
-  CHECK_THAT(Refusal(rules, "x", "fe90::1"), Contains("link-local"));
+  CHECK(FetchRefusal(rules, "x", "127.0.0.1").empty());
+  CHECK(FetchRefusal(rules, "x", "192.0.2.11").empty());
+  CHECK(FetchRefusal(rules, "x", "fe80::1").empty());
+  CHECK_THAT(FetchRefusal(rules, "x", "fe90::1"), Contains("link-local"));
   // An allowed name may lead to any address that is not denied.
-  CHECK(Refusal(rules, "a.inside.example.com", "169.254.169.254").empty());
-  CHECK(Refusal(rules, "A.B.Inside.Example.COM.", "::1").empty());
-  CHECK_THAT(Refusal(rules, "inside.example.com", "::1"), Contains("loopback"));
-  CHECK_THAT(Refusal(rules, "notinside.example.com", "::1"), Contains("loopback"));
-  CHECK(Refusal(rules, "MIRROR", "::1").empty());
-  CHECK_THAT(Refusal(rules, "mirror", "10.1.2.3"),
+  CHECK(FetchRefusal(rules, "a.inside.example.com", "169.254.169.254").empty());
+  CHECK(FetchRefusal(rules, "A.B.Inside.Example.COM.", "::1").empty());
+  CHECK_THAT(FetchRefusal(rules, "inside.example.com", "::1"), Contains("loopback"));
+  CHECK_THAT(FetchRefusal(rules, "notinside.example.com", "::1"), Contains("loopback"));
+  CHECK(FetchRefusal(rules, "MIRROR", "::1").empty());
+  CHECK_THAT(FetchRefusal(rules, "mirror", "10.1.2.3"),
              Contains("IMAGE_DENY lists as '10.1.0.0/16'") && Contains("10.1.2.3"));
-  CHECK_THAT(Refusal(rules, "x", "127.0.0.9"), Contains("IMAGE_DENY"));
-  CHECK_THAT(Refusal(rules, "x", "::ffff:127.0.0.9"), Contains("IMAGE_DENY"));
-  CHECK_THAT(Refusal(rules, "x", "64:ff9b::10.1.0.1"), Contains("IMAGE_DENY"));
-  CHECK_THAT(Refusal(rules, "x", "2001:db8:bad::1"), Contains("IMAGE_DENY"));
-  CHECK_THAT(Refusal(rules, "bad.inside.example.com", ""), Contains("IMAGE_DENY"));
-  CHECK_THAT(Refusal(rules, "a.evil.example.", "192.0.2.99"), Contains("'*.evil.example'"));
+  CHECK_THAT(FetchRefusal(rules, "x", "127.0.0.9"), Contains("IMAGE_DENY"));
+  CHECK_THAT(FetchRefusal(rules, "x", "::ffff:127.0.0.9"), Contains("IMAGE_DENY"));
+  CHECK_THAT(FetchRefusal(rules, "x", "64:ff9b::10.1.0.1"), Contains("IMAGE_DENY"));
+  CHECK_THAT(FetchRefusal(rules, "x", "2001:db8:bad::1"), Contains("IMAGE_DENY"));
+  CHECK_THAT(FetchRefusal(rules, "bad.inside.example.com", ""), Contains("IMAGE_DENY"));
+  CHECK_THAT(FetchRefusal(rules, "a.evil.example.", "192.0.2.99"), Contains("'*.evil.example'"));
 }
 
 TEST_CASE("ServerList: entries that are neither names nor netblocks are refused") {

@@ -17,7 +17,7 @@ namespace {
 using Catch::Matchers::Contains;
 using namespace std::chrono_literals;
 
-ImageLimits Limits() {
+ImageLimits StrictLimits() {
   ImageLimits limits;
   limits.transfer.max_bytes = 8 << 20;
   limits.transfer.stall_timeout = 1s;
@@ -30,7 +30,7 @@ ImageLimits Limits() {
 struct Source {
   test::TestDirectory directory;
   test::BadServer server;
-  ImageLimits limits = Limits();
+  ImageLimits limits = StrictLimits();
 
   Result<CachedImage> Fetch(const test::Page& page) {
     server.Put("/image", page);

@@ -19,6 +19,7 @@
 namespace sf::images {
 namespace {
 
+using test::Good;
 using namespace std::chrono_literals;
 
 ImageLimits Limits() {
@@ -47,12 +48,6 @@ struct Scene {
   Result<CachedImage> Fetch(const std::string& path) { return cache.Fetch(At(path), {}, {}); }
   std::vector<std::string> Files() const { return test::FilesBelow(directory.path()); }
 };
-
-CachedImage Good(const Result<CachedImage>& fetched) {
-  INFO((fetched ? "" : fetched.error().message));
-  REQUIRE(fetched);
-  return *fetched;
-}
 
 TEST_CASE("ImageCache: a raw disk is fetched, digested, and stored as a qcow2 that QEMU can read") {
   Scene scene;

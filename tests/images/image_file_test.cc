@@ -9,7 +9,7 @@ namespace {
 
 using Catch::Matchers::Contains;
 
-std::string Refusal(const std::string& bytes, const DiskLimits& limits = {}) {
+std::string FileRefusal(const std::string& bytes, const DiskLimits& limits = {}) {
   const test::TestDirectory directory;
   test::WriteFile(directory / "image", bytes);
   const auto identified = IdentifyDiskImage(directory / "image", limits);
@@ -66,7 +66,7 @@ TEST_CASE("ImageFile: a truncated qcow2 is refused, wherever it was cut") {
     for (const std::size_t left :
          {whole.size() - (128 << 10), whole.size() / 2, whole.size() / 8}) {
       CAPTURE(compressed, left);
-      CHECK_THAT(Refusal(whole.substr(0, left)), Contains("cut off") || Contains("outside of"));
+      CHECK_THAT(FileRefusal(whole.substr(0, left)), Contains("cut off") || Contains("outside of"));
     }
   }
 }
@@ -75,30 +75,30 @@ TEST_CASE("ImageFile: a file that is no disk image is refused") {
   for (const std::string& bytes :
        {std::string(), std::string("garbage"), std::string(1 << 20, '\0'),
         std::string("<html><title>404 Not Found</title></html>")}) {
-    CHECK_THAT(Refusal(bytes), Contains("not a disk image"));
+    CHECK_THAT(FileRefusal(bytes), Contains("not a disk image"));
   }
-  CHECK_THAT(Refusal("QFI\xfb"), Contains("no qcow2 header"));
+  CHECK_THAT(FileRefusal("QFI\xfb"), Contains("no qcow2 header"));
 }
 
 TEST_CASE("ImageFile: for another format, the error names it and says how to convert it") {
   const auto is = [](const std::string& bytes, const std::string& name) {
-    CHECK_THAT(Refusal(bytes), Contains(name) && Contains("convert it to qcow2"));
+    CHECK_THAT(FileRefusal(bytes), Contains(name) && Contains("convert it to qcow2"));
   };
   is("# Disk DescriptorFile\nversion=1\nRW 1 FLAT \"/etc/passwd\" 0\n", "VMDK");
   is(With(0, "KDMV"), "VMDK");
   is(With(0, std::string("QED\0", 4)), "QED");
-  CHECK_THAT(Refusal(With(0, "vhdxfile")), Contains("the VHDX image"));
-  CHECK_THAT(Refusal(With(0, "conectix")), Contains("the VHD image is cut off"));
+  CHECK_THAT(FileRefusal(With(0, "vhdxfile")), Contains("the VHDX image"));
+  CHECK_THAT(FileRefusal(With(0, "conectix")), Contains("the VHD image is cut off"));
 }
 
 TEST_CASE("ImageFile: a qcow2 that refers to another file is refused without opening that file") {
-  CHECK_THAT(Refusal(test::Qcow2(1 << 20, "/etc/passwd")), Contains("backing file"));
+  CHECK_THAT(FileRefusal(test::Qcow2(1 << 20, "/etc/passwd")), Contains("backing file"));
   std::string with_data_file = test::Qcow2(1 << 20);
   with_data_file[79] = 1 << 2;
-  CHECK_THAT(Refusal(with_data_file), Contains("external data file"));
+  CHECK_THAT(FileRefusal(with_data_file), Contains("external data file"));
   std::string encrypted = test::Qcow2(1 << 20);
   encrypted[35] = 2;
-  CHECK_THAT(Refusal(encrypted), Contains("encrypted"));
+  CHECK_THAT(FileRefusal(encrypted), Contains("encrypted"));
 }
 
 TEST_CASE("ImageFile: an image that qemu-img made with a data file is refused") {
@@ -114,8 +114,9 @@ TEST_CASE("ImageFile: an image that qemu-img made with a data file is refused") 
 
 TEST_CASE("ImageFile: a virtual size above the limit is refused") {
   const std::uint64_t ten_tb = 10'000'000'000'000;
-  CHECK_THAT(Refusal(test::Qcow2(ten_tb)), Contains("10000000000000") && Contains("limit"));
-  CHECK_THAT(Refusal(test::RawDisk(1 << 20), {.max_virtual_bytes = 1 << 19}), Contains("limit"));
+  CHECK_THAT(FileRefusal(test::Qcow2(ten_tb)), Contains("10000000000000") && Contains("limit"));
+  CHECK_THAT(FileRefusal(test::RawDisk(1 << 20), {.max_virtual_bytes = 1 << 19}),
+             Contains("limit"));
 }
 
 TEST_CASE("ImageFile: every kind of qcow2 that qemu-img writes is accepted") {

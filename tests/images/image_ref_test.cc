@@ -8,7 +8,7 @@ namespace {
 
 using Catch::Matchers::Contains;
 
-std::string Refusal(const std::string& base) {
+std::string RefRefusal(const std::string& base) {
   const auto parsed = ParseImageRef(base);
   REQUIRE(!parsed);
   CHECK(parsed.error().code == Code::kInvalid);
@@ -82,29 +82,29 @@ TEST_CASE("ImageRef: each short name leads to the vendor's image for the archite
 }
 
 TEST_CASE("ImageRef: the error for an invalid base says what is wrong") {
-  CHECK_THAT(Refusal("./disk.qcow2"), Contains("upload the file"));
-  CHECK_THAT(Refusal("ftp://host/x"), Contains("only http:// and https://"));
-  CHECK_THAT(Refusal("file:///etc/passwd"), Contains("only http:// and https://"));
-  CHECK_THAT(Refusal("http://"), Contains("no host"));
-  CHECK_THAT(Refusal("http:///path"), Contains("no host"));
-  CHECK_THAT(Refusal("http://host:99999/"), Contains("not a port"));
-  CHECK_THAT(Refusal("http://host:/"), Contains("not a port"));
-  CHECK_THAT(Refusal("http://user:secret@host/"), Contains("password") && !Contains("secret"));
-  CHECK_THAT(Refusal("http://good.example%0d%0a@evil/"), Contains("user name"));
-  CHECK_THAT(Refusal("http://good\\@evil/"), Contains("0x5c"));
-  CHECK_THAT(Refusal("http://host/a b"), Contains("0x20"));
-  CHECK_THAT(Refusal("http://host/a\r\nHost: b"), Contains("0x0d"));
-  CHECK_THAT(Refusal(std::string("http://host/\0x", 14)), Contains("0x00"));
-  CHECK_THAT(Refusal("http://h\xc3\xb6st/"), Contains("0xc3"));
-  CHECK_THAT(Refusal("http://host/#sha256=1234"), Contains("64 hexadecimal"));
-  CHECK_THAT(Refusal("http://host/#sha256=" + std::string(64, 'g')), Contains("64 hexadecimal"));
-  CHECK_THAT(Refusal("http://host/#"), Contains("64 hexadecimal"));
-  CHECK_THAT(Refusal("http://host/#md5=00"), Contains("sha256="));
-  CHECK_THAT(Refusal("http://host/" + std::string(2048, 'x')), Contains("2048"));
-  CHECK_THAT(Refusal("label:"), Contains("label:NAME"));
-  CHECK_THAT(Refusal("sf://label/onlyname"), Contains("NAMESPACE/NAME"));
-  CHECK_THAT(Refusal("sf://blob/"), Contains("UUID"));
-  CHECK_THAT(Refusal("sf://instance/uuid/vda"), Contains("snapshot or blob"));
+  CHECK_THAT(RefRefusal("./disk.qcow2"), Contains("upload the file"));
+  CHECK_THAT(RefRefusal("ftp://host/x"), Contains("only http:// and https://"));
+  CHECK_THAT(RefRefusal("file:///etc/passwd"), Contains("only http:// and https://"));
+  CHECK_THAT(RefRefusal("http://"), Contains("no host"));
+  CHECK_THAT(RefRefusal("http:///path"), Contains("no host"));
+  CHECK_THAT(RefRefusal("http://host:99999/"), Contains("not a port"));
+  CHECK_THAT(RefRefusal("http://host:/"), Contains("not a port"));
+  CHECK_THAT(RefRefusal("http://user:secret@host/"), Contains("password") && !Contains("secret"));
+  CHECK_THAT(RefRefusal("http://good.example%0d%0a@evil/"), Contains("user name"));
+  CHECK_THAT(RefRefusal("http://good\\@evil/"), Contains("0x5c"));
+  CHECK_THAT(RefRefusal("http://host/a b"), Contains("0x20"));
+  CHECK_THAT(RefRefusal("http://host/a\r\nHost: b"), Contains("0x0d"));
+  CHECK_THAT(RefRefusal(std::string("http://host/\0x", 14)), Contains("0x00"));
+  CHECK_THAT(RefRefusal("http://h\xc3\xb6st/"), Contains("0xc3"));
+  CHECK_THAT(RefRefusal("http://host/#sha256=1234"), Contains("64 hexadecimal"));
+  CHECK_THAT(RefRefusal("http://host/#sha256=" + std::string(64, 'g')), Contains("64 hexadecimal"));
+  CHECK_THAT(RefRefusal("http://host/#"), Contains("64 hexadecimal"));
+  CHECK_THAT(RefRefusal("http://host/#md5=00"), Contains("sha256="));
+  CHECK_THAT(RefRefusal("http://host/" + std::string(2048, 'x')), Contains("2048"));
+  CHECK_THAT(RefRefusal("label:"), Contains("label:NAME"));
+  CHECK_THAT(RefRefusal("sf://label/onlyname"), Contains("NAMESPACE/NAME"));
+  CHECK_THAT(RefRefusal("sf://blob/"), Contains("UUID"));
+  CHECK_THAT(RefRefusal("sf://instance/uuid/vda"), Contains("snapshot or blob"));
 }
 
 TEST_CASE("ImageRef: a URL's text is parsed back with its checksum, and other bases are refused") {

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 constexpr const char* kUuid = "11111111-1111-4111-8111-111111111111";
 
-struct Scene {
+struct LostScene {
   LostEntry SetAside() const {
     REQUIRE(MakeFolder(storage / "instances" / kUuid, Readable::kByAll));
     REQUIRE(WriteOverlay(storage / "instances" / kUuid / "disk0.qcow2", 1 << 20, std::nullopt));
@@ -23,7 +23,7 @@ struct Scene {
   LostFound lost_found{storage.path()};
 };
 
-TEST_CASE_METHOD(Scene, "LostFound: an entry lasts for seven days of running time") {
+TEST_CASE_METHOD(LostScene, "LostFound: an entry lasts for seven days of running time") {
   SetAside();
   REQUIRE(lost_found.Age(167h));
   CHECK(LostFound(storage.path()).List().at(0).left == 1h);
@@ -31,7 +31,7 @@ TEST_CASE_METHOD(Scene, "LostFound: an entry lasts for seven days of running tim
   CHECK(test::FilesBelow(storage.path()).empty());
 }
 
-TEST_CASE_METHOD(Scene, "LostFound: the newest entry of an instance comes last") {
+TEST_CASE_METHOD(LostScene, "LostFound: the newest entry of an instance comes last") {
   const LostEntry first = SetAside();
   SetAside();
   REQUIRE(lost_found.Delete(first));
@@ -41,12 +41,12 @@ TEST_CASE_METHOD(Scene, "LostFound: the newest entry of an instance comes last")
   CHECK(third.object == kUuid);
 }
 
-TEST_CASE_METHOD(Scene, "LostFound: a damaged record does not shorten the time") {
+TEST_CASE_METHOD(LostScene, "LostFound: a damaged record does not shorten the time") {
   test::WriteFile(storage / "lost-found" / SetAside().id / "lost.json", "{");
   CHECK(lost_found.List().at(0).left == LostFound::kKept);
 }
 
-TEST_CASE_METHOD(Scene, "LostFound: an export overwrites nothing") {
+TEST_CASE_METHOD(LostScene, "LostFound: an export overwrites nothing") {
   const LostEntry entry = SetAside();
   REQUIRE(lost_found.Export(entry, 0, storage / "file"));
   CHECK_FALSE(HasData(storage / "file").value());

@@ -26,7 +26,7 @@ Result<Qcow2Header> WithNumber(std::size_t offset, std::size_t width, std::uint6
   return ParseQcow2Header(std::string_view(image).substr(0, kQcow2HeadBytes), image.size());
 }
 
-std::string Refusal(const Result<Qcow2Header>& parsed) {
+std::string HeaderRefusal(const Result<Qcow2Header>& parsed) {
   REQUIRE(!parsed);
   CHECK(parsed.error().code == Code::kCorrupt);
   return parsed.error().message;
@@ -122,28 +122,29 @@ TEST_CASE("Qcow2: references to other files and encryption are found in the head
 }
 
 TEST_CASE("Qcow2: a header that contradicts itself or its file is refused") {
-  CHECK_THAT(Refusal(WithNumber(4, 4, 1)), Contains("version is 1"));
-  CHECK_THAT(Refusal(WithNumber(4, 4, 4)), Contains("version is 4"));
-  CHECK_THAT(Refusal(WithNumber(20, 4, 8)), Contains("2^8"));
-  CHECK_THAT(Refusal(WithNumber(20, 4, 22)), Contains("2^22"));
-  CHECK_THAT(Refusal(WithNumber(20, 4, 0xffffffff)), Contains("cluster size"));
-  CHECK_THAT(Refusal(WithNumber(24, 8, kTiB)), Contains("virtual size"));
-  CHECK_THAT(Refusal(WithNumber(24, 8, ~std::uint64_t{0})), Contains("virtual size"));
-  CHECK_THAT(Refusal(WithNumber(36, 4, 0)), Contains("L1 table"));
-  CHECK_THAT(Refusal(WithNumber(36, 4, 0xffffffff)), Contains("L1 table"));
-  CHECK_THAT(Refusal(WithNumber(40, 8, 1 << 30)), Contains("L1 table lies outside"));
-  CHECK_THAT(Refusal(WithNumber(40, 8, ~std::uint64_t{0xffff})), Contains("L1 table lies"));
-  CHECK_THAT(Refusal(WithNumber(40, 8, 3 * 65536 + 8)), Contains("L1 table lies"));
-  CHECK_THAT(Refusal(WithNumber(48, 8, 1 << 30)), Contains("refcount table"));
-  CHECK_THAT(Refusal(WithNumber(56, 4, 0)), Contains("refcount table"));
-  CHECK_THAT(Refusal(WithNumber(56, 4, 0xffffffff)), Contains("refcount table"));
-  CHECK_THAT(Refusal(WithNumber(60, 4, 1)), Contains("snapshot table"));
-  CHECK_THAT(Refusal(WithNumber(72, 8, 1 << 1)), Contains("marked corrupt"));
-  CHECK_THAT(Refusal(WithNumber(72, 8, std::uint64_t{1} << 40)), Contains("unknown features"));
-  CHECK_THAT(Refusal(WithNumber(96, 4, 7)), Contains("contradicts"));
-  CHECK_THAT(Refusal(WithNumber(100, 4, 105)), Contains("contradicts"));
-  CHECK_THAT(Refusal(WithNumber(100, 4, 0xfffffff8)), Contains("contradicts"));
-  CHECK_THAT(Refusal(WithNumber(104, 8, 0x00000001'ffffffff)), Contains("extension"));
+  CHECK_THAT(HeaderRefusal(WithNumber(4, 4, 1)), Contains("version is 1"));
+  CHECK_THAT(HeaderRefusal(WithNumber(4, 4, 4)), Contains("version is 4"));
+  CHECK_THAT(HeaderRefusal(WithNumber(20, 4, 8)), Contains("2^8"));
+  CHECK_THAT(HeaderRefusal(WithNumber(20, 4, 22)), Contains("2^22"));
+  CHECK_THAT(HeaderRefusal(WithNumber(20, 4, 0xffffffff)), Contains("cluster size"));
+  CHECK_THAT(HeaderRefusal(WithNumber(24, 8, kTiB)), Contains("virtual size"));
+  CHECK_THAT(HeaderRefusal(WithNumber(24, 8, ~std::uint64_t{0})), Contains("virtual size"));
+  CHECK_THAT(HeaderRefusal(WithNumber(36, 4, 0)), Contains("L1 table"));
+  CHECK_THAT(HeaderRefusal(WithNumber(36, 4, 0xffffffff)), Contains("L1 table"));
+  CHECK_THAT(HeaderRefusal(WithNumber(40, 8, 1 << 30)), Contains("L1 table lies outside"));
+  CHECK_THAT(HeaderRefusal(WithNumber(40, 8, ~std::uint64_t{0xffff})), Contains("L1 table lies"));
+  CHECK_THAT(HeaderRefusal(WithNumber(40, 8, 3 * 65536 + 8)), Contains("L1 table lies"));
+  CHECK_THAT(HeaderRefusal(WithNumber(48, 8, 1 << 30)), Contains("refcount table"));
+  CHECK_THAT(HeaderRefusal(WithNumber(56, 4, 0)), Contains("refcount table"));
+  CHECK_THAT(HeaderRefusal(WithNumber(56, 4, 0xffffffff)), Contains("refcount table"));
+  CHECK_THAT(HeaderRefusal(WithNumber(60, 4, 1)), Contains("snapshot table"));
+  CHECK_THAT(HeaderRefusal(WithNumber(72, 8, 1 << 1)), Contains("marked corrupt"));
+  CHECK_THAT(HeaderRefusal(WithNumber(72, 8, std::uint64_t{1} << 40)),
+             Contains("unknown features"));
+  CHECK_THAT(HeaderRefusal(WithNumber(96, 4, 7)), Contains("contradicts"));
+  CHECK_THAT(HeaderRefusal(WithNumber(100, 4, 105)), Contains("contradicts"));
+  CHECK_THAT(HeaderRefusal(WithNumber(100, 4, 0xfffffff8)), Contains("contradicts"));
+  CHECK_THAT(HeaderRefusal(WithNumber(104, 8, 0x00000001'ffffffff)), Contains("extension"));
 }
 
 TEST_CASE("Qcow2: a truncated header is refused, and never read beyond its end") {

@@ -16,7 +16,7 @@ const std::string kOther =
 
 using Keys = std::vector<std::string>;
 
-std::string Refusal(const std::string& text) {
+std::string KeyRefusal(const std::string& text) {
   const auto keys = ReadSshKeys(text);
   REQUIRE_FALSE(keys);
   CHECK(keys.error().code == Code::kInvalid);
@@ -36,16 +36,16 @@ TEST_CASE("SshKeys: files are read like authorized_keys, with any line ends") {
 }
 
 TEST_CASE("SshKeys: the error says what a text is instead of a public key") {
-  CHECK_THAT(Refusal("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNza\n"),
+  CHECK_THAT(KeyRefusal("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNza\n"),
              Contains("a private key") && Contains(".pub") && !Contains("b3Bl"));
-  CHECK_THAT(Refusal("PuTTY-User-Key-File-3: ssh-ed25519\n"), Contains("private key of PuTTY"));
-  CHECK_THAT(Refusal("---- BEGIN SSH2 PUBLIC KEY ----\n"), Contains("ssh-keygen -i -f"));
-  CHECK_THAT(Refusal("-----BEGIN PUBLIC KEY-----\n"), Contains("ssh-keygen -i -m PKCS8"));
-  CHECK_THAT(Refusal("# none yet\n"), Contains("no public key"));
-  CHECK_THAT(Refusal(kKey + "\n~/.ssh/id_ed25519.pub"), Contains("line 2"));
+  CHECK_THAT(KeyRefusal("PuTTY-User-Key-File-3: ssh-ed25519\n"), Contains("private key of PuTTY"));
+  CHECK_THAT(KeyRefusal("---- BEGIN SSH2 PUBLIC KEY ----\n"), Contains("ssh-keygen -i -f"));
+  CHECK_THAT(KeyRefusal("-----BEGIN PUBLIC KEY-----\n"), Contains("ssh-keygen -i -m PKCS8"));
+  CHECK_THAT(KeyRefusal("# none yet\n"), Contains("no public key"));
+  CHECK_THAT(KeyRefusal(kKey + "\n~/.ssh/id_ed25519.pub"), Contains("line 2"));
   // Truncated, for example by a terminal, or with a part of another type.
-  CHECK_THAT(Refusal(kKey.substr(0, 60)), Contains("line 1"));
-  CHECK_THAT(Refusal("ssh-rsa" + kKey.substr(11)), Contains("line 1"));
+  CHECK_THAT(KeyRefusal(kKey.substr(0, 60)), Contains("line 1"));
+  CHECK_THAT(KeyRefusal("ssh-rsa" + kKey.substr(11)), Contains("line 1"));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "images/image_cache.h"
 #include "images/qcow2.h"
 #include "node/process/child_process.h"
+#include "tests/catch.h"
 #include "tests/images/test_directory.h"
 
 namespace sf::test {
@@ -37,6 +38,12 @@ inline std::string Compressed(const std::string& tool, const std::string& bytes)
   auto packed = RunChild({tool, "-c", (directory / "plain").string()}, {.output = 16 << 20});
   SF_CHECK(packed.has_value());
   return *std::move(packed);
+}
+
+inline images::CachedImage Good(const Result<images::CachedImage>& fetched) {
+  INFO((fetched ? "" : fetched.error().message));
+  REQUIRE(fetched);
+  return *fetched;
 }
 
 /// The SHA-512 of an image, which the cache makes after it has returned the image; empty if there

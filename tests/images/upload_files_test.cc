@@ -10,13 +10,13 @@
 namespace sf::images {
 namespace {
 
-struct Scene {
+struct UploadScene {
   test::TestDirectory directory;
   BlobFiles blobs{directory / "blobs"};
   UploadFiles uploads;
   int asked_for_room = 0;
 
-  explicit Scene(UploadLimits limits = {.max_bytes = 1000})
+  explicit UploadScene(UploadLimits limits = {.max_bytes = 1000})
       : uploads(directory / "blobs/uploads", limits, [this](std::uint64_t) { ++asked_for_room; }) {
     REQUIRE(blobs.Recover());
     REQUIRE(uploads.Recover());
@@ -27,7 +27,7 @@ struct Scene {
 };
 
 TEST_CASE("UploadFiles: the pieces become one blob") {
-  Scene scene;
+  UploadScene scene;
   REQUIRE(scene.uploads.Begin("u"));
   CHECK(scene.Add("one ").value() == 4);
   CHECK(scene.Add("two ", 4).value() == 8);
@@ -52,7 +52,7 @@ TEST_CASE("UploadFiles: the pieces become one blob") {
 }
 
 TEST_CASE("UploadFiles: after a failure to make a blob, an upload takes more data") {
-  Scene scene;
+  UploadScene scene;
   REQUIRE(scene.uploads.Begin("u"));
   REQUIRE(scene.Add("one "));
   const std::filesystem::path incoming = scene.directory / "blobs/incoming";
@@ -64,7 +64,7 @@ TEST_CASE("UploadFiles: after a failure to make a blob, an upload takes more dat
 }
 
 TEST_CASE("UploadFiles: a piece that fails is removed completely") {
-  Scene scene;
+  UploadScene scene;
   REQUIRE(scene.uploads.Begin("u"));
   REQUIRE(scene.Add("kept"));
   CHECK(scene.Add(std::string(1000, 'x')).error().code == Code::kTooLarge);
@@ -80,7 +80,7 @@ TEST_CASE("UploadFiles: a piece that fails is removed completely") {
 }
 
 TEST_CASE("UploadFiles: while one request writes to an upload, others are refused") {
-  Scene scene;
+  UploadScene scene;
   REQUIRE(scene.uploads.Begin("u"));
   const auto done = scene.uploads.Append("u", {}, [&](const auto& sink) -> Result<void> {
     CHECK(scene.Add("other").error().code == Code::kConflict);
@@ -91,7 +91,7 @@ TEST_CASE("UploadFiles: while one request writes to an upload, others are refuse
 }
 
 TEST_CASE("UploadFiles: uploads may not use the disk space that must stay free") {
-  Scene scene({.max_bytes = 1000, .reserve_bytes = std::uint64_t{1} << 60});
+  UploadScene scene({.max_bytes = 1000, .reserve_bytes = std::uint64_t{1} << 60});
   CHECK(scene.uploads.Begin("u").error().code == Code::kNoCapacity);
   CHECK(scene.asked_for_room == 1);
   CHECK(scene.uploads.Idle().empty());

@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t kSeeds = 1000;
+constexpr std::uint64_t kRoleSeeds = 1000;
 
 struct Cluster {
   Simulator sim;
@@ -138,7 +138,7 @@ TEST_CASE("Role: without the row a holder continues but a dead one is not replac
 }
 
 TEST_CASE("Role: after any mix of faults exactly one node serves", "[sim]") {
-  OnEveryCluster(kSeeds, [](Cluster& cluster) {
+  OnEveryCluster(kRoleSeeds, [](Cluster& cluster) {
     RoleFaults faults(cluster.sim, cluster.roles, cluster.random.Next());
     faults.RunFor(120s);
     faults.HealEverything();

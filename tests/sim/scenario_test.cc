@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/catch.h"
+#include "tests/paths.h"
 
 namespace sf::sim {
 namespace {
@@ -18,7 +19,8 @@ namespace fs = std::filesystem;
 
 std::vector<fs::path> Scenarios() {
   std::vector<fs::path> found;
-  for (const auto& entry : fs::directory_iterator(SF_SIM_SCENARIOS)) found.push_back(entry.path());
+  const auto folder = fs::path(test::SourceFolder()) / "tests/sim/scenarios";
+  for (const auto& entry : fs::directory_iterator(folder)) found.push_back(entry.path());
   std::ranges::sort(found);
   return found;
 }

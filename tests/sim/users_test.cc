@@ -14,7 +14,7 @@ namespace {
 using gossip::MemberState;
 using namespace std::chrono_literals;
 
-MemberState StateOf(const Simulator& sim, std::size_t observer, std::size_t subject) {
+MemberState KnownState(const Simulator& sim, std::size_t observer, std::size_t subject) {
   return sim.View(observer).members().at(sim.NameOf(subject)).said.state;
 }
 
@@ -110,8 +110,8 @@ TEST_CASE("Users: another node at its address does not keep a dead member alive"
     // Longer than for a silent host, because a kernel accepts connections there.
     sim.RunFor(12s);
     for (std::size_t i = 0; i < sim.size(); ++i) {
-      if (i != 4) CHECK(StateOf(sim, i, 4) == MemberState::kDead);
-      if (sim.IsRunning(i)) CHECK(StateOf(sim, i, 10) == MemberState::kAlive);
+      if (i != 4) CHECK(KnownState(sim, i, 4) == MemberState::kDead);
+      if (sim.IsRunning(i)) CHECK(KnownState(sim, i, 10) == MemberState::kAlive);
     }
   });
 }
@@ -132,7 +132,7 @@ TEST_CASE("Users: after a partition a greeting brings the latest announcements a
     sim.network().HealAll();
     sim.Greet(0, sim.AddressOf(1));
     CHECK(sim.RunUntil(100ms, [&sim] {
-      return StateOf(sim, 0, 1) == MemberState::kAlive &&
+      return KnownState(sim, 0, 1) == MemberState::kAlive &&
              !sim.View(0).members().at(sim.NameOf(1)).items().empty();
     }));
   });

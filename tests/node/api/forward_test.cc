@@ -23,8 +23,8 @@ std::shared_ptr<const std::string> SystemAuthorities() {
   return std::make_shared<const std::string>();
 }
 
-std::string Refusal(const ClusterView& view, const char* node, Caller caller = {},
-                    std::ptrdiff_t limit = 1) {
+std::string ForwardRefusal(const ClusterView& view, const char* node, Caller caller = {},
+                           std::ptrdiff_t limit = 1) {
   NodeTokens tokens(NodeId("self"),
                     [] { return std::make_shared<const ClusterKeys>(ClusterKeys(1)); });
   Forward forward(
@@ -45,13 +45,16 @@ using Catch::Matchers::Contains;
 using gossip::MemberState;
 
 TEST_CASE("Forward: the error names the node that cannot answer, and the reason") {
-  CHECK_THAT(Refusal(Cluster(MemberState::kAlive, 1), "b"), Contains("only node b can answer"));
-  CHECK_THAT(Refusal(Cluster(MemberState::kUnreachable, 1), "a"), Contains("it is unreachable"));
-  CHECK_THAT(Refusal(Cluster(MemberState::kDead, 1), "a"), Contains("it is dead"));
-  CHECK_THAT(Refusal(Cluster(MemberState::kLeft, 1), "a"), Contains("it has left"));
-  CHECK_THAT(Refusal(Cluster(MemberState::kAlive, 0), "a"),
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "b"),
+             Contains("only node b can answer"));
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kUnreachable, 1), "a"),
+             Contains("it is unreachable"));
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kDead, 1), "a"), Contains("it is dead"));
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kLeft, 1), "a"), Contains("it has left"));
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 0), "a"),
              Contains("the address of its API is not known yet"));
-  CHECK_THAT(Refusal(Cluster(MemberState::kAlive, 1), "a"), Contains("node a does not answer: "));
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a"),
+             Contains("node a does not answer: "));
 }
 
 TEST_CASE("Forward: a node of an older release is named, and not taken for a missing object") {
@@ -73,12 +76,13 @@ TEST_CASE("Forward: a node's API is called by http or https, as it has announced
 
 TEST_CASE("Forward: a forwarded call is not forwarded again") {
   const Caller passed_on = {NamespaceId("team"), "key", NodeId("c")};
-  CHECK_THAT(Refusal(Cluster(MemberState::kAlive, 1), "a", passed_on),
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a", passed_on),
              Contains("node c forwarded this request here"));
 }
 
 TEST_CASE("Forward: the number of calls that wait for other nodes is limited") {
-  CHECK_THAT(Refusal(Cluster(MemberState::kAlive, 1), "a", {}, 0), Contains("too many requests"));
+  CHECK_THAT(ForwardRefusal(Cluster(MemberState::kAlive, 1), "a", {}, 0),
+             Contains("too many requests"));
 }
 
 TEST_CASE("Forward: a body is passed on, but only if it has the expected length") {

@@ -9,10 +9,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const LoginLimit::Clock::time_point kNow = LoginLimit::Clock::time_point() + 1h;
+const LoginLimit::Clock::time_point kFirstTry = LoginLimit::Clock::time_point() + 1h;
 
 int TriesLeft(LoginLimit& limit, const std::string& address, const std::string& name_space,
-              LoginLimit::Clock::time_point now = kNow) {
+              LoginLimit::Clock::time_point now = kFirstTry) {
   int tries = 0;
   while (limit.Take(address, name_space, now)) ++tries;
   return tries;
@@ -25,8 +25,8 @@ TEST_CASE("LoginLimit: each source has its own tries per minute") {
   CHECK(TriesLeft(limit, "192.0.2.1", "team") == 5);
   CHECK(TriesLeft(limit, "192.0.2.2", "team") == 5);
   CHECK(TriesLeft(limit, "192.0.2.1", "other") == 5);
-  CHECK(TriesLeft(limit, "192.0.2.1", "team", kNow + 24s) == 2);
-  CHECK(TriesLeft(limit, "192.0.2.1", "team", kNow + 1h) == 5);
+  CHECK(TriesLeft(limit, "192.0.2.1", "team", kFirstTry + 24s) == 2);
+  CHECK(TriesLeft(limit, "192.0.2.1", "team", kFirstTry + 1h) == 5);
 }
 
 TEST_CASE("LoginLimit: a source has ten times as many tries for all namespaces together") {
@@ -39,14 +39,14 @@ TEST_CASE("LoginLimit: a source has ten times as many tries for all namespaces t
 TEST_CASE("LoginLimit: valid keys are not limited") {
   LoginLimit limit(1);
   for (int i = 0; i < 100; ++i) {
-    REQUIRE(limit.Take("192.0.2.1", "team", kNow));
+    REQUIRE(limit.Take("192.0.2.1", "team", kFirstTry));
     limit.GiveBack("192.0.2.1", "team");
   }
 }
 
 TEST_CASE("LoginLimit: tries from thousands of sources do not fill the memory") {
   LoginLimit limit(1);
-  for (int i = 0; i < 50'000; ++i) CHECK(limit.Take(std::to_string(i), "team", kNow));
+  for (int i = 0; i < 50'000; ++i) CHECK(limit.Take(std::to_string(i), "team", kFirstTry));
 }
 
 TEST_CASE("KnownKeys: a key is only known together with its hash") {

@@ -22,7 +22,7 @@ NodeTokens Tokens(const char* self, ClusterKeys keys = {Key(1)}) {
 const NodeTokens::Time kNow{1'700'000'000s};
 const Caller kCaller = {NamespaceId("team"), "deploy"};
 
-http::Request Call() {
+http::Request NodeCall() {
   http::Request request;
   request.method = "GET";
   request.target = "/instances/web1/consoledata?x=1";
@@ -30,9 +30,9 @@ http::Request Call() {
   return request;
 }
 
-/// Call() as `from` forwards it to "b".
+/// NodeCall() as `from` forwards it to "b".
 http::Request PassedOn(const NodeTokens& from, const NodeTokens::Time& when = kNow) {
-  http::Request request = Call();
+  http::Request request = NodeCall();
   request.headers = {{"authorization", from.Sign(request, kCaller, NodeId("b"), when)}};
   return request;
 }
@@ -56,7 +56,7 @@ TEST_CASE("NodeTokens: the other node learns the caller and who forwarded the ca
   CHECK(caller->key_name == kCaller.key_name);
   CHECK(caller->via == NodeId("a"));
   CHECK_FALSE(caller->IsAdmin());
-  CHECK_FALSE(NodeTokens::IsIn(Call()));
+  CHECK_FALSE(NodeTokens::IsIn(NodeCall()));
 }
 
 TEST_CASE("NodeTokens: a token is only valid for one request") {
@@ -111,7 +111,7 @@ TEST_CASE("NodeTokens: malformed tokens are refused") {
        {std::string("Node "), std::string("Node ."), std::string("Node e30.e30"),
         std::string("Node ") + std::string(5000, 'a') + ".a", good + "A", good.substr(0, 60)}) {
     CAPTURE(header);
-    http::Request request = Call();
+    http::Request request = NodeCall();
     request.headers = {{"Authorization", header}};
     CHECK(Refusal(b, request).starts_with("node token refused: "));
   }

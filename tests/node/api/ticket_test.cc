@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const Ticket::Time kNow{1'700'000'000s};
+const Ticket::Time kIssued{1'700'000'000s};
 
 ClusterKeys Keys(std::uint8_t byte) {
   ClusterKeys::value_type key;
@@ -17,7 +17,8 @@ ClusterKeys Keys(std::uint8_t byte) {
   return {key};
 }
 
-std::string Refusal(const ClusterKeys& keys, std::string_view text, Ticket::Time now = kNow) {
+std::string TicketRefusal(const ClusterKeys& keys, std::string_view text,
+                          Ticket::Time now = kIssued) {
   const auto ticket = Ticket::Open(keys, text, now);
   if (ticket) return "accepted";
   CHECK(ticket.error().code == Code::kUnauthorized);
@@ -36,8 +37,8 @@ TEST_CASE("Ticket: another node reads what the first one has written") {
                       .port = 22,
                       .takes_over = true,
                       .user = "team/deploy from 192.0.2.1"};
-  const std::string text = ticket.Seal(Keys(1), kNow);
-  const auto read = Ticket::Open(Keys(1), text, kNow + Ticket::kLifetime);
+  const std::string text = ticket.Seal(Keys(1), kIssued);
+  const auto read = Ticket::Open(Keys(1), text, kIssued + Ticket::kLifetime);
   REQUIRE(read);
   CHECK(read->to == Ticket::To::kTcp);
   CHECK(read->node == ticket.node);
@@ -51,29 +52,29 @@ TEST_CASE("Ticket: another node reads what the first one has written") {
 }
 
 TEST_CASE("Ticket: late, changed and foreign ones are refused") {
-  const std::string text = Ticket{.node = NodeId("n2")}.Seal(Keys(1), kNow);
-  CHECK(Refusal(Keys(1), text, kNow + Ticket::kLifetime + 1s) ==
+  const std::string text = Ticket{.node = NodeId("n2")}.Seal(Keys(1), kIssued);
+  CHECK(TicketRefusal(Keys(1), text, kIssued + Ticket::kLifetime + 1s) ==
         "ticket refused: it was valid for 30 s; ask for another one");
-  CHECK(Refusal(Keys(2), text) ==
+  CHECK(TicketRefusal(Keys(2), text) ==
         "ticket refused: it was not made for this request with a key of this cluster");
   std::string other = text;
   other[10] = other[10] == 'A' ? 'B' : 'A';
-  CHECK(Refusal(Keys(1), other).starts_with("ticket refused: it was not made"));
-  CHECK(Refusal(Keys(1), "x") == "ticket refused: malformed");
+  CHECK(TicketRefusal(Keys(1), other).starts_with("ticket refused: it was not made"));
+  CHECK(TicketRefusal(Keys(1), "x") == "ticket refused: malformed");
   // Claims for another purpose.
   const std::string call = SealClaims(Keys(1), Sealed::kCall, {{"to", 0}});
-  CHECK(Refusal(Keys(1), call).starts_with("ticket refused: it was not made"));
-  CHECK(Refusal(Keys(1), SealClaims(Keys(1), Sealed::kStream, {{"to", 0}})) ==
+  CHECK(TicketRefusal(Keys(1), call).starts_with("ticket refused: it was not made"));
+  CHECK(TicketRefusal(Keys(1), SealClaims(Keys(1), Sealed::kStream, {{"to", 0}})) ==
         "ticket refused: it lacks a claim");
 }
 
 TEST_CASE("UsedOnce: forgets what has expired, and refuses too many") {
   UsedOnce used(10s, 2);
-  CHECK(used.Use("a", kNow));
-  CHECK(used.Use("a", kNow).error().message == "it was used before");
-  CHECK(used.Use("b", kNow + 1s));
-  CHECK(used.Use("c", kNow + 2s).error().message == "too many came within 10 s");
-  CHECK(used.Use("c", kNow + 11s));
+  CHECK(used.Use("a", kIssued));
+  CHECK(used.Use("a", kIssued).error().message == "it was used before");
+  CHECK(used.Use("b", kIssued + 1s));
+  CHECK(used.Use("c", kIssued + 2s).error().message == "too many came within 10 s");
+  CHECK(used.Use("c", kIssued + 11s));
 }
 
 }  // namespace sf::api

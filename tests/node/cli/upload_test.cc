@@ -33,7 +33,7 @@ struct Scene {
   }
 };
 
-test::Page Refusal(int status, const char* text) {
+test::Page UploadRefusal(int status, const char* text) {
   return {.body = json{{"error", text}, {"status", status}}.dump(), .status = status};
 }
 
@@ -49,7 +49,7 @@ TEST_CASE("UploadFile: a file becomes an artifact") {
 
 TEST_CASE("UploadFile: the server can refuse before any data is sent") {
   Scene scene;
-  scene.server.Put("/upload", Refusal(403, "only system may share"));
+  scene.server.Put("/upload", UploadRefusal(403, "only system may share"));
   CHECK(scene.Upload().error().message == "only system may share");
   CHECK(scene.server.Requests("/upload/U?offset=0").empty());
 }
@@ -58,8 +58,8 @@ TEST_CASE("UploadFile: an upload that does not become an artifact is deleted") {
   Scene scene;
   const bool bytes_fail = GENERATE(true, false);
   scene.server.Put("/upload/U?offset=0",
-                   bytes_fail ? Refusal(507, "no room") : test::Page{.body = "5"});
-  scene.server.Put("/artifacts/upload/a%20b", Refusal(409, "refused"));
+                   bytes_fail ? UploadRefusal(507, "no room") : test::Page{.body = "5"});
+  scene.server.Put("/artifacts/upload/a%20b", UploadRefusal(409, "refused"));
   CHECK(scene.Upload().error().message == (bytes_fail ? "no room" : "refused"));
   CHECK(scene.IsDeleted());
 }

@@ -15,7 +15,7 @@ using nlohmann::json;
 struct Close {
   void operator()(std::FILE* file) const { std::fclose(file); }
 };
-using File = std::unique_ptr<std::FILE, Close>;
+using StdioFile = std::unique_ptr<std::FILE, Close>;
 
 const std::vector<json> kParts = {
     {{"table", "cluster"}, {"columns", {"name", "value"}}},
@@ -25,8 +25,8 @@ const std::vector<json> kParts = {
     {"n\U0001F600\n\"1\"\x01"},
 };
 
-File FileOf(const std::string& text) {
-  File file(std::tmpfile());
+StdioFile FileOf(const std::string& text) {
+  StdioFile file(std::tmpfile());
   REQUIRE(file);
   std::fwrite(text.data(), 1, text.size(), file.get());
   std::rewind(file.get());
@@ -34,7 +34,7 @@ File FileOf(const std::string& text) {
 }
 
 std::string Written(const std::vector<json>& parts = kParts) {
-  const File file(std::tmpfile());
+  const StdioFile file(std::tmpfile());
   BackupWriter writer(file.get());
   REQUIRE(writer.Begin({18, "c1", "0.1.0", "2026-03-01T03:12:44Z"}));
   for (const json& part : parts) REQUIRE(writer.Add(part));
@@ -53,7 +53,7 @@ std::string ErrorOf(const std::string& text) {
 }
 
 TEST_CASE("Backup: a backup can be checked, and then read part by part") {
-  const File file = FileOf(Written());
+  const StdioFile file = FileOf(Written());
   const auto checked = CheckBackup(file.get());
   REQUIRE(checked);
   CHECK(checked->schema == 18);

@@ -13,11 +13,11 @@ namespace {
 using api::View;
 using nlohmann::json;
 
-const Caller kTeam{NamespaceId("team"), "key"};
+const Caller kOwner{NamespaceId("team"), "key"};
 const Caller kAdmin{kSystemNamespace, "key"};
 
 /// What sf-client sends for `network create front 10.0.0.0/24`.
-json ClientBody() {
+json NetworkBody() {
   return {{"name", "front"},
           {"netblock", "10.0.0.0/24"},
           {"provide_dhcp", true},
@@ -30,7 +30,7 @@ Result<std::vector<InterfaceSpec>> ParseInterfaceSpecs(const json& fields) {
   json body = {
       {"name", "one"}, {"cpus", 1}, {"memory", 64}, {"disk", json::array({{{"size", 1}}})}};
   if (fields.is_object()) body.update(fields);
-  return TRY(ParseInstanceRequest(body, kTeam)).spec.interfaces;
+  return TRY(ParseInstanceRequest(body, kOwner)).spec.interfaces;
 }
 
 /// The specs of one entry of `network` in the body of POST /instances.
@@ -41,7 +41,7 @@ Result<std::vector<InterfaceSpec>> ParseOne(const json& entry) {
 }  // namespace
 
 TEST_CASE("ParseNetworkRequest: accepts the body of sf-client, and shows what it expects") {
-  auto network = ParseNetworkRequest(ClientBody(), kTeam);
+  auto network = ParseNetworkRequest(NetworkBody(), kOwner);
   REQUIRE(network);
   network->uuid = NetworkId("6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10");
   network->vni = 7340211;
@@ -64,10 +64,10 @@ TEST_CASE("ParseNetworkRequest: accepts the body of sf-client, and shows what it
 }
 
 TEST_CASE("ParseNetworkRequest: DHCP, NAT and DNS can be switched on and off") {
-  json body = ClientBody();
+  json body = NetworkBody();
   body["provide_dhcp"] = body["provide_nat"] = false;
   body["provide_dns"] = true;
-  const auto network = ParseNetworkRequest(body, kTeam);
+  const auto network = ParseNetworkRequest(body, kOwner);
   REQUIRE(network);
   CHECK_FALSE(network->provide_dhcp);
   CHECK_FALSE(network->provide_nat);
@@ -75,9 +75,9 @@ TEST_CASE("ParseNetworkRequest: DHCP, NAT and DNS can be switched on and off") {
 }
 
 TEST_CASE("ParseNetworkRequest: only administrators may use namespaces of others") {
-  json body = ClientBody();
+  json body = NetworkBody();
   body["namespace"] = "other";
-  CHECK(ParseNetworkRequest(body, kTeam).error().code == Code::kUnauthorized);
+  CHECK(ParseNetworkRequest(body, kOwner).error().code == Code::kUnauthorized);
   CHECK(ParseNetworkRequest(body, kAdmin)->name_space == NamespaceId("other"));
 }
 
@@ -94,9 +94,9 @@ TEST_CASE("ParseNetworkRequest: each error names the field") {
       Bad{"netblock", "10.0.0.0/33"}, Bad{"netblock", "0.0.0.0/0"}, Bad{"netblock", "fd00::/64"},
       Bad{"netblock", 24}, Bad{"provide_dhcp", "perhaps"}, Bad{"provide_nat", 7});
   CAPTURE(bad.field, bad.value);
-  json body = ClientBody();
+  json body = NetworkBody();
   body[bad.field] = bad.value;
-  const auto parsed = ParseNetworkRequest(body, kTeam);
+  const auto parsed = ParseNetworkRequest(body, kOwner);
   REQUIRE_FALSE(parsed);
   CHECK(parsed.error().code == Code::kInvalid);
   CHECK_THAT(parsed.error().message, Catch::Contains(bad.field));
@@ -111,9 +111,9 @@ TEST_CASE("ParseNetworkRequest: the error for an unusable netblock has the reaso
                                                 {"224.0.0.0/24", "multicast"},
                                                 {"255.255.255.0/24", "reserved"}}));
   CAPTURE(netblock);
-  json body = ClientBody();
+  json body = NetworkBody();
   body["netblock"] = netblock;
-  const auto parsed = ParseNetworkRequest(body, kTeam);
+  const auto parsed = ParseNetworkRequest(body, kOwner);
   REQUIRE_FALSE(parsed);
   CHECK(parsed.error().code == Code::kInvalid);
   CHECK_THAT(parsed.error().message, Catch::Contains("netblock") && Catch::Contains(reason));

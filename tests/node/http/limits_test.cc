@@ -40,8 +40,8 @@ Response Answer(const Request& request) {
   return {.body = request.path == "/large" ? std::string(kLarge, 'x') : request.body};
 }
 
-struct Served : TestServer {
-  explicit Served(Options options = TestOptions(), Handler handler = Answer)
+struct LimitServer : TestServer {
+  explicit LimitServer(Options options = TestOptions(), Handler handler = Answer)
       : TestServer(std::move(options), std::move(handler)) {}
 
   /// How long a normal client waits for its answer.
@@ -97,7 +97,7 @@ class Elsewhere {
 
 TEST_CASE("HTTP limits: clients that send one byte at a time use no thread", "[http]") {
   const EachTransport transport;
-  const Served served;
+  const LimitServer served;
   std::vector<RawClient> slow;
   for (int i = 0; i < 40; ++i) {
     slow.push_back(served.Connect());
@@ -117,7 +117,7 @@ TEST_CASE("HTTP limits: clients that do not read a large answer use no thread", 
   const EachTransport transport;
   Options options = TestOptions();
   options.limits.write = 3s;
-  const Served served(options);
+  const LimitServer served(options);
   std::vector<RawClient> deaf;
   for (int i = 0; i < 6; ++i) {
     deaf.push_back(served.Connect());
@@ -132,7 +132,7 @@ TEST_CASE("HTTP limits: clients that do not read a large answer use no thread", 
 
 TEST_CASE("HTTP limits: an answer of parts uses little memory and no thread", "[http]") {
   const EachTransport transport;
-  const Served served;
+  const LimitServer served;
   REQUIRE_FALSE(Parts().empty());
   std::vector<RawClient> deaf;
   for (int i = 0; i < 6; ++i) {
@@ -159,7 +159,7 @@ TEST_CASE("HTTP limits: the memory for answers that clients do not read is limit
   const EachTransport transport;
   Options options = TestOptions();
   options.max_held_bytes = 3 * kLarge;
-  const Served served(options);
+  const LimitServer served(options);
   std::vector<RawClient> deaf;
   for (int i = 0; i < 8; ++i) {
     deaf.push_back(served.Connect());
@@ -173,7 +173,7 @@ TEST_CASE("HTTP limits: the memory for answers that clients do not read is limit
 TEST_CASE("HTTP limits: a single answer may be larger than the limit for all", "[http]") {
   Options options = TestOptions();
   options.max_held_bytes = kLarge / 2;
-  const Served served(options);
+  const LimitServer served(options);
   RawClient client = served.Connect();
   client.Send(WithBody("GET", "/large", ""));
   CHECK(Becomes(served.server.figures().held_bytes, kLarge));
@@ -184,7 +184,7 @@ TEST_CASE("HTTP limits: clients behind a trusted proxy are distinguished", "[htt
   Options options = TestOptions();
   options.max_connections = 20;
   options.limits.proxies = {AddressBlock::Parse("127.0.0.1").value()};
-  const Served served(options);
+  const LimitServer served(options);
   const auto begin = [&](const std::string& client) {
     RawClient connection = served.Connect();
     connection.Send("POST / HTTP/1.1\r\nX-Forwarded-For: " + client +
@@ -202,7 +202,7 @@ TEST_CASE("HTTP limits: clients behind a trusted proxy are distinguished", "[htt
 TEST_CASE("HTTP limits: the address with the most connections makes room", "[http]") {
   Options options = TestOptions();
   options.max_connections = 20;
-  const Served served(options);
+  const LimitServer served(options);
   const Elsewhere kept(served.server.port());
   kept.Send("GET / HTTP/1.1\r\n");
   std::vector<RawClient> many;
@@ -220,7 +220,7 @@ TEST_CASE("HTTP limits: the address with the most connections makes room", "[htt
 TEST_CASE("HTTP limits: addresses take turns, however much one of them requests", "[http]") {
   Options options = TestOptions();
   options.threads = 1;
-  const Served served(options, [](const Request& request) {
+  const LimitServer served(options, [](const Request& request) {
     std::this_thread::sleep_for(8ms);
     return Answer(request);
   });
@@ -247,7 +247,7 @@ TEST_CASE("HTTP limits: an address makes room even if all its connections have w
   options.max_connections = 10;
   std::promise<void> go;
   const auto gone = go.get_future().share();
-  const Served served(options, [&](const Request& request) {
+  const LimitServer served(options, [&](const Request& request) {
     if (request.path == "/wait") gone.wait();
     return Answer(request);
   });

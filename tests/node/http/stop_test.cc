@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Response Echo(const Request& request) { return {.body = request.method + " " + request.path}; }
+Response EchoPath(const Request& request) { return {.body = request.method + " " + request.path}; }
 
 }  // namespace
 
@@ -22,7 +22,7 @@ TEST_CASE("HttpServer: Stop() lets a running request finish and closes incomplet
   TestServer served(TestOptions(), [&](const Request& request) {
     entered.set_value();
     gone.wait();
-    return Echo(request);
+    return EchoPath(request);
   });
   RawClient running = served.Connect();
   running.Send(WithBody("GET", "/running", ""));
@@ -44,7 +44,7 @@ TEST_CASE("HttpServer: Stop() lets a running request finish and closes incomplet
 // A client that uses the next node when a connection is refused never notices that a node stops.
 TEST_CASE("HttpServer: while stopping, each connected client gets one more answer", "[http]") {
   const EachTransport transport;
-  TestServer served(TestOptions(), Echo);
+  TestServer served(TestOptions(), EchoPath);
   RawClient kept = served.Connect();
   kept.Send(WithBody("GET", "/first", ""));
   CHECK_FALSE(kept.Read().Closes());

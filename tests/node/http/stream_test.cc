@@ -22,15 +22,15 @@ Response Upload(const Request& request) {
   return {.body = fmt::format("{} {}", bytes, largest <= 256 * 1024)};
 }
 
-struct Served : TestServer {
-  explicit Served(Handler handler = Upload) : TestServer(TestOptions(), std::move(handler)) {}
+struct StreamServer : TestServer {
+  explicit StreamServer(Handler handler = Upload) : TestServer(TestOptions(), std::move(handler)) {}
 };
 
 }  // namespace
 
 TEST_CASE("HttpServer: an upload of any size is passed on in pieces", "[http]") {
   const EachTransport transport;
-  Served served;
+  StreamServer served;
   const std::string body(3'000'000, 'x');  // The limit of other bodies is 1000.
   RawClient whole = served.Connect();
   whole.Send("POST //upload/count HTTP/1.1\r\nContent-Length: 3000000\r\n\r\n" + body);
@@ -43,7 +43,7 @@ TEST_CASE("HttpServer: an upload of any size is passed on in pieces", "[http]") 
 
 TEST_CASE("HttpServer: an unwanted upload is refused without reading it", "[http]") {
   const EachTransport transport;
-  Served served;
+  StreamServer served;
   RawClient client = served.Connect();
   client.Send("POST /upload/unread HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\nbegin");
   const auto answer = client.Read();
@@ -54,7 +54,7 @@ TEST_CASE("HttpServer: an unwanted upload is refused without reading it", "[http
 TEST_CASE("HttpServer: a body is streamed, and the connection stays usable", "[http]") {
   const EachTransport transport;
   const std::string piece(100'000, 'y');
-  Served served([&](const Request&) {
+  StreamServer served([&](const Request&) {
     return Response{.content_type = "application/octet-stream",
                     .stream = BodyStream{1'000'000, [&](const ByteSink& sink) -> Result<void> {
                                            for (int i = 0; i < 10; ++i) TRY(sink(piece));
@@ -77,7 +77,7 @@ TEST_CASE("HttpServer: a failed stream is an error before its first byte, and cu
           "[http]") {
   const EachTransport transport;
   for (const bool begun : {false, true}) {
-    Served served([&](const Request&) {
+    StreamServer served([&](const Request&) {
       return Response{.stream = BodyStream{100, [&](const ByteSink& sink) -> Result<void> {
                                              if (begun) TRY(sink("some"));
                                              return Fail(Code::kUnavailable, "the peer is gone");

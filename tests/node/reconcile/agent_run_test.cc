@@ -12,7 +12,7 @@ using reconcile::AgentRun;
 using test::TestDirectory;
 
 /// A run, and the packets that it has sent.
-struct Bed {
+struct RunBed {
   TestDirectory directory;
   const BlobId blob{"55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"};
   AgentOperation operation;
@@ -20,7 +20,7 @@ struct Bed {
   bool room = true;
   std::unique_ptr<AgentRun> run;
 
-  explicit Bed(json commands, std::string to_put = "", std::uint64_t most = 1 << 20) {
+  explicit RunBed(json commands, std::string to_put = "", std::uint64_t most = 1 << 20) {
     operation.uuid = AgentOperationId("op");
     operation.commands = std::move(commands);
     REQUIRE(WriteWhole(directory / "source", to_put, Readable::kByAll, Durability::kOrdinary));
@@ -62,7 +62,7 @@ json Chunk(int offset, json bytes) {
 }
 
 TEST_CASE("AgentRun: a command line is executed, and its answer is the result") {
-  Bed bed(Execute());
+  RunBed bed(Execute());
   CHECK(bed.Go() == std::vector<json>{{{"command", "execute"},
                                        {"unique", "op:0"},
                                        {"command-line", "ls /"},
@@ -82,7 +82,7 @@ TEST_CASE("AgentRun: a command line is executed, and its answer is the result") 
 }
 
 TEST_CASE("AgentRun: answers to other requests are ignored") {
-  Bed bed(Execute());
+  RunBed bed(Execute());
   bed.Hear(Executed(0, "before it was asked"));
   bed.Go();
   json late = Executed(0, "of another operation");
@@ -99,7 +99,7 @@ TEST_CASE("AgentRun: answers to other requests are ignored") {
 
 TEST_CASE("AgentRun: an invalid or too long answer is an error, and so is a complaint") {
   const auto error = [](const Result<json>& packet) {
-    Bed bed(Execute());
+    RunBed bed(Execute());
     bed.Go();
     bed.run->Hear(packet);
     CHECK(bed.run->done());
@@ -120,9 +120,9 @@ TEST_CASE("AgentRun: an invalid or too long answer is an error, and so is a comp
 TEST_CASE("AgentRun: a file is sent in pieces while there is room, and then gets its mode") {
   std::string bytes(100'000, '\0');
   for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * 7);
-  Bed bed({PutBlobCommand(BlobId("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"), "/tmp/x"),
-           ChmodCommand("/tmp/x", "u+x")},
-          bytes);
+  RunBed bed({PutBlobCommand(BlobId("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"), "/tmp/x"),
+              ChmodCommand("/tmp/x", "u+x")},
+             bytes);
   bed.room = false;
   CHECK(bed.Go().empty());
   bed.room = true;
@@ -144,8 +144,9 @@ TEST_CASE("AgentRun: a file is sent in pieces while there is room, and then gets
 }
 
 TEST_CASE("AgentRun: an answer before the whole file was sent is an error") {
-  Bed bed(json::array({PutBlobCommand(BlobId("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"), "/tmp/x")}),
-          std::string(100'000, 'x'));
+  RunBed bed(
+      json::array({PutBlobCommand(BlobId("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"), "/tmp/x")}),
+      std::string(100'000, 'x'));
   int packets = 0;
   bed.run->Go({[&](const json&) { ++packets; }, [&] { return packets < 3; }});
   bed.Hear({{"command", "put-file-response"}, {"unique", "op:0"}});
@@ -153,7 +154,7 @@ TEST_CASE("AgentRun: an answer before the whole file was sent is an error") {
 }
 
 TEST_CASE("AgentRun: a file is fetched in pieces") {
-  Bed bed(Fetch());
+  RunBed bed(Fetch());
   CHECK(bed.Go() ==
         std::vector<json>{{{"command", "get-file"}, {"unique", "op:0"}, {"path", "/etc/motd"}}});
   json head = Chunk(0, "");
@@ -171,7 +172,7 @@ TEST_CASE("AgentRun: a file is fetched in pieces") {
 
 TEST_CASE("AgentRun: an invalid or too large file is not kept") {
   const auto error = [](const json& packet, std::uint64_t most = 100) {
-    Bed bed(Fetch(), "", most);
+    RunBed bed(Fetch(), "", most);
     bed.Go();
     bed.Hear(Chunk(0, "aGVs"));
     bed.Hear(packet);
@@ -193,7 +194,7 @@ TEST_CASE("AgentRun: an invalid or too large file is not kept") {
 }
 
 TEST_CASE("AgentRun: a stopped run stays stopped") {
-  Bed bed(Execute());
+  RunBed bed(Execute());
   bed.Go();
   bed.run->Stop("the instance is gone");
   bed.run->Stop("for another reason");

@@ -12,11 +12,11 @@ using reconcile::AgentTalk;
 using Power = AgentTalk::Power;
 
 /// A talk, and its clock.
-struct Bed {
+struct TalkBed {
   AgentTalk talk;
   AgentTalk::Time now{1000s};
 
-  explicit Bed(std::string known = AgentFacts::kNoContact) : talk({std::move(known), 0, 0}) {
+  explicit TalkBed(std::string known = AgentFacts::kNoContact) : talk({std::move(known), 0, 0}) {
     talk.Connected(now);
   }
   bool Hear(json packet) { return talk.Hear(packet, now, 1'700'000'000); }
@@ -47,7 +47,7 @@ struct Bed {
 using Words = std::vector<std::string>;
 
 TEST_CASE("AgentTalk: an agent goes from no contact through its start to ready") {
-  Bed bed;
+  TalkBed bed;
   CHECK(bed.Said() == Words{"is-system-running"});
   CHECK(bed.state() == "not ready (no contact)");
   CHECK(bed.Hear(
@@ -66,13 +66,13 @@ TEST_CASE("AgentTalk: an agent goes from no contact through its start to ready")
 }
 
 TEST_CASE("AgentTalk: a silent guest is asked only once") {
-  Bed bed;
+  TalkBed bed;
   CHECK(bed.Wait(86400s) == Words{"is-system-running"});
   CHECK(bed.state() == "not ready (no contact)");
 }
 
 TEST_CASE("AgentTalk: a ready agent is pinged, and unresponsive while it is silent") {
-  Bed bed;
+  TalkBed bed;
   bed.Answer(true, "running");
   bed.Said();
   for (int i = 0; i < 10; ++i) {
@@ -91,7 +91,7 @@ TEST_CASE("AgentTalk: a ready agent is pinged, and unresponsive while it is sile
 }
 
 TEST_CASE("AgentTalk: a busy agent may be silent") {
-  Bed bed;
+  TalkBed bed;
   bed.Answer(true, "running");
   bed.Said();
   CHECK(bed.Wait(7200s, /*busy=*/true).empty());
@@ -100,7 +100,7 @@ TEST_CASE("AgentTalk: a busy agent may be silent") {
 }
 
 TEST_CASE("AgentTalk: the state in the row is valid until the agent does not answer") {
-  Bed bed("ready");
+  TalkBed bed("ready");
   CHECK(bed.state() == "ready");
   CHECK_FALSE(bed.talk.ready());
   SECTION("it is there") {
@@ -118,7 +118,7 @@ TEST_CASE("AgentTalk: the state in the row is valid until the agent does not ans
 }
 
 TEST_CASE("AgentTalk: the power state has priority") {
-  Bed bed;
+  TalkBed bed;
   bed.Answer(true, "running");
   bed.talk.SetPower(Power::kPaused, bed.now);
   CHECK(bed.state() == "not ready (instance paused)");
@@ -137,7 +137,7 @@ TEST_CASE("AgentTalk: the power state has priority") {
 
 TEST_CASE("AgentTalk: an agent that is too old, or has stopped, is left alone") {
   const auto state_of = [](json version) {
-    Bed bed;
+    TalkBed bed;
     bed.Hear({{"command", "agent-start"}, {"message", std::move(version)}});
     bed.Answer(true, "running");
     return bed.state();
@@ -151,7 +151,7 @@ TEST_CASE("AgentTalk: an agent that is too old, or has stopped, is left alone") 
                                 "99999.1")}) {
     CHECK(state_of(good) == "ready");
   }
-  Bed bed;
+  TalkBed bed;
   bed.Answer(true, "running");
   bed.Hear({{"command", "agent-stop"}});
   bed.Said();
@@ -160,7 +160,7 @@ TEST_CASE("AgentTalk: an agent that is too old, or has stopped, is left alone") 
 }
 
 TEST_CASE("AgentTalk: invented values of a guest are not shown") {
-  Bed bed;
+  TalkBed bed;
   bed.Answer(false, "<script>");
   CHECK(bed.state() == "not ready (unknown)");
   bed.Hear({{"command", "is-system-running-response"}, {"result", "true"}});

@@ -12,7 +12,7 @@
 namespace sf::reconcile {
 namespace {
 
-using Ids = std::vector<BlobId>;
+using BlobIds = std::vector<BlobId>;
 
 /// A cluster that can return the plan of each node, and execute it.
 struct Cluster {
@@ -166,9 +166,9 @@ TEST_CASE("PlanCopies: a file is surplus only if enough other running nodes have
   cluster.Add("lost", {Cluster::N(0), Cluster::N(1), NodeId("lost")});
   cluster.Add("coming", {Cluster::N(0), Cluster::N(1)});
   cluster.blobs.back().coming = {Cluster::N(2)};
-  CHECK(cluster.Plan(0).may_drop == Ids{BlobId("long"), BlobId("short")});
+  CHECK(cluster.Plan(0).may_drop == BlobIds{BlobId("long"), BlobId("short")});
   cluster.nodes[1].up = false;
-  CHECK(cluster.Plan(0).may_drop == Ids{BlobId("long")});
+  CHECK(cluster.Plan(0).may_drop == BlobIds{BlobId("long")});
   cluster.nodes[2].up = false;
   CHECK(cluster.Plan(0).may_drop.empty());
 }
@@ -179,7 +179,7 @@ TEST_CASE("PlanCopies: blobs with the fewest copies come first") {
   cluster.Add("a-two", {Cluster::N(0), Cluster::N(1)});
   cluster.Add("b-one", {Cluster::N(0)});
   cluster.nodes[3].up = false;  // of the one that is left, both
-  CHECK(cluster.Plan(2).to_copy == Ids{BlobId("b-one"), BlobId("a-two")});
+  CHECK(cluster.Plan(2).to_copy == BlobIds{BlobId("b-one"), BlobId("a-two")});
 }
 
 TEST_CASE("PlanCopies: a single node needs no copies") {

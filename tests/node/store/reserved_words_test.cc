@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "tests/catch.h"
+#include "tests/paths.h"
 
 namespace {
 
@@ -107,7 +108,8 @@ TEST_CASE("SQL: words that MySQL refuses are found") {
 
 TEST_CASE("SQL: node/store has no unquoted reserved words, and no functions that MySQL lacks") {
   int texts = 0;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(SF_STORE_SOURCES)) {
+  const auto folder = std::filesystem::path(sf::test::SourceFolder()) / "node/store";
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
     const std::string path = entry.path().string();
     if (!path.ends_with(".cc") && !path.ends_with(".sql")) continue;
     INFO(path);
