@@ -10,6 +10,7 @@
 
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -75,13 +76,19 @@ struct Bed {
     alarm.Set(std::chrono::steady_clock::now() + time);
     loop.Run();
   }
+  bool RunUntil(const std::function<bool()>& done) {
+    return test::Eventually([&] {
+      Run();
+      return done();
+    });
+  }
 };
 
 TEST_CASE("AgentChannel: packets are sent and received") {
   Bed bed;
   CHECK(bed.channel->Send({{"command", "ping"}}));
   bed.agent.Say("boot noise" + compute::ToAgentBytes({{"command", "agent-start"}}));
-  bed.Run();
+  REQUIRE(bed.RunUntil([&] { return !bed.heard.empty(); }));
   CHECK(bed.heard == std::vector<json>{{{"command", "agent-start"}}});
   CHECK(bed.agent.Hear() == compute::ToAgentBytes({{"command", "ping"}}));
 }
@@ -98,7 +105,7 @@ TEST_CASE("AgentChannel: the end is reported once, even in the middle of a packe
   Bed bed;
   bed.agent.Say("*SFv001*[00000100]{\"comm");
   bed.agent.HangUp();
-  bed.Run();
+  REQUIRE(bed.RunUntil([&] { return bed.ends > 0; }));
   CHECK(bed.ends == 1);
   CHECK(bed.channel->closed());
   CHECK_FALSE(bed.channel->Send({{"command", "ping"}}));

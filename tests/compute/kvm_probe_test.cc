@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -35,18 +36,19 @@ class Program {
 }  // namespace
 
 TEST_CASE("KvmUsable: a successful probe proves that KVM works") {
-  CHECK(sf::compute::KvmUsable(Program("test $1 = probe-kvm").path(), 10s));
+  CHECK(sf::compute::KvmUsable(Program("test $1 = probe-kvm").path(), sf::test::kDeadline));
 }
 
 TEST_CASE("KvmUsable: the error has the reason that the probe printed") {
-  const auto usable = sf::compute::KvmUsable(Program("echo no such device; exit 1").path(), 10s);
+  const auto usable =
+      sf::compute::KvmUsable(Program("echo no such device; exit 1").path(), sf::test::kDeadline);
   REQUIRE_FALSE(usable);
   CHECK_THAT(usable.error().message, Contains("KVM cannot run a guest: no such device"));
 }
 
 TEST_CASE("KvmUsable: a probe that is killed or cannot be started is a failure") {
-  CHECK_FALSE(sf::compute::KvmUsable(Program("kill -9 $$").path(), 10s));
-  CHECK_FALSE(sf::compute::KvmUsable("/nonexistent", 10s));
+  CHECK_FALSE(sf::compute::KvmUsable(Program("kill -9 $$").path(), sf::test::kDeadline));
+  CHECK_FALSE(sf::compute::KvmUsable("/nonexistent", sf::test::kDeadline));
 }
 
 TEST_CASE("KvmUsable: a probe that hangs is killed at its deadline") {
@@ -56,8 +58,9 @@ TEST_CASE("KvmUsable: a probe that hangs is killed at its deadline") {
 }
 
 TEST_CASE("Accelerator: a probe that was too slow is repeated before a guest starts") {
-  const Program slow("exec sleep 0.5");
+  const Program slow("test -e $0.quick || exec sleep 1000");
   sf::compute::Accelerator accelerator(slow.path(), 1ms);
   CHECK(accelerator.type() == sf::compute::VirtType::kQemu);
+  std::ofstream(slow.path().string() + ".quick").close();
   CHECK(accelerator.Choose() == sf::compute::VirtType::kKvm);
 }

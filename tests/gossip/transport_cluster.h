@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "gossip/transport.h"
+#include "tests/waiting.h"
 
 namespace sf::gossip {
 
@@ -50,10 +51,10 @@ struct Cluster {
     }
   }
   /// Runs the loop until `done` returns true; false if that takes too long.
-  bool Until(const std::function<bool()>& done, Duration at_most = seconds(20)) {
+  bool Until(const std::function<bool()>& done) {
     bool late = false;
     EventLoop::Alarm deadline(loop, [&late] { late = true; });
-    deadline.Set(std::chrono::steady_clock::now() + at_most);
+    deadline.Set(std::chrono::steady_clock::now() + test::kDeadline);
     while (!done() && !late) uv_run(loop.uv(), UV_RUN_ONCE);
     return done();
   }

@@ -67,10 +67,17 @@ TEST_CASE("Streams: invalid data ends a stranger's connection") {
   };
   const Stranger liar(cluster.AddressOf(0)), babbler(cluster.AddressOf(0)),
       stutterer(cluster.AddressOf(0));
-  REQUIRE(liar.Say(Frame(std::string(60, 'x'))));
-  REQUIRE(babbler.Say(std::string(5000, '\xff')));
-  REQUIRE(stutterer.Say(Frame("short")));
-  REQUIRE(cluster.Until([&] { return node.counters().connections_expelled == 3; }, seconds(2)));
+  std::size_t said = 0;
+  const auto expelled_after = [&](const Stranger& stranger, const std::string& bytes) {
+    REQUIRE(stranger.Say(bytes));
+    said += bytes.size();
+    REQUIRE(cluster.Until([&] { return node.counters().tcp_bytes_in == said; }));
+    return node.counters().connections_expelled;
+  };
+  // Each connection ends as its data is read, so the timeout for a hello is not the cause.
+  CHECK(expelled_after(liar, Frame(std::string(60, 'x'))) == 1);
+  CHECK(expelled_after(babbler, std::string(5000, '\xff')) == 2);
+  CHECK(expelled_after(stutterer, Frame("short")) == 3);
   CHECK(dropped(Drop::kWrongKey) == 1);
   CHECK(dropped(Drop::kTruncated) == 1);
   CHECK(node.counters().connections_open == 0);
@@ -124,7 +131,8 @@ TEST_CASE("Streams: a sentinel that sends data is closed") {
   REQUIRE(cluster.Until([&] { return node.counters().tcp_bytes_in == 5; }));
   CHECK(node.counters().connections_open == 1);
   REQUIRE(sentinel.Say(Frame("x")));
-  CHECK(cluster.Until([&] { return node.counters().connections_expelled == 1; }, seconds(2)));
+  REQUIRE(cluster.Until([&] { return node.counters().tcp_bytes_in == 8; }));
+  CHECK(node.counters().connections_expelled == 1);
 }
 
 TEST_CASE("Streams: several bursts wait for a connection, up to a limit") {

@@ -27,22 +27,25 @@ TEST_CASE("ChildProcess: the output is returned, and a failure has the end of st
 }
 
 TEST_CASE("ChildProcess: after a timeout, the child has ended") {
-  const auto began = std::chrono::steady_clock::now();
-  const auto late = RunChild({"sh", "-c", "sleep 60 & sleep 60"}, {.deadline = 1s});
+  const test::TestDirectory directory;
+  const auto late =
+      RunChild({"sh", "-c", "(sleep 60; touch $0) & sleep 60; touch $0", directory / "survived"},
+               {.deadline = 1s});
   REQUIRE(!late);
   CHECK(late.error().code == Code::kTimeout);
   CHECK_THAT(late.error().message, Contains("longer than 1 s"));
-  CHECK(std::chrono::steady_clock::now() - began < 20s);
+  CHECK_FALSE(std::filesystem::exists(directory / "survived"));
 }
 
 TEST_CASE("ChildProcess: a child that is cancelled at once has ended") {
-  const auto began = std::chrono::steady_clock::now();
+  const test::TestDirectory directory;
   std::stop_source source;
   source.request_stop();
-  const auto stopped = RunChild({"sleep", "60"}, {}, source.get_token());
+  const auto stopped =
+      RunChild({"sh", "-c", "sleep 60; touch $0", directory / "survived"}, {}, source.get_token());
   REQUIRE(!stopped);
   CHECK_THAT(stopped.error().message, Contains("cancelled"));
-  CHECK(std::chrono::steady_clock::now() - began < 20s);
+  CHECK_FALSE(std::filesystem::exists(directory / "survived"));
 }
 
 // As MariaDB does, while it recovers from a power cut.

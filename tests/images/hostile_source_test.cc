@@ -10,6 +10,7 @@
 #include "tests/catch.h"
 #include "tests/images/bad_server.h"
 #include "tests/images/test_images.h"
+#include "tests/waiting.h"
 
 namespace sf::images {
 namespace {
@@ -20,7 +21,7 @@ using namespace std::chrono_literals;
 ImageLimits StrictLimits() {
   ImageLimits limits;
   limits.transfer.max_bytes = 8 << 20;
-  limits.transfer.stall_timeout = 1s;
+  limits.transfer.stall_timeout = test::kDeadline;
   limits.transfer.attempts = 3;
   limits.transfer.backoff = 1ms;
   limits.disk.max_unpacked_bytes = 4 << 20;
@@ -165,6 +166,7 @@ TEST_CASE("Hostile source: a server that always closes early is given up after s
 
 TEST_CASE("Hostile source: a stalled transfer is given up") {
   Source source;
+  source.limits.transfer.stall_timeout = 1s;
   source.limits.transfer.attempts = 2;
   const Error error = source.Refusal({.body = Disk(),
                                       .headers = {{"ETag", "\"x\""}},

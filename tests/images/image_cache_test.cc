@@ -15,6 +15,7 @@
 #include "tests/catch.h"
 #include "tests/images/bad_server.h"
 #include "tests/images/test_images.h"
+#include "tests/waiting.h"
 
 namespace sf::images {
 namespace {
@@ -25,8 +26,8 @@ using namespace std::chrono_literals;
 ImageLimits Limits() {
   ImageLimits limits;
   limits.transfer.max_bytes = 64 << 20;
-  limits.transfer.connect_timeout = 2s;
-  limits.transfer.stall_timeout = 1s;
+  limits.transfer.connect_timeout = test::kDeadline;
+  limits.transfer.stall_timeout = test::kDeadline;
   limits.transfer.attempts = 3;
   limits.transfer.backoff = 1ms;
   limits.disk.max_unpacked_bytes = 64 << 20;
@@ -108,8 +109,8 @@ TEST_CASE("ImageCache: a compressed image is whole, also if its transfer starts 
   CHECK(image.sha256 == Sha256(packed));
   CHECK(image.source_format == "raw");
   const std::string raw = (scene.directory / "raw").string();
-  REQUIRE(RunChild({"qemu-img", "convert", "-O", "raw", image.path.string(), raw},
-                   {std::chrono::seconds(30)}));
+  REQUIRE(
+      RunChild({"qemu-img", "convert", "-O", "raw", image.path.string(), raw}, {test::kDeadline}));
   CHECK(test::ReadFile(raw) == disk);
 }
 
@@ -460,13 +461,13 @@ TEST_CASE("ImageCache: a thin snapshot and what is below it become one image") {
   const std::string name = (scene.directory / "raw").string();
   test::WriteFile(name, test::RawDisk(1 << 20, "below"));
   const std::filesystem::path base = scene.directory / "base.qcow2";
-  REQUIRE(QemuImgConvert(name, DiskFormat::kRaw, base, std::chrono::seconds(30)));
+  REQUIRE(QemuImgConvert(name, DiskFormat::kRaw, base, test::kDeadline));
   const std::filesystem::path disk = scene.directory / "disk.qcow2";
   REQUIRE(WriteOverlay(disk, 1 << 20, base));
   REQUIRE(RunChild({"qemu-io", "-f", "qcow2", "-c", "write -q -P 0x61 524288 512", disk.string()},
-                   {std::chrono::seconds(30)}));
+                   {test::kDeadline}));
   const std::filesystem::path thin = scene.directory / "thin.qcow2";
-  REQUIRE(QemuImgConvertThin(disk, base, thin, std::chrono::seconds(30), {}));
+  REQUIRE(QemuImgConvertThin(disk, base, thin, test::kDeadline, {}));
   CHECK(IdentifyThinCopy(thin).value() == 1 << 20);
   REQUIRE(QemuImgName(thin, "elsewhere"));
   CHECK(ReadBackingFile(thin).value() == "elsewhere");
@@ -478,7 +479,7 @@ TEST_CASE("ImageCache: a thin snapshot and what is below it become one image") {
   REQUIRE(image);
   CHECK(image->file_sha256 == Sha256OfFile(image->path).value());
   REQUIRE(RunChild({"qemu-img", "convert", "-O", "raw", image->path.string(), name},
-                   {std::chrono::seconds(30)}));
+                   {test::kDeadline}));
   std::string expected = test::RawDisk(1 << 20, "below");
   expected.replace(524288, 512, std::string(512, 'a'));
   CHECK(test::ReadFile(name) == expected);

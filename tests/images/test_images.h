@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <chrono>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "images/image_cache.h"
 #include "images/qcow2.h"
 #include "node/process/child_process.h"
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
+#include "tests/waiting.h"
 
 namespace sf::test {
 
@@ -47,14 +46,14 @@ inline images::CachedImage Good(const Result<images::CachedImage>& fetched) {
 }
 
 /// The SHA-512 of an image, which the cache makes after it has returned the image; empty if there
-/// is none within 20 s.
+/// is none by the deadline.
 inline std::string AwaitSha512(const images::ImageCache& cache, const std::string& sha256) {
-  for (int i = 0; i < 2000; ++i) {
-    const auto image = cache.FindDigest(sha256);
-    if (image && !image->sha512.empty()) return image->sha512;
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  return "";
+  std::string sha512;
+  Eventually([&] {
+    if (const auto image = cache.FindDigest(sha256)) sha512 = image->sha512;
+    return !sha512.empty();
+  });
+  return sha512;
 }
 
 }  // namespace sf::test

@@ -12,21 +12,13 @@
 
 #include "node/base/request_scope.h"
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace sf {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// Waits until `condition` holds; false if that takes ten seconds.
-bool Eventually(const std::function<bool()>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + 10s;
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::yield();
-  }
-  return true;
-}
+using test::Eventually;
 
 }  // namespace
 

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include <future>
 #include "tests/catch.h"
 #include "tests/images/bad_server.h"
+#include "tests/waiting.h"
 
 namespace sf::cli {
 namespace {
@@ -85,7 +87,15 @@ TEST_CASE("ApiClient: a call that is too early is repeated for a limited time") 
   Session session;
   session.server.Put("/x", Refusal(406, "not yet"));
   CHECK(ExitCodeOf(session.Client(1s).Call("POST", "/x").error().code) == 6);
-  CHECK(session.server.Requests("/x").size() == 2);
+  CHECK(session.server.Requests("/x").size() <= 2);
+
+  session.server.Put("/y", Refusal(406, "not yet"));
+  ApiClient patient = session.Client(test::kDeadline);
+  auto called =
+      std::async(std::launch::async, [&] { return patient.Call("POST", "/y").has_value(); });
+  CHECK(test::Eventually([&] { return session.server.Requests("/y").size() >= 2; }));
+  session.server.Put("/y", {.body = "null"});
+  CHECK(called.get());
 }
 
 TEST_CASE("ApiClient: a blob arrives in pieces, and an error is not taken for its data") {
@@ -148,12 +158,13 @@ Result<std::string> Create(Session& session, const json& shown, std::chrono::sec
 
 TEST_CASE("Perform: waits until the object is created, and shows its last state") {
   Session session;
-  const auto created = Create(session, {{"name", "web1"}, {"state", "created"}}, 5s);
+  const auto created = Create(session, {{"name", "web1"}, {"state", "created"}}, test::kDeadline);
   REQUIRE(created);
   CHECK(*created == "State:  created\n");
 
   const auto failed =
-      Create(session, {{"name", "web1"}, {"state", "error"}, {"error_message", "no disk"}}, 5s);
+      Create(session, {{"name", "web1"}, {"state", "error"}, {"error_message", "no disk"}},
+             test::kDeadline);
   CHECK(failed.error().message == "State:  error\nweb1 is in state error: no disk");
   CHECK(ExitCodeOf(failed.error().code) == 1);
 

@@ -3,16 +3,17 @@
 #include <arpa/inet.h>
 #include <sys/socket.h>
 
+#include <atomic>
 #include <future>
 
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
+#include "tests/waiting.h"
 
 namespace sf::http {
 namespace {
 
 using namespace std::chrono_literals;
-using Clock = std::chrono::steady_clock;
 
 // More than the kernel buffers for a peer that does not read.
 constexpr std::size_t kLarge = 8 << 20;
@@ -44,22 +45,18 @@ struct LimitServer : TestServer {
   explicit LimitServer(Options options = TestOptions(), Handler handler = Answer)
       : TestServer(std::move(options), std::move(handler)) {}
 
-  /// How long a normal client waits for its answer.
-  Clock::duration Ask() const {
-    const auto begin = Clock::now();
+  /// Whether a normal client gets its answer. No timeout frees a thread that another client holds.
+  bool Answers() const {
     RawClient client = Connect();
     client.Send(WithBody("GET", "/", "hello"));
-    CHECK(client.Read().body == "hello");
-    return Clock::now() - begin;
+    return client.Read().body == "hello";
   }
 };
 
-/// Waits some seconds until `figure` is at least `wanted`.
+/// Waits until `figure` is at least `wanted`.
 template <class T>
 bool Becomes(const T& figure, std::uint64_t wanted) {
-  const auto begin = Clock::now();
-  while (figure < wanted && Clock::now() - begin < 15s) std::this_thread::sleep_for(5ms);
-  return figure >= wanted;
+  return test::Eventually([&] { return figure >= wanted; });
 }
 
 /// A client with another address than RawClient's, over TCP.
@@ -74,7 +71,7 @@ class Elsewhere {
     there.sin_port = htons(static_cast<std::uint16_t>(port));
     REQUIRE(::bind(socket_.get(), reinterpret_cast<sockaddr*>(&here), sizeof here) == 0);
     REQUIRE(::connect(socket_.get(), reinterpret_cast<sockaddr*>(&there), sizeof there) == 0);
-    const timeval patience{.tv_sec = 10, .tv_usec = 0};
+    const timeval patience{.tv_sec = test::kDeadline.count(), .tv_usec = 0};
     ::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
   }
 
@@ -104,7 +101,7 @@ TEST_CASE("HTTP limits: clients that send one byte at a time use no thread", "[h
     slow.back().Send(i % 2 == 0 ? "GET /slow HTT"
                                 : "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nab");
   }
-  CHECK(served.Ask() < 1s);
+  CHECK(served.Answers());
   for (std::size_t i = 0; i < slow.size(); ++i) {
     slow[i].Send(i % 2 == 0 ? "P/1.1\r\n\r\n" : "cde\r\n0\r\n\r\n");
     const auto answer = slow[i].Read();
@@ -115,19 +112,25 @@ TEST_CASE("HTTP limits: clients that send one byte at a time use no thread", "[h
 
 TEST_CASE("HTTP limits: clients that do not read a large answer use no thread", "[http]") {
   const EachTransport transport;
-  Options options = TestOptions();
-  options.limits.write = 3s;
-  const LimitServer served(options);
+  const LimitServer served;
   std::vector<RawClient> deaf;
   for (int i = 0; i < 6; ++i) {
     deaf.push_back(served.Connect());
     deaf.back().Send(WithBody("GET", "/large", "") + WithBody("GET", "/", "next"));
   }
   CHECK(Becomes(served.server.figures().held_bytes, 6 * kLarge / 4));
-  CHECK(served.Ask() < 1s);
+  CHECK(served.Answers());
   CHECK(deaf.front().Read().body.size() == kLarge);
   CHECK(deaf.front().Read().body == "next");
-  CHECK(Becomes(served.server.figures().unread, 5));
+
+  Options options = TestOptions();
+  options.limits.write = 200ms;
+  const LimitServer impatient(options);
+  for (RawClient& client : deaf) {
+    client = impatient.Connect();
+    client.Send(WithBody("GET", "/large", ""));
+  }
+  CHECK(Becomes(impatient.server.figures().unread, deaf.size()));
 }
 
 TEST_CASE("HTTP limits: an answer of parts uses little memory and no thread", "[http]") {
@@ -139,7 +142,7 @@ TEST_CASE("HTTP limits: an answer of parts uses little memory and no thread", "[
     deaf.push_back(served.Connect());
     deaf.back().Send(WithBody("GET", "/numbers", "") + WithBody("GET", "/", "next"));
   }
-  CHECK(served.Ask() < 1s);
+  CHECK(served.Answers());
   CHECK(served.server.figures().held_bytes < 6 * kLarge / 16);
   for (RawClient& client : deaf) {
     const std::string body = client.Read().body;
@@ -167,7 +170,7 @@ TEST_CASE("HTTP limits: the memory for answers that clients do not read is limit
   }
   CHECK(Becomes(served.server.figures().turned_out_memory, 4));
   CHECK(served.server.figures().held_bytes <= options.max_held_bytes);
-  CHECK(served.Ask() < 1s);
+  CHECK(served.Answers());
 }
 
 TEST_CASE("HTTP limits: a single answer may be larger than the limit for all", "[http]") {
@@ -220,8 +223,13 @@ TEST_CASE("HTTP limits: the address with the most connections makes room", "[htt
 TEST_CASE("HTTP limits: addresses take turns, however much one of them requests", "[http]") {
   Options options = TestOptions();
   options.threads = 1;
-  const LimitServer served(options, [](const Request& request) {
-    std::this_thread::sleep_for(8ms);
+  std::promise<void> go;
+  const auto gone = go.get_future().share();
+  std::atomic<std::uint64_t> begun = 0;
+  std::atomic<std::uint64_t> place_of_other = 0;
+  const LimitServer served(options, [&](const Request& request) {
+    if (++begun == 1) gone.wait_for(test::kDeadline);
+    if (request.body == "other") place_of_other = begun.load();
     return Answer(request);
   });
   std::vector<RawClient> greedy;
@@ -230,12 +238,14 @@ TEST_CASE("HTTP limits: addresses take turns, however much one of them requests"
     greedy.back().Send(WithBody("GET", "/", "1") + WithBody("GET", "/", "2") +
                        WithBody("GET", "/", "3"));
   }
-  REQUIRE(Becomes(served.server.figures().waiting, 40));
-  const auto begin = Clock::now();
+  REQUIRE(Becomes(begun, 1));
+  REQUIRE(Becomes(served.server.figures().waiting, 49));
   const Elsewhere other(served.server.port());
   other.Send(WithBody("GET", "/", "other"));
+  CHECK(Becomes(served.server.figures().waiting, 50));
+  go.set_value();
   CHECK(other.Receive().ends_with("other"));
-  CHECK(Clock::now() - begin < 500ms);  // of the 1.2 s that the others take
+  CHECK(place_of_other < 10);  // In the order of arrival, it would come after at least 50.
   for (RawClient& client : greedy) {
     for (const char* body : {"1", "2", "3"}) CHECK(client.Read().body == body);
   }

@@ -9,6 +9,7 @@
 #include <array>
 
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace sf::http {
 
@@ -24,7 +25,7 @@ void RawClient::Free::operator()(ssl_st* session) const { SSL_free(session); }
 
 RawClient::RawClient(int port, bool tls)
     : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  const timeval limit{.tv_sec = 10, .tv_usec = 0};
+  const timeval limit{.tv_sec = test::kDeadline.count(), .tv_usec = 0};
   ::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
   ::setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   sockaddr_in to{};
@@ -71,6 +72,15 @@ RawAnswer RawClient::Read(bool without_body) {
   answer.body = buffer_.substr(0, size);
   buffer_.erase(0, size);
   return answer;
+}
+
+bool RawClient::TrickleUntilClosed(char byte) {
+  constexpr std::chrono::milliseconds kPause{200};
+  for (auto left = test::kDeadline / kPause; left > 0; --left) {
+    if (!Send({&byte, 1})) return true;
+    std::this_thread::sleep_for(kPause);
+  }
+  return false;
 }
 
 bool RawClient::IsClosed() {

@@ -20,8 +20,8 @@ struct RawAnswer {
   std::string Header(std::string_view name) const;
 };
 
-/// A client on loopback, over TCP or TLS. It sends exactly the given data, and waits at most ten
-/// seconds for anything.
+/// A client on loopback, over TCP or TLS. It sends exactly the given data, and waits at most
+/// test::kDeadline for anything.
 class RawClient {
  public:
   explicit RawClient(int port, bool tls = false);
@@ -34,6 +34,9 @@ class RawClient {
   RawAnswer Read(bool without_body = false);
   /// True if the server has closed and sent nothing more.
   bool IsClosed();
+  /// Sends five bytes a second, and at most 300, which reach no limit of size. Returns whether the
+  /// server closed the connection meanwhile.
+  bool TrickleUntilClosed(char byte);
   /// All data until the server closes.
   std::string ReadToEnd();
 

@@ -164,24 +164,20 @@ TEST_CASE("HttpServer: a client that expects 100 Continue gets it before it send
 TEST_CASE("HttpServer: a request that is not complete in time is refused", "[http]") {
   const EachTransport transport;
   Options options = TestOptions();
-  options.limits.request = 200ms;
+  options.limits.request = options.tls != nullptr ? 2s : 500ms;  // It limits the handshake as well.
   CheckRefused("POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\nshort", 408, options);
   CheckRefused("POST / HTTP/1.1\r\nX-Half: ", 408, options);
 
+  options.limits.linger = 1ms;
   Served served(options);
-  RawClient client = served.Connect();
-  const auto begin = std::chrono::steady_clock::now();
   // Never silent for long, so only a time limit for the whole request can end it.
-  while (client.Send("x") && std::chrono::steady_clock::now() - begin < 5s) {
-    std::this_thread::sleep_for(5ms);
-  }
-  CHECK(std::chrono::steady_clock::now() - begin < 4s);
+  CHECK(served.Connect().TrickleUntilClosed('x'));
 }
 
 TEST_CASE("HttpServer: an idle connection is closed after some time", "[http]") {
   const EachTransport transport;
   Options options = TestOptions();
-  options.idle = 200ms;
+  options.idle = 2s;
   Served served(options);
   RawClient silent = served.Connect();
   RawClient kept = served.Connect();
@@ -328,7 +324,6 @@ TEST_CASE("HttpServer: several addresses share one port, and duplicates are igno
 TEST_CASE("HttpServer: two thousand changed requests get no extra answers", "[http]") {
   const EachTransport transport;
   Options options = TestOptions();
-  options.limits.request = 1s;
   options.limits.linger = 1ms;
   Served served(options);
   std::mt19937 random(20250607);

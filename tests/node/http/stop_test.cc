@@ -4,6 +4,7 @@
 #include "node/http/server.h"
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
+#include "tests/waiting.h"
 
 namespace sf::http {
 namespace {
@@ -36,7 +37,7 @@ TEST_CASE("HttpServer: Stop() lets a running request finish and closes incomplet
   CHECK(stopped.wait_for(0s) == std::future_status::timeout);
   go.set_value();
   CHECK(running.Read().body == "GET /running");
-  CHECK(stopped.wait_for(5s) == std::future_status::ready);
+  CHECK(stopped.wait_for(test::kDeadline) == std::future_status::ready);
   CHECK(idle.IsClosed());
   served.server.Stop();
 }
@@ -55,7 +56,7 @@ TEST_CASE("HttpServer: while stopping, each connected client gets one more answe
     CHECK(client->Read().body == "GET /last");
     CHECK(client->IsClosed());
   }
-  CHECK(stopped.wait_for(5s) == std::future_status::ready);
+  CHECK(stopped.wait_for(test::kDeadline) == std::future_status::ready);
 }
 
 }  // namespace sf::http

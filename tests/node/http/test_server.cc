@@ -4,11 +4,10 @@
 #include <memory>
 
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace sf::http {
 namespace {
-
-using namespace std::chrono_literals;
 
 bool over_tls = false;
 
@@ -44,7 +43,8 @@ Options TestOptions() {
   options.port = 0;
   options.threads = 4;
   options.limits.body = 1000;
-  options.limits.linger = 100ms;
+  options.idle = options.limits.request = options.limits.write = test::kNoTimeout;
+  options.limits.piece = options.limits.linger = test::kNoTimeout;
   options.limits.streams_body = [](const Request& head) {
     return head.method == "POST" && head.path.find("/upload/") != std::string::npos;
   };

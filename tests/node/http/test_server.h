@@ -22,7 +22,7 @@ class EachTransport {
   static const TlsServer* tls();  ///< null over TCP
 };
 
-/// Loopback, a free port, small limits, and the current transport.
+/// Loopback, a free port, small limits, no timeouts, and the current transport.
 Options TestOptions();
 
 /// A running server.

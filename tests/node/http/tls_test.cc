@@ -14,6 +14,7 @@
 #include "node/protocols/http_client.h"
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
+#include "tests/waiting.h"
 
 namespace sf::http {
 namespace {
@@ -90,28 +91,31 @@ TEST_CASE("TLS: a client that uses plain HTTP gets an error in plain HTTP") {
 TEST_CASE("TLS: an incomplete handshake uses no thread, and is closed after some time") {
   Options options = TlsOptions();
   options.threads = 2;
-  options.idle = 2s;
   const TestServer served(options, Hello);
   std::vector<RawClient> half;
   for (int i = 0; i < 20; ++i) half.emplace_back(served.server.port()).Send(kHalfHello);
   std::vector<RawClient> silent;  // after the handshake
   for (int i = 0; i < 20; ++i) silent.push_back(served.Connect());
-  const auto begin = Clock::now();
   CHECK(Ask(served, {.authorities = Authority().certificate}));
-  CHECK(Clock::now() - begin < 1s);
-  for (RawClient& client : half) CHECK(client.IsClosed());
-  for (RawClient& client : silent) CHECK(client.IsClosed());
+  CHECK(served.server.figures().connections >= half.size() + silent.size());
+
+  options.idle = 2s;
+  const TestServer impatient(options, Hello);
+  RawClient within(impatient.server.port());
+  within.Send(kHalfHello);
+  RawClient after = impatient.Connect();
+  CHECK(within.IsClosed());
+  CHECK(after.IsClosed());
 }
 
 TEST_CASE("TLS: a very slow handshake is ended") {
   Options options = TlsOptions();
-  options.limits.request = 200ms;
+  options.limits.request = 500ms;
+  options.limits.linger = 1ms;
   const TestServer served(options, Hello);
   RawClient client(served.server.port());
   client.Send(kHalfHello);
-  const auto begin = Clock::now();
-  while (client.Send("\x01") && Clock::now() - begin < 5s) std::this_thread::sleep_for(10ms);
-  CHECK(Clock::now() - begin < 4s);
+  CHECK(client.TrickleUntilClosed('\x01'));
   CHECK(served.server.figures().requests == 0);
 }
 
@@ -123,14 +127,14 @@ TEST_CASE("TLS: a client is told if the server closes before the end of the hand
                             .trust = {.authorities = Authority().certificate}};
   auto asked = std::async(std::launch::async, [&] { return HttpClient().Request(request); });
   pollfd arrival{.fd = listener->get(), .events = POLLIN, .revents = 0};
-  REQUIRE(::poll(&arrival, 1, 10'000) == 1);
+  REQUIRE(::poll(&arrival, 1, test::kDeadlineMs) == 1);
   {
     Socket socket(::accept4(listener->get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-    REQUIRE(socket.AwaitInput(Clock::now() + 10s));
+    REQUIRE(socket.AwaitInput(Clock::now() + test::kDeadline));
     // The kernel holds the server's part back, so the client only gets it when the socket closes.
     const int on = 1;
     REQUIRE(::setsockopt(socket.descriptor(), IPPROTO_TCP, TCP_CORK, &on, sizeof on) == 0);
-    REQUIRE(socket.Greet(TestTls(), Clock::now() + 10s));
+    REQUIRE(socket.Greet(TestTls(), Clock::now() + test::kDeadline));
   }
   const auto answer = asked.get();
   REQUIRE_FALSE(answer);

@@ -7,6 +7,7 @@
 #include "node/protocols/web_socket.h"
 #include "tests/catch.h"
 #include "tests/node/http/test_server.h"
+#include "tests/waiting.h"
 
 namespace sf::http {
 namespace {
@@ -31,7 +32,8 @@ std::string Receive(ByteStream& from, std::size_t size) {
     const auto arrival = from.Read(received);
     if (!arrival || *arrival == ByteStream::Arrival::kEnd) break;
     pollfd ready = {.fd = from.descriptor(), .events = POLLIN, .revents = 0};
-    if (*arrival == ByteStream::Arrival::kNothing && ::poll(&ready, 1, 10'000) <= 0) break;
+    if (*arrival == ByteStream::Arrival::kNothing && ::poll(&ready, 1, test::kDeadlineMs) <= 0)
+      break;
   }
   return received;
 }
@@ -63,7 +65,7 @@ TEST_CASE("HttpServer: a connection becomes a stream to the other end that the h
   CHECK(Receive(client, 6) == "answer");
 
   // The connection no longer counts as one, and the server goes on.
-  for (int i = 0; i < 1000 && served.server.figures().connections > 0; ++i) ::poll(nullptr, 0, 10);
+  test::Eventually([&] { return served.server.figures().connections == 0; });
   CHECK(served.server.figures().connections == 0);
   RawClient other = served.Connect();
   other.Send("GET / HTTP/1.1\r\n\r\n");

@@ -8,6 +8,7 @@
 #include "tests/catch.h"
 #include "tests/images/bad_server.h"
 #include "tests/images/test_directory.h"
+#include "tests/waiting.h"
 
 namespace sf {
 namespace {
@@ -19,7 +20,7 @@ const HttpClient::OnHead kWanted = [](const HttpHead&) { return true; };
 const HttpClient::Sink kDropped = [](std::string_view) { return Result<void>{}; };
 
 HttpDownload DownloadOf(std::string url) {
-  return {.url = std::move(url), .stall_timeout = 1s, .max_bytes = 1 << 20};
+  return {.url = std::move(url), .stall_timeout = test::kDeadline, .max_bytes = 1 << 20};
 }
 
 TEST_CASE("HttpClient: any status is an answer, with its body, and headers in lower case") {
@@ -131,7 +132,9 @@ TEST_CASE("HttpClient: a stalled download is ended") {
   test::BadServer server;
   server.Put("/stall", {.body = "0123456789", .cut_after = 5, .stall = true});
   HttpClient client;
-  const auto stalled = client.Download(DownloadOf(server.Url("/stall")), kWanted, kDropped);
+  HttpDownload download = DownloadOf(server.Url("/stall"));
+  download.stall_timeout = 1s;
+  const auto stalled = client.Download(download, kWanted, kDropped);
   REQUIRE(!stalled);
   CHECK(stalled.error().code == Code::kTimeout);
   CHECK_THAT(stalled.error().message, Contains("stalled"));
@@ -143,7 +146,6 @@ TEST_CASE("HttpClient: a download can be stopped") {
   std::stop_source source;
   HttpClient client;
   HttpDownload download = DownloadOf(server.Url("/stall"));
-  download.stall_timeout = 60s;
   const auto stopped = client.Download(
       download, kWanted,
       [&](std::string_view) {

@@ -8,6 +8,7 @@
 
 #include "node/protocols/tcp_port.h"
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace sf {
 namespace {
@@ -33,7 +34,7 @@ std::uint16_t BindToFreePort(const FileDescriptor& socket) {
 TEST_CASE("SocketStream: a refused connection never reads as a regular end") {
   const FileDescriptor closed(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   SocketStream stream(ConnectTcp("127.0.0.1", BindToFreePort(closed)).value(), "port");
-  REQUIRE(Awaits(stream.descriptor(), POLLOUT, 5000));
+  REQUIRE(Awaits(stream.descriptor(), POLLOUT, test::kDeadlineMs));
   SECTION("if it is read first") {}
   SECTION("if it is written first") { CHECK_FALSE(stream.Write("x")); }
   SECTION("if it is ended first") { CHECK(stream.End() == true); }
@@ -60,7 +61,7 @@ TEST_CASE("SocketStream: the end waits until the connection is made") {
 
   // The queue has room for one, so the kernel lets the second one try again after a second.
   const FileDescriptor first = ConnectTcp("127.0.0.1", port).value();
-  REQUIRE(Awaits(first.get(), POLLOUT, 1000));
+  REQUIRE(Awaits(first.get(), POLLOUT, test::kDeadlineMs));
   int at_once = 0;
   socklen_t length = sizeof at_once;
   REQUIRE(::getsockopt(first.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, &length) == 0);
@@ -70,12 +71,12 @@ TEST_CASE("SocketStream: the end waits until the connection is made") {
   CHECK(second.End() == false);
 
   const FileDescriptor accepted(::accept(listener.get(), nullptr, nullptr));
-  REQUIRE(Awaits(second.descriptor(), POLLOUT, 5000));
+  REQUIRE(Awaits(second.descriptor(), POLLOUT, test::kDeadlineMs));
   CHECK(second.End() == true);
-  REQUIRE(Awaits(listener.get(), POLLIN, 1000));
+  REQUIRE(Awaits(listener.get(), POLLIN, test::kDeadlineMs));
   const FileDescriptor guest(::accept(listener.get(), nullptr, nullptr));
   REQUIRE(::send(guest.get(), "hello", 5, MSG_NOSIGNAL) == 5);
-  REQUIRE(Awaits(second.descriptor(), POLLIN, 1000));
+  REQUIRE(Awaits(second.descriptor(), POLLIN, test::kDeadlineMs));
   std::string heard;
   CHECK(second.Read(heard) == ByteStream::Arrival::kBytes);
   CHECK(heard == "hello");

@@ -12,6 +12,7 @@
 #include "node/protocols/tcp_port.h"
 #include "node/protocols/web_socket.h"
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace sf {
 namespace {
@@ -41,7 +42,7 @@ std::string Receive(const FileDescriptor& from, std::size_t size) {
   std::array<char, 65536> piece;
   while (received.size() < size) {
     pollfd ready = {.fd = from.get(), .events = POLLIN, .revents = 0};
-    if (::poll(&ready, 1, 10'000) <= 0) break;
+    if (::poll(&ready, 1, test::kDeadlineMs) <= 0) break;
     const ssize_t count = ::recv(from.get(), piece.data(), piece.size(), 0);
     if (count <= 0) break;
     received.append(piece.data(), static_cast<std::size_t>(count));
@@ -53,7 +54,7 @@ std::string Receive(const FileDescriptor& from, std::size_t size) {
 void Send(const FileDescriptor& to, std::string_view bytes) {
   while (!bytes.empty()) {
     pollfd ready = {.fd = to.get(), .events = POLLOUT, .revents = 0};
-    if (::poll(&ready, 1, 10'000) <= 0) return;
+    if (::poll(&ready, 1, test::kDeadlineMs) <= 0) return;
     const ssize_t count = ::send(to.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (count <= 0) return;
     bytes.remove_prefix(static_cast<std::size_t>(count));
@@ -99,10 +100,7 @@ TEST_CASE("Tunnels: a direction that ends leaves the other open") {
   Send(ends.target, "answer");
   ::shutdown(ends.target.get(), SHUT_WR);
   CHECK(Receive(ends.client, 100) == "answer");
-  for (int i = 0; i < 1000 && held.use_count() > 1; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  CHECK(held.use_count() == 1);
+  CHECK(test::Eventually([&] { return held.use_count() == 1; }));
   CHECK(tunnels.open() == 0);
 }
 

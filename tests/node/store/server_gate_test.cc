@@ -8,6 +8,7 @@
 #include <atomic>
 #include <thread>
 #include <vector>
+#include "tests/waiting.h"
 
 namespace {
 
@@ -75,7 +76,7 @@ TEST_CASE("ServerGate: only one client of a node waits for a frozen server") {
   }
   CHECK(passed == 0);
   CHECK(server.Thaw() <= 3);
-  CHECK(gate.Pass(Clock::now() + 5s, [] { return true; }));
+  CHECK(gate.Pass(Clock::now() + sf::test::kDeadline, [] { return true; }));
 }
 
 TEST_CASE("ServerGate: while the server is away one thread at a time tries, until one succeeds") {
@@ -89,7 +90,7 @@ TEST_CASE("ServerGate: while the server is away one thread at a time tries, unti
     std::vector<std::jthread> threads;
     for (int i = 0; i < 8; ++i) {
       threads.emplace_back([&] {
-        while (!gate.Pass(Clock::now() + 10s, [&] {
+        while (!gate.Pass(Clock::now() + sf::test::kDeadline, [&] {
           const int others = trying++;
           const int number = ++tries;
           if (number <= 3) together += others;
@@ -110,7 +111,7 @@ TEST_CASE("ServerGate: while the server is away one thread at a time tries, unti
 TEST_CASE("ServerGate: a thread whose turn does not come in time does not try") {
   ServerGate gate({"127.0.0.1", 1});
   gate.NoteLoss();
-  CHECK_FALSE(gate.Pass(Clock::now() + 10s, [&] {
+  CHECK_FALSE(gate.Pass(Clock::now() + sf::test::kDeadline, [&] {
     CHECK_FALSE(gate.Pass(Clock::now() + 10ms, [] { return true; }));
     return false;
   }));
