@@ -87,6 +87,7 @@ sf_batches(SF_HOST_DATABASE host_database ALL ${SF_HOST_DATABASE})
 sf_batches(SF_HOST_OTHERS host_others ALL ${SF_HOST_OTHERS})
 add_executable(host_tests ${SF_HOST_DATABASE} ${SF_HOST_OTHERS})
 target_link_libraries(host_tests PRIVATE sf_test_main sf_commands)
+target_link_options(host_tests PRIVATE LINKER:--wrap=nft_run_cmd_from_buffer) # for host/nftables_calls.cc
 target_compile_options(host_tests PRIVATE -O0)
 sf_use_precompiled(host_tests sf_test_headers)
 add_dependencies(host_tests sf-services)

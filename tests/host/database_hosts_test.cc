@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // SQL_URL may name several hosts. What only Galera does is tested by
 // tests/functional/database/test_galera.py.
+#include <future>
 #include <thread>
 
 #include "node/store/sql/database.h"
 #include "tests/catch.h"
 #include "tests/host/private_mariadb.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -16,13 +18,12 @@ using sf::Code;
 using sf::Result;
 using sf::test::PrivateMariaDb;
 using sf::test::SharedMariaDb;
-using Clock = std::chrono::steady_clock;
 
 TEST_CASE("Database: the first host that answers is used", "[host]") {
   DatabaseOptions options = SharedMariaDb().FreshDatabase();
-  options.patience = 1s;
   options.hosts.insert(options.hosts.begin(), {"127.0.0.1", 1});
   CHECK(Database(options).Execute("CREATE TABLE t (a INT PRIMARY KEY)"));
+  options.patience = 1s;
   options.hosts = {{"127.0.0.1", 1}, {"127.0.0.1", 2}};
   const auto refused = Database(options).Query("SELECT 1");
   REQUIRE_FALSE(refused);
@@ -36,6 +37,7 @@ TEST_CASE("Database: it soon switches to the first host in order that is ready",
   options.database = "information_schema";  // which both have
   const int first_port = SharedMariaDb().port();
   options.hosts.push_back({"127.0.0.1", second.port()});
+  options.patience = options.statement_timeout = sf::test::kNoTimeout;
   Database database(options);
   const auto port = [](auto& asked) {
     return asked.Query("SELECT @@port").value().at(0).Integer(0);
@@ -59,11 +61,13 @@ TEST_CASE("Database: it soon switches to the first host in order that is ready",
 
   SharedMariaDb().Freeze();
   std::this_thread::sleep_for(200ms);
-  const auto begun = Clock::now();
-  database.ChooseHost();
-  CHECK(port(database) == second.port());
-  CHECK(Clock::now() - begun < 5s);
+  auto chosen = std::async(std::launch::async, [&] {
+    database.ChooseHost();
+    return port(database);
+  });
+  CHECK(chosen.wait_for(sf::test::kDeadline) == std::future_status::ready);
   SharedMariaDb().Thaw();
+  CHECK(chosen.get() == second.port());
 }
 
 TEST_CASE("Database: hosts can be added and taken away while it is used", "[host]") {

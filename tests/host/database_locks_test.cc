@@ -6,6 +6,7 @@
 
 #include "tests/catch.h"
 #include "tests/host/counters.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -15,7 +16,6 @@ using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
 using sf::Code;
 using sf::Result;
-using Clock = std::chrono::steady_clock;
 
 TEST_CASE("Database: two transactions in a deadlock both succeed, each once", "[host]") {
   Counters database(Fresh());
@@ -38,10 +38,13 @@ TEST_CASE("Database: two transactions in a deadlock both succeed, each once", "[
 }
 
 TEST_CASE("Database: a call that waits too long for a lock fails with that reason", "[host]") {
-  Counters database(Fresh(2s));
+  DatabaseOptions options = Fresh();
+  Database other(options);
+  options.patience = 4s;
+  Counters database(options);
   std::promise<void> held, release;
   auto holder = std::async(std::launch::async, [&] {
-    return database.Transaction<void>([&](Session& session) -> Result<void> {
+    return other.Transaction<void>([&](Session& session) -> Result<void> {
       TRY(session.Execute(kIncrement, "a"));
       held.set_value();
       release.get_future().wait();
@@ -49,14 +52,14 @@ TEST_CASE("Database: a call that waits too long for a lock fails with that reaso
     });
   });
   held.get_future().wait();
-  const auto began = Clock::now();
+  const auto before = database.statements();
   const auto waited = database.Execute(kIncrement, "a");
   release.set_value();
   CHECK(holder.get());
   REQUIRE_FALSE(waited);
   CHECK(waited.error().code == Code::kUnavailable);
   CHECK_THAT(waited.error().message, Contains("busy"));
-  CHECK(Clock::now() - began < 5s);
+  CHECK(database.statements() - before <= 2);  // Each waits for half of the patience.
   CHECK(database.Value("a") == 1);
 }
 
@@ -64,14 +67,14 @@ TEST_CASE("Database: a call that waits too long for a lock fails with that reaso
 // error for a wait that is too long there.
 TEST_CASE("Database: a call that waits too long for an AUTO_INCREMENT value fails as busy",
           "[host]") {
-  DatabaseOptions options = Fresh(2s);
+  DatabaseOptions options = Fresh(4s);
   Counters database(options);
-  options.patience = options.statement_timeout = 30s;
+  options.patience = options.statement_timeout = kNoTimeout;
   Database other(options);
   REQUIRE(database.Execute("CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, value INT)"));
   auto holder = std::async(std::launch::async, [&] {
     return other.Execute(
-        "INSERT INTO numbered (value) SELECT IF(name = 'a', 0, SLEEP(25)) FROM counters"
+        "INSERT INTO numbered (value) SELECT IF(name = 'a', 0, SLEEP(120)) FROM counters"
         " ORDER BY name");
   });
   const auto sleeping = [&] {
@@ -79,8 +82,7 @@ TEST_CASE("Database: a call that waits too long for an AUTO_INCREMENT value fail
         .Query("SELECT id FROM information_schema.processlist WHERE state = 'User sleep'")
         .value();
   };
-  const auto end = Clock::now() + 10s;
-  while (sleeping().empty() && Clock::now() < end) std::this_thread::sleep_for(10ms);
+  REQUIRE(Eventually([&] { return !sleeping().empty(); }));
   const auto waited = database.Execute("INSERT INTO numbered (value) SELECT value FROM counters");
   REQUIRE(database.Execute(fmt::format("KILL QUERY {}", sleeping().at(0).Integer(0))));
   holder.wait();
@@ -93,34 +95,29 @@ TEST_CASE("Database: a call that waits too long for an AUTO_INCREMENT value fail
 // error.
 TEST_CASE("Database: a statement that waited too long for a table is not executed later",
           "[host]") {
-  DatabaseOptions options = Fresh(2s);
+  DatabaseOptions options = Fresh(4s);
   Counters database(options);
-  options.patience = 5s;
+  options.patience = kDeadline;
   Database other(options);
-  std::promise<void> held;
-  auto holder = std::async(std::launch::async, [&] {
-    return other.OnOneConnection<void>([&](Session& session) -> Result<void> {
-      TRY(session.ExecuteScript("LOCK TABLES counters WRITE"));
-      held.set_value();
-      TRY(session.Query("SELECT SLEEP(4)"));
-      return session.ExecuteScript("UNLOCK TABLES");
-    });
-  });
-  held.get_future().wait();
-  const auto refused = database.Execute(kIncrement, "a");
+  Result<std::int64_t> refused;
+  REQUIRE(other.OnOneConnection<void>([&](Session& session) -> Result<void> {
+    TRY(session.ExecuteScript("LOCK TABLES counters WRITE"));
+    refused = database.Execute(kIncrement, "a");
+    return session.ExecuteScript("UNLOCK TABLES");
+  }));
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kUnavailable);
   CHECK_THAT(refused.error().message, Contains("busy"));
-  CHECK(holder.get());
   CHECK(database.Value("a") == 0);
 }
 
 TEST_CASE("Database: a client that falls silent in a transaction loses its locks after seconds",
           "[host]") {
-  DatabaseOptions options = Fresh(20s);
+  DatabaseOptions options = Fresh();
+  Counters other(options);
   options.statement_timeout = 2s;
   Counters silent(options);
-  Counters other(options);
+  CHECK(silent.Query("SELECT @@idle_transaction_timeout").value().at(0).Integer(0) == 4);
   std::promise<void> locked;
   std::promise<void> others_turn_is_over;
   int runs = 0;
@@ -136,9 +133,7 @@ TEST_CASE("Database: a client that falls silent in a transaction loses its locks
     });
   });
   locked.get_future().wait();
-  const auto begun = Clock::now();
   CHECK(other.Execute(kIncrement, "a"));
-  CHECK(Clock::now() - begun < 10s);
   others_turn_is_over.set_value();
   CHECK(done.get());  // It is back, and runs the transaction again.
   CHECK(runs == 2);

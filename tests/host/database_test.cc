@@ -6,6 +6,7 @@
 
 #include "tests/catch.h"
 #include "tests/host/counters.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -30,8 +31,17 @@ void KillConnection(Database& other, std::int64_t id) {
         .empty();
   };
   (void)other.Execute(fmt::format("KILL {}", id));
-  const auto end = Clock::now() + 5s;
-  while (!gone() && Clock::now() < end) std::this_thread::sleep_for(1ms);
+  Eventually(gone);
+}
+
+/// The value of the metric `shakenfist_database_NAME`.
+int Figure(const Database& database, const std::string& name) {
+  sf::Metrics metrics;
+  database.AddMetrics(metrics);
+  const std::string text = metrics.Text(), start = "\nshakenfist_database_" + name + " ";
+  const std::size_t at = text.find(start);
+  REQUIRE(at != std::string::npos);
+  return std::stoi(text.substr(at + start.size()));
 }
 
 TEST_CASE("Database: bound values come back unchanged", "[host]") {
@@ -106,7 +116,7 @@ TEST_CASE("Database: Execute counts the rows that changed", "[host]") {
 }
 
 TEST_CASE("Database: there can be more statements than a connection keeps prepared", "[host]") {
-  Database database(Fresh(5s, 1));
+  Database database(Fresh(kDeadline, 1));
   for (int round = 0; round < 2; ++round) {
     for (int i = 0; i < 90; ++i) {
       const auto rows = database.Query(fmt::format("SELECT {} + ?", i), 1);
@@ -170,7 +180,7 @@ auto CutOff(Database& other, const std::string& sql, Call call) {
   REQUIRE(other.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(session.Execute(kIncrement, "a"));
     result = std::async(std::launch::async, call);
-    const auto end = Clock::now() + 4s;
+    const auto end = Clock::now() + kDeadline;
     while (Clock::now() < end) {
       const auto waiting =
           TRY(session.Query("SELECT id FROM information_schema.processlist"
@@ -205,7 +215,7 @@ TEST_CASE("Database: after a lost connection, a query is sent again, but no othe
 }
 
 TEST_CASE("Database: calls wait for a server that is away, but not longer than their patience",
-          "[host]") {
+          "[host][alone]") {
   Counters database(Fresh(1s));
   SharedMariaDb().Stop();
   const auto results = Race(4, [&](int) {
@@ -219,14 +229,14 @@ TEST_CASE("Database: calls wait for a server that is away, but not longer than t
     CHECK(time < 2s);
   }
   SharedMariaDb().Start();
-  const auto began = Clock::now();
+  const int attempts = Figure(database, "connect_seconds_count");
   CHECK(database.Execute(kIncrement, "a"));
-  CHECK(Clock::now() - began < 500ms);
+  CHECK(Figure(database, "connect_seconds_count") == attempts + 1);
   CHECK(database.Value("a") == 1);
 }
 
 TEST_CASE("Database: a call survives a restart of the server", "[host]") {
-  Counters database(Fresh(30s));  // The server may need this long to start on a busy machine.
+  Counters database(Fresh());
   SharedMariaDb().Kill();
   auto call = std::async(std::launch::async, [&] {
     return database.Transaction<std::int64_t>(
@@ -250,7 +260,8 @@ TEST_CASE("Database: idle connections that were closed cause no errors", "[host]
 
 // A test of each idle connection would take a whole timeout, and calls that wait for a connection
 // would wait for several.
-TEST_CASE("Database: no call waits much longer than its patience for a frozen server", "[host]") {
+TEST_CASE("Database: no call waits much longer than its patience for a frozen server",
+          "[host][alone]") {
   constexpr int kCallers = 12;
   Counters database(Fresh(3s, 4));
   (void)Race(4, [&](int) { return database.Query("SELECT SLEEP(0.1)"); });
@@ -276,7 +287,8 @@ TEST_CASE("Database: no call waits much longer than its patience for a frozen se
 
 TEST_CASE("Database: the number of connections is limited", "[host]") {
   constexpr int kConnections = 3;
-  Counters database(Fresh(300ms, kConnections));
+  const bool patient = GENERATE(false, true);
+  Counters database(Fresh(patient ? kDeadline : 3s, kConnections));
   std::latch all_busy(kConnections + 1);
   std::promise<void> release;
   const auto released = release.get_future().share();
@@ -293,14 +305,17 @@ TEST_CASE("Database: the number of connections is limited", "[host]") {
   }
   all_busy.arrive_and_wait();
   const auto began = Clock::now();
-  const auto refused = database.Query("SELECT 1");
-  REQUIRE_FALSE(refused);
-  CHECK(refused.error().code == Code::kUnavailable);
-  CHECK_THAT(refused.error().message, Contains("all 3 database connections are busy"));
-  CHECK(Clock::now() - began >= 300ms);
   auto waiting = std::async(std::launch::async, [&] { return database.Query("SELECT 1"); });
+  CHECK(Eventually([&] { return Figure(database, "connection_waits_total") > 0; }));
+  if (!patient) waiting.wait();
   release.set_value();
-  CHECK(waiting.get());
+  const auto answer = waiting.get();
+  REQUIRE(answer.has_value() == patient);
+  if (!patient) {
+    CHECK(answer.error().code == Code::kUnavailable);
+    CHECK_THAT(answer.error().message, Contains("all 3 database connections are busy"));
+    CHECK(Clock::now() - began >= 3s);
+  }
   for (auto& holder : holders) CHECK(holder.get());
 }
 
@@ -317,9 +332,7 @@ TEST_CASE("Database: connections that nobody uses are closed, and opened again",
           .size();
     };
     CHECK(Succeeded(ids) == 4);
-    const auto end = Clock::now() + 20s;
-    while (count() > 1 && Clock::now() < end) std::this_thread::sleep_for(20ms);
-    CHECK(count() == 1);
+    CHECK(Eventually([&] { return count() == 1; }));
   }
 }
 
@@ -342,7 +355,7 @@ TEST_CASE("Database: it works with fewer connections if the server refuses more"
   }
   Database first(options);
   options.connections = 1;
-  options.patience = 300ms;
+  options.patience = 2s;
   Database second(options);
   REQUIRE(first.OnOneConnection<void>([&](Session& one) -> Result<void> {
     TRY(one.Query("SELECT 1"));
@@ -360,12 +373,12 @@ TEST_CASE("Database: it works with fewer connections if the server refuses more"
 TEST_CASE("Database: a wrong password fails at once", "[host]") {
   DatabaseOptions options = Fresh();
   options.password = "wrong";
-  const auto began = Clock::now();
-  const auto refused = Database(options).Query("SELECT 1");
+  Database database(options);
+  const auto refused = database.Query("SELECT 1");
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == Code::kInternal);
   CHECK_THAT(refused.error().message, Contains("Access denied"));
-  CHECK(Clock::now() - began < 1s);
+  CHECK(Figure(database, "connect_seconds_count") == 1);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "node/base/file_descriptor.h"
 #include "served.h"
 #include "tests/catch.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -97,7 +98,7 @@ TEST_CASE("Services: a network has as many leases as addresses", "[host]") {
                         frames::Ipv4("0.0.0.0", "255.255.255.255",
                                      frames::Udp(68, 67, frames::Bootp(host.mac, options))));
       std::string answer;
-      for (int attempt = 0; attempt < 10 && answer.empty(); ++attempt) {
+      for (int attempt = 0; attempt < sf::test::kDeadline / 500ms && answer.empty(); ++attempt) {
         REQUIRE(::send(guests.get(), question.data(), question.size(), 0) > 0);
         answer = NextDhcpAnswer(guests, 500ms);
       }

@@ -3,6 +3,7 @@
 
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -219,10 +220,8 @@ TEST_CASE("Load: a database that is in use, has live nodes or has tables is not 
   }
   REQUIRE(target.database.Execute("UPDATE nodes SET state = 'stopped', heartbeat = 4e9"));
   std::string last;
-  for (int i = 0; i < 100 && last != "no error"; ++i) {
-    last = refusal(true);  // The server notices late that a client has gone.
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
+  // The server notices late that a client has gone.
+  sf::test::Eventually([&] { return (last = refusal(true)) == "no error"; });
   CHECK(last == "no error");
   CHECK(DumpOf(target.database).parts == dumped.parts);
 }

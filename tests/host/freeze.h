@@ -9,7 +9,7 @@
 #include <string>
 
 #include "tests/catch.h"
-#include "tests/host/services_bed.h"
+#include "tests/waiting.h"
 
 namespace sf::test {
 
@@ -22,7 +22,7 @@ inline void FreezeProcess(pid_t pid) {
     return stat.find(") T ") != std::string::npos;
   };
   REQUIRE(::kill(pid, SIGSTOP) == 0);
-  REQUIRE(services_bed::Eventually(stopped, std::chrono::seconds(20)));
+  REQUIRE(Eventually(stopped));
 }
 
 }  // namespace sf::test

@@ -18,6 +18,8 @@
 #include "node/base/file_descriptor.h"
 #include "services_bed.h"
 #include "tests/catch.h"
+#include "tests/host/nftables_calls.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -144,7 +146,7 @@ class Pair {
     REQUIRE(nics_.Make(std::array<GuestNic, 2>{guest, listener_}));
     guest_.emplace_back(guest);
     ears_.emplace_back(listener_);
-    REQUIRE(Eventually([&] { return Hears(Marker()); }, std::chrono::seconds(10)));
+    REQUIRE(Eventually([&] { return Hears(Marker()); }));
   }
 
   GuestNics& nics() { return nics_; }
@@ -158,7 +160,7 @@ class Pair {
     guest_[0].Send(marker);
     bool reached = false;
     for (;;) {
-      const std::string heard = ears_[0].Receive(2000);
+      const std::string heard = ears_[0].Receive(sf::test::kDeadlineMs);
       REQUIRE_FALSE(heard.empty());
       if (heard == marker) return reached;
       reached = reached || heard == frame;
@@ -340,7 +342,7 @@ TEST_CASE("GuestNics: foreign links and the table of another cluster are not cha
   });
 }
 
-TEST_CASE("GuestNics: two hundred NICs are created at once and compared quickly", "[host][slow]") {
+TEST_CASE("GuestNics: two hundred NICs are created and compared with few calls", "[host][slow]") {
   InNewMesh([] {
     const sf::Templates templates = sf::Templates::Load({}).value();
     GuestNics nics(kCluster, templates);
@@ -348,21 +350,18 @@ TEST_CASE("GuestNics: two hundred NICs are created at once and compared quickly"
     for (int i = 0; i < 200; ++i) {
       all.push_back(Nic(i, {Network(kVni, 0).netblock.At(static_cast<std::uint64_t>(i) + 20)}));
     }
-    const auto time = [](const std::function<sf::Result<void>()>& work) {
-      const auto begun = std::chrono::steady_clock::now();
+    // Each call of libnftables reads the rules, so one for each NIC would take quadratic time.
+    const auto calls = [](const std::function<sf::Result<void>()>& work) {
+      const int before = sf::test::NftablesCalls();
       REQUIRE(work());
-      return std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - begun)
-          .count();
+      return sf::test::NftablesCalls() - before;
     };
-    const double made = time([&] { return nics.Make(all); });
-    const double one = time([&] { return nics.Make({&all[7], 1}); });
-    const double kept = time([&] { return nics.Keep(all, nics.Read().value()); });
-    const double gone = time([&] { return nics.Keep({}, nics.Read().value()); });
-    WARN(
-        fmt::format("200 NICs: made in {:.0f} ms, one compared in {:.1f} ms, all in {:.0f} ms, "
-                    "removed in {:.0f} ms",
-                    made, one, kept, gone));
-    CHECK(made < 10'000);
-    CHECK(kept < 2'000);
+    const int made = calls([&] { return nics.Make(all); });
+    CHECK(made > 0);
+    CHECK(made <= 5);
+    const int one = calls([&] { return nics.Make({&all[7], 1}); });
+    const auto present = nics.Read().value();
+    CHECK(calls([&] { return nics.Keep(all, present); }) == one);
+    CHECK(calls([&] { return nics.Keep({}, nics.Read().value()); }) <= 10);
   });
 }

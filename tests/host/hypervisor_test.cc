@@ -18,6 +18,7 @@
 #include "images/qcow2.h"
 #include "tests/catch.h"
 #include "tests/host/freeze.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -25,8 +26,8 @@ namespace fs = std::filesystem;
 using namespace sf::compute;
 using namespace std::chrono_literals;
 using Catch::Matchers::Contains;
-using services_bed::Eventually;
 using sf::InstanceId;
+using sf::test::Eventually;
 
 constexpr char kUri[] = "qemu:///system";
 constexpr char kOwnCluster[] = "7e57c0de-0000-4000-8000-000000000001";
@@ -36,7 +37,7 @@ constexpr char kOtherCluster[] = "0badf00d-0000-4000-8000-000000000002";
 class TestDomain {
  public:
   explicit TestDomain(const char* cluster = kOwnCluster, std::uint16_t port = 31900)
-      : hypervisor(kUri, cluster) {
+      : hypervisor(kUri, cluster, sf::test::kDeadline) {
     REQUIRE(mkdtemp(folder_.data()) != nullptr);
     fs::permissions(folder_, fs::perms(0711));  // QEMU runs as a user of its own.
     spec.id = InstanceId(fmt::format("7e57c0de-0000-4000-8000-0000000{:05d}", port));
@@ -240,7 +241,7 @@ TEST_CASE("Hypervisor: a QEMU that hangs is ended, also when another call is stu
   Hypervisor hasty(kUri, kOwnCluster, 300ms);
   CHECK(hasty.RebootHard(second.spec.id).error().code == sf::Code::kUnavailable);
   CHECK(hasty.PowerOff(second.spec.id).error().code == sf::Code::kUnavailable);  // It goes on.
-  CHECK(first.hypervisor.PowerOff(first.spec.id));
+  CHECK(Hypervisor(kUri, kOwnCluster).PowerOff(first.spec.id));  // with the patience of a node
   CHECK(first.State() == kOffByOwner);
   CHECK(Eventually([&] { return second.State() == kOffByOwner; }));
   CHECK(Eventually([&] { return hasty.Remove(second.spec.id).has_value(); }));
@@ -297,18 +298,18 @@ TEST_CASE("Hypervisor: calls to a frozen libvirtd time out", "[host]") {
   TestDomain domain;
   REQUIRE(domain.Start());
   Hypervisor hasty(kUri, kOwnCluster, 300ms);
-  REQUIRE(hasty.List());
+  REQUIRE(Eventually([&] { return hasty.List().has_value(); }));  // It has a connection now.
 
   const pid_t pid = LibvirtdPid();
   sf::test::FreezeProcess(pid);
-  const auto begun = std::chrono::steady_clock::now();
+  const auto reason = [](const auto& result) {
+    return !result && result.error().code == sf::Code::kUnavailable ? result.error().message : "";
+  };
   for (int i = 0; i < 3; ++i) {  // The connection that there was, and others that are to be made.
-    const auto list = hasty.List();
-    CHECK((!list && list.error().code == sf::Code::kUnavailable));
-    const auto off = hasty.PowerOff(domain.spec.id);
-    CHECK((!off && off.error().code == sf::Code::kUnavailable));
+    const char* const expected = i == 0 ? "no answer within 0.3 s" : "earlier call";
+    CHECK_THAT(reason(hasty.List()), Contains(expected));
+    CHECK_THAT(reason(hasty.PowerOff(domain.spec.id)), Contains(expected));
   }
-  CHECK(std::chrono::steady_clock::now() - begun < 5s);
   REQUIRE(kill(pid, SIGCONT) == 0);
 
   CHECK(Eventually([&] { return hasty.List().has_value(); }));
@@ -329,7 +330,7 @@ TEST_CASE("Hypervisor: why a domain is off is forgotten when libvirtd restarts",
 TEST_CASE("Hypervisor: threads share its connection", "[host]") {
   TestDomain first(kOwnCluster, 31900);
   TestDomain second(kOwnCluster, 31910);
-  Hypervisor shared(kUri, kOwnCluster);
+  Hypervisor shared(kUri, kOwnCluster, sf::test::kDeadline);
   const auto work = [&shared](const TestDomain& domain) {
     return shared.Start(domain.spec.id, domain.Xml()).has_value() && shared.List().has_value() &&
            shared.PowerOff(domain.spec.id).has_value();

@@ -369,7 +369,7 @@ TEST_CASE("InstanceStore: old deleted instances are removed", "[host]") {
   CHECK(store.Count("SELECT COUNT(*) FROM instance_disks WHERE instance_uuid = ?", old) == 0);
 }
 
-TEST_CASE("InstanceStore: a thousand instances are listed quickly", "[host][slow]") {
+TEST_CASE("InstanceStore: a thousand instances are listed with few statements", "[host][slow]") {
   TestStore store;
   REQUIRE(store.database.Transaction<void>([&](store::Session& session) -> Result<void> {
     const Instance sample = store.Wanted();
@@ -389,15 +389,20 @@ TEST_CASE("InstanceStore: a thousand instances are listed quickly", "[host][slow
     }
     return {};
   }));
-  const auto began = std::chrono::steady_clock::now();
+  const auto rows_read = [&] {
+    return store.Count(
+        "SELECT SUM(variable_value) FROM information_schema.global_status"
+        " WHERE variable_name LIKE 'HANDLER_READ%'");
+  };
+  const auto rows = rows_read();
+  const auto statements = store.database.statements();
   const auto listed = store.instances.List({.node = store.n1});
-  const std::chrono::duration<double, std::milli> time = std::chrono::steady_clock::now() - began;
+  CHECK(store.database.statements() - statements <= 10);
+  CHECK(rows_read() - rows < 50'000);  // A scan for each instance would read a million.
   REQUIRE(listed);
   REQUIRE(listed->size() == 1000);
   CHECK(listed->at(7).vdi_port == 15);
   CHECK(listed->at(7).disks.size() == 1);
-  INFO("1,000 instances listed in " << time.count() << " ms");
-  CHECK(time.count() < 500);
 }
 
 }  // namespace

@@ -102,7 +102,7 @@ TEST_CASE("Nat: a floating address leads to its guest, until it does not, also i
     const auto guest = host.Guest(0, 10), neighbour = host.Guest(0, 11);
     const Station& outside = host.outside;
     outside.Run("ip route add 192.168.20.0/24 dev eth0");
-    REQUIRE(outside.Reaches("192.168.20.77"));
+    REQUIRE(Eventually([&] { return outside.Reaches("192.168.20.77", 1); }));
     CHECK(neighbour->Reaches("192.168.20.77"));
     CHECK(guest->Reaches("192.168.20.77"));
     CHECK_THAT(outside.Run("ip neighbour show 192.168.20.77"), Contains("lladdr"));
@@ -115,11 +115,15 @@ TEST_CASE("Nat: a floating address leads to its guest, until it does not, also i
     const Process flow({"/usr/bin/nsenter", "-t", fmt::format("{}", outside.pid()), "-n",
                         "/bin/ping", "-q", "-i", "0.1", "192.168.20.77"});
     const auto answers = [&] { return outside.IcmpGoesOn(11); };
-    REQUIRE(answers());
+    REQUIRE(Eventually(answers));
+    // Otherwise, the flow would also end when this entry expires.
+    REQUIRE(outside.Run("ip neighbour change 192.168.20.77 dev eth0 nud permanent && echo done") ==
+            "done\n");
     host.networks[0].floating.clear();
     host.Want();
-    CHECK(Eventually([&] { return !answers(); }, 3s));
+    CHECK(Eventually([&] { return !answers(); }));
     CHECK_FALSE(outside.Reaches("192.168.20.77", 1));
+    outside.Run("ip neighbour change 192.168.20.77 dev eth0 nud stale");
     CHECK_THAT(Shell("ip neighbour show proxy dev nic0"),
                !Contains("192.168.20.77") && Contains("192.168.20.5"));
     host.networks[0].floating = {{Ip("192.168.20.77"), Ip("10.1.0.11")}};
@@ -143,7 +147,7 @@ TEST_CASE(
     outside.Run("ip route add 192.168.20.0/24 dev eth0");
     CHECK_FALSE(outside.Reaches("192.168.20.88", 1));  // Nobody has taken it yet.
     guest->Run("ip address add 192.168.20.88/32 dev eth0");
-    REQUIRE(outside.Reaches("192.168.20.88"));
+    REQUIRE(Eventually([&] { return outside.Reaches("192.168.20.88", 1); }));
     CHECK(neighbour->Reaches("192.168.20.88"));
     CHECK_THAT(outside.Run("ip neighbour show 192.168.20.88"), Contains("lladdr"));
     // Nothing is translated, either way: nobody else could be answered now.
@@ -154,10 +158,10 @@ TEST_CASE(
     const Process flow({"/usr/bin/nsenter", "-t", fmt::format("{}", guest->pid()), "-n",
                         "/bin/ping", "-q", "-i", "0.1", "-I", "192.168.20.88", "10.99.0.2"});
     const auto hears = [&] { return outside.IcmpGoesOn(2); };
-    REQUIRE(hears());
+    REQUIRE(Eventually(hears));
     host.networks[0].routed.clear();
     host.Want();
-    CHECK(Eventually([&] { return !hears(); }, 3s));
+    CHECK(Eventually([&] { return !hears(); }));
     CHECK_FALSE(outside.Reaches("192.168.20.88", 1));
     CHECK_THAT(Shell("ip neighbour show proxy dev nic0"),
                !Contains("192.168.20.88") && Contains("192.168.20.5"));

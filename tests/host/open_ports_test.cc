@@ -24,7 +24,7 @@ auto WithGuest(const WantedNetwork& network, const std::string& servers, Body bo
     return answer;
   });
   AsGuest(network, fmt::format("ip address add 10.1.0.10/24 dev eth0; ip link set eth0 up; {}\n"
-                               "for i in $(seq 300); do [ -e {} ] && break; sleep 0.1; done; "
+                               "for i in $(seq 600); do [ -e {} ] && break; sleep 0.1; done; "
                                "kill $!",
                                servers, done));
   return result.get();

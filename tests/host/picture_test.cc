@@ -7,6 +7,7 @@
 #include "node/store/metadata.h"
 #include "tests/catch.h"
 #include "tests/host/test_networks.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -293,22 +294,20 @@ TEST_CASE("CurrentPicture: while the database is away, reads return the last pic
   CAPTURE(frozen);
   frozen ? SharedMariaDb().Freeze() : SharedMariaDb().Kill();
   std::this_thread::sleep_for(CurrentPicture::kMaxAge);
-  const auto timed = [&] {
-    const auto begun = Clock::now();
+  // All reads return while the first call to the database still waits. If each of them waited for a
+  // tenth of a second, that call would fail before their end.
+  STATIC_REQUIRE(CurrentPicture::kPatience < 1500ms);
+  for (auto left = test::kDeadline / 100ms; left > 0 && !current.away(); --left) {
     const Reading reading = current.Read();
     CHECK(reading.stale);
     CHECK(reading.picture->instances.contains(id));
-    return Clock::now() - begun;
-  };
-  CHECK(timed() < 1500ms);
-  for (int i = 0; i < 3; ++i) CHECK(timed() < 100ms);
-  frozen ? SharedMariaDb().Thaw() : SharedMariaDb().Start();
-  const auto end = Clock::now() + 10s;
-  while (current.Read().stale && Clock::now() < end) {
-    current.Tick();
-    std::this_thread::sleep_for(20ms);
   }
-  CHECK_FALSE(current.Read().stale);
+  CHECK_FALSE(current.away());
+  frozen ? SharedMariaDb().Thaw() : SharedMariaDb().Start();
+  CHECK(test::Eventually([&] {
+    current.Tick();
+    return !current.Read().stale;
+  }));
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 
 #include "tests/catch.h"
 #include "tests/host/freeze.h"
+#include "tests/waiting.h"
 
 namespace sf::test {
 namespace {
@@ -52,15 +53,6 @@ pid_t Spawn(std::vector<std::string> words, const fs::path& log) {
   if (getppid() != parent) _exit(126);
   execv(argv[0], argv.data());
   _exit(127);
-}
-
-bool Within(std::chrono::milliseconds time, const std::function<bool()>& condition) {
-  const auto end = std::chrono::steady_clock::now() + time;
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(10ms);
-  }
-  return true;
 }
 
 sockaddr_in Loopback(int port) {
@@ -137,7 +129,7 @@ void PrivateMariaDb::Start() {
              "--performance-schema=OFF", "--innodb-log-file-size=8M",
              "--innodb-buffer-pool-size=64M", "--innodb-flush-log-at-trx-commit=2"},
             folder_ / "log");
-  if (!Within(30s, [this] { return waitpid(pid_, nullptr, WNOHANG) != 0 || Answers(port_); })) {
+  if (!Eventually([this] { return waitpid(pid_, nullptr, WNOHANG) != 0 || Answers(port_); })) {
     FAIL("MariaDB: does not answer; see " << in("log"));
   }
 }
@@ -150,7 +142,7 @@ void PrivateMariaDb::Thaw() { kill(pid_, SIGCONT); }
 void PrivateMariaDb::End(int signal) {
   if (pid_ == 0) return;
   kill(pid_, signal);
-  if (!Within(30s, [this] { return waitpid(pid_, nullptr, WNOHANG) == pid_; }))
+  if (!Eventually([this] { return waitpid(pid_, nullptr, WNOHANG) == pid_; }))
     FAIL("MariaDB: does not end");
   pid_ = 0;
 }
@@ -159,7 +151,9 @@ store::DatabaseOptions PrivateMariaDb::FreshDatabase() {
   store::DatabaseOptions options{.hosts = {{"127.0.0.1", port_}},
                                  .user = "sf",
                                  .password = "sfpass",
-                                 .database = "information_schema"};
+                                 .database = "information_schema",
+                                 .statement_timeout = kDeadline,
+                                 .patience = kDeadline};
   const std::string name = "sf_test_" + std::to_string(++databases_);
   store::Database server(options);
   const auto made = server.OnOneConnection<void>(

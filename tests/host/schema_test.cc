@@ -180,10 +180,11 @@ TEST_CASE("Migrate: a migration that was interrupted between any two statements 
 
 TEST_CASE("Migrate: waits for a table that somebody reads, and lets others read it", "[host]") {
   DatabaseOptions options = SharedMariaDb().FreshDatabase();
+  Database patient(options);
   options.statement_timeout = 2s;
   Database database(options);
   const int older = 17;  // Version 18 alters instances.
-  REQUIRE(database.OnOneConnection<void>([&](Session& session) -> Result<void> {
+  REQUIRE(patient.OnOneConnection<void>([&](Session& session) -> Result<void> {
     TRY(MakeTables(session, older));
     return session.ExecuteScript(fmt::format("INSERT INTO schema_version VALUES ({}, 0)", older));
   }));

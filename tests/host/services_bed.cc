@@ -45,15 +45,6 @@ std::string Shell(const std::string& command) {
 
 std::string Listed() { return Nftables::Open().value().Run("list ruleset").value(); }
 
-bool Eventually(const std::function<bool()>& is_so, std::chrono::milliseconds limit) {
-  const auto end = std::chrono::steady_clock::now() + limit;
-  while (!is_so()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  return true;
-}
-
 std::string GuestMac(int guest) {
   return fmt::format("02:00:00:00:{:02x}:{:02x}", guest / 256, guest % 256);
 }

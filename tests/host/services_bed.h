@@ -11,9 +11,12 @@
 
 #include "net/netlink.h"
 #include "net/services_folder.h"
+#include "tests/waiting.h"
 
 /// The environment for tests of sf-services: bridges, a folder and guests.
 namespace services_bed {
+
+using sf::test::Eventually;
 
 inline constexpr char kCluster[] = "7e57c0de-0000-4000-8000-000000000004";
 
@@ -27,10 +30,6 @@ void InNewNamespace(const std::function<void()>& body);
 
 /// The output of a shell command on the host.
 std::string Shell(const std::string& command);
-
-/// Waits until `is_so`, for at most `limit`. Returns whether that happened.
-bool Eventually(const std::function<bool()>& is_so,
-                std::chrono::milliseconds limit = std::chrono::seconds(20));
 
 /// 10.1.0.0/24 with DHCP, and as many guests as asked for from 10.1.0.10 on.
 sf::net::WantedNetwork Network(std::uint32_t vni, int guests = 1);
@@ -73,8 +72,9 @@ class Process {
 std::string AsGuest(const sf::net::WantedNetwork& network, const std::string& script);
 /// Runs a DHCP client as a guest with `mac` on the network's bridge. Returns its output.
 std::string AskForLease(const sf::net::WantedNetwork& network, const std::string& mac,
-                        int seconds = 3);
+                        int seconds = sf::test::kDeadlineMs / 1000);
 /// The address that a guest with `mac` on the network's bridge gets by DHCP, or nothing.
-std::string Lease(const sf::net::WantedNetwork& network, const std::string& mac, int seconds = 3);
+std::string Lease(const sf::net::WantedNetwork& network, const std::string& mac,
+                  int seconds = sf::test::kDeadlineMs / 1000);
 
 }  // namespace services_bed

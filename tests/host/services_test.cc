@@ -37,7 +37,7 @@ TEST_CASE("Services: a guest gets its own address, and an unknown client none", 
     REQUIRE(served.Serves(1));
     CHECK(Lease(network, GuestMac(0)) == "10.1.0.10");
     CHECK(Lease(network, GuestMac(1)) == "10.1.0.11");
-    CHECK(Lease(network, "02:00:00:00:ff:ff").empty());
+    CHECK(Lease(network, "02:00:00:00:ff:ff", 3).empty());
   });
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("Services: only a network with a way out gives its guests a router", "
       return AsGuest(network, fmt::format(R"(
           script=$(mktemp) && printf '#!/bin/sh\necho "$1 $ip by <$router>"\n' >$script &&
           chmod +x $script && ip link set eth0 address {} up &&
-          busybox udhcpc -f -n -q -i eth0 -t 3 -T 1 -A 0 -s $script; rm $script)",
+          busybox udhcpc -f -n -q -i eth0 -t 60 -T 1 -A 0 -s $script; rm $script)",
                                           GuestMac(0)));
     };
     CHECK_THAT(lease(closed), Contains("bound 10.1.0.10 by <>"));
@@ -86,7 +86,7 @@ TEST_CASE("Services: guests come and go, and an address goes to its new owner", 
     network.hosts[0].address = network.netblock.At(10);
     served.Want({network});
     CHECK(Eventually([&] { return Lease(network, GuestMac(1)) == "10.1.0.10"; }));
-    CHECK(Lease(network, GuestMac(0)).empty());
+    CHECK(Lease(network, GuestMac(0), 3).empty());
     CHECK(served.Dnsmasq(network) == dnsmasq);
   });
 }
@@ -133,7 +133,7 @@ TEST_CASE("Services: a network that changes its shape is made anew, one that goe
   });
 }
 
-TEST_CASE("Services: after a thaw what is too old goes down first", "[host]") {
+TEST_CASE("Services: after a thaw what is too old goes down first", "[host][alone]") {
   InNewNamespace([] {
     const auto network = Network(5);
     Served served({network});
@@ -181,7 +181,7 @@ TEST_CASE("Services: a network whose links somebody deletes is connected again",
 TEST_CASE(
     "Services: without heartbeats of the daemon all networks stop, and start again with the next "
     "one",
-    "[host]") {
+    "[host][alone]") {
   InNewNamespace([] {
     const auto network = Network(5);
     Served served({network});
@@ -207,15 +207,17 @@ TEST_CASE("Services: guests that knew another gateway learn the new one", "[host
     Served served({network});
     served.FallSilent(0s);
     REQUIRE(Eventually([&] { return !served.Status().serving && Legs() == 0; }));
+    sf::test::FreezeProcess(served.pid());  // until the guest listens
     served.StartBeating();
     // It asks for nothing: so what changes its mind is what it is told.
     const std::string said =
         AsGuest(network,
                 "ip link set eth0 up; ip address add 10.1.0.10/24 dev eth0; "
-                "ip neighbour add 10.1.0.1 lladdr 02:00:00:00:00:99 dev eth0 nud stale; "
-                "for i in $(seq 30); do sleep 0.1; "
-                "ip neighbour show 10.1.0.1 | grep -q 02:00:00:00:00:99 || break; done; "
-                "ip neighbour show 10.1.0.1");
+                "ip neighbour add 10.1.0.1 lladdr 02:00:00:00:00:99 dev eth0 nud stale; " +
+                    fmt::format("kill -CONT {}; ", served.pid()) +
+                    "for i in $(seq 600); do sleep 0.1; "
+                    "ip neighbour show 10.1.0.1 | grep -q 02:00:00:00:00:99 || break; done; "
+                    "ip neighbour show 10.1.0.1");
     CHECK_THAT(said, Catch::Matchers::Contains("lladdr") &&
                          !Catch::Matchers::Contains("02:00:00:00:00:99"));
   });
@@ -272,8 +274,8 @@ TEST_CASE("Services: whoever hears in one mesh that another serves serves none, 
     };
     CHECK_FALSE(Eventually([&] { return ended(1, served.key); }, 500ms));
     CHECK_FALSE(Eventually([&] { return ended(2, MakeTermKey("a guest's")); }, 500ms));
-    CHECK(Eventually([&] { return ended(2, served.key); }, 500ms));
-    CHECK(Eventually([&] { return Legs() == 2; }, 500ms));  // Those of the port.
+    CHECK(Eventually([&] { return ended(2, served.key); }));
+    CHECK(Eventually([&] { return Legs() == 2; }));  // Those of the port.
     CHECK_FALSE(Eventually([&] { return !served.Status().networks.empty(); }, 1s));
     served.term = 3;
     served.Want({network, Network(6)});

@@ -15,6 +15,7 @@
 #include "net/netlink.h"
 #include "tests/catch.h"
 #include "tests/host/services_bed.h"
+#include "tests/waiting.h"
 
 namespace {
 
@@ -232,10 +233,7 @@ TEST_CASE("Netlink: one end of a pair is in the namespace of a process, and ends
 
     REQUIRE(::kill(child, SIGKILL) == 0);
     REQUIRE(::waitpid(child, nullptr, 0) == child);
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-    while (netlink.FindLink("leg0") && std::chrono::steady_clock::now() < end) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    }
+    sf::test::Eventually([&] { return !netlink.FindLink("leg0"); });
     CHECK_FALSE(netlink.FindLink("leg0"));
     ::close(ready[0]);
     ::close(ready[1]);
