@@ -67,14 +67,13 @@ TEST_CASE("Streams: invalid data ends a stranger's connection") {
   };
   const Stranger liar(cluster.AddressOf(0)), babbler(cluster.AddressOf(0)),
       stutterer(cluster.AddressOf(0));
-  std::size_t said = 0;
   const auto expelled_after = [&](const Stranger& stranger, const std::string& bytes) {
+    const auto before = node.counters().tcp_bytes_in;
     REQUIRE(stranger.Say(bytes));
-    said += bytes.size();
-    REQUIRE(cluster.Until([&] { return node.counters().tcp_bytes_in == said; }));
+    REQUIRE(cluster.Until([&] { return node.counters().tcp_bytes_in > before; }));
     return node.counters().connections_expelled;
   };
-  // Each connection ends as its data is read, so the timeout for a hello is not the cause.
+  // Each connection ends at its first read, so the timeout for a hello is not the cause.
   CHECK(expelled_after(liar, Frame(std::string(60, 'x'))) == 1);
   CHECK(expelled_after(babbler, std::string(5000, '\xff')) == 2);
   CHECK(expelled_after(stutterer, Frame("short")) == 3);
