@@ -134,12 +134,8 @@ stage_lint() {
 
 # Makes beforehand what the later stages need, so that they do not wait for each other.
 stage_build() {
-  local targets=(sf-node sf)
-  if will_run unit; then targets+=(unit_tests); fi
-  if will_run sim; then targets+=(sim_tests sim_seeds); fi
-  if will_run host; then targets+=(host_tests); fi
+  local targets=(unit_tests sim_tests sim_seeds host_tests functional_programs)
   if will_run functional; then
-    targets+=(functional_programs)
     make_guests &
   fi
   local status=0
@@ -338,6 +334,7 @@ stage_fresh() {
 # A suite is an executable of tests/bench. It writes its rows to the file in its argument.
 stage_bench() {
   local suite name
+  for name; do grep -q "^bench\.$name " tests/tiers || { echo "there is no suite '$name'"; return 1; }; done
   /usr/bin/python3 -B tests/bench/gossip_goals_test.py
   build release deb bench sim_tests host_tests
   [ -z "$beside" ] || build_beside

@@ -84,10 +84,12 @@ class Uplink:
         self.infra.in_network("echo 1 >/proc/sys/net/ipv4/ip_forward")
         ready = os.dup(sys.stdout.fileno())
         lifeline, _ = os.pipe()
+        # The sandbox only sees these folders, and WSL has the file elsewhere.
+        sandbox = ["--enable-sandbox"] if os.path.realpath("/etc/resolv.conf").startswith(("/etc/", "/run/")) else []
         # The sandbox unmounts its view of the machine. Without unshare, that would spread to all shared mounts.
         slirp = subprocess.Popen(
             ["unshare", "--mount", "--propagation=private",
-             "slirp4netns", "--configure", f"--cidr={NETWORKS}.0.0/24", "--disable-host-loopback", "--enable-sandbox",
+             "slirp4netns", "--configure", f"--cidr={NETWORKS}.0.0/24", "--disable-host-loopback", *sandbox,
              "--enable-seccomp", f"--ready-fd={ready}", f"--exit-fd={lifeline}",
              "--netns-type=path", f"/proc/{self.infra.pid()}/ns/net", LINK],
             stdout=subprocess.DEVNULL, pass_fds=(ready, lifeline))

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 
 TABLE = "tests/tiers"
 TOOLS = {"coverage", "clang-tidy"}  # These stages only report, and run on demand.
+IN_CI = {"format", "tidy", "unit", "sim", "host", "scripts", "quickstart", "lint", "release"}
 
 Reader = Callable[[str], str]
 Findings = Iterator[tuple[str, int, str]]
@@ -88,5 +89,7 @@ def check_modules(rows: list[Row], modules: dict[str, str]) -> Findings:
                 yield TABLE, 1, f"'{name}' has no row: add it to the tier ci, with its processor seconds"
             elif not any(row.is_long for row in covering):
                 yield TABLE, 1, f"no part of --long runs the slow cases of '{name}': add its folder to one"
+        elif name in IN_CI and all(row.is_long for row in covering):
+            yield TABLE, 1, f"'{name}' has no row: it must be in the tier run or ci"
         elif not covering and not any(other.startswith(f"{name}.") for other in modules):
             yield TABLE, 1, f"'{name}' has no row: add it to a tier, with its processor seconds"

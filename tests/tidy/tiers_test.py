@@ -17,6 +17,7 @@ functional.api.test_a 9
 package.run 1
 tier long.api 100
 functional.api 50
+unit 9
 """}
 
 
