@@ -160,12 +160,12 @@ stage_sim() {
     "$in/sim_seeds" --for "$sim_seconds"
     return
   fi
-  nice "$in/sim_tests"
+  "$in/sim_tests"
   if [ -z "${SF_LONG:-}" ]; then
-    nice "$in/sim_seeds" --short
+    "$in/sim_seeds" --short
   else
-    nice "$in/sim_seeds"
-    nice "$in/sim_tests" '[long]'
+    "$in/sim_seeds"
+    "$in/sim_tests" '[long]'
   fi
 }
 
