@@ -138,13 +138,18 @@ TEST_CASE("InterfaceStore: without a free address, no other node is tried", "[ho
   const auto refused = [&](const std::vector<std::string>& nodes, std::string address = "") {
     Instance wanted = store.Wanted();
     wanted.spec.interfaces = {NetworkTestStore::In(id, std::move(address))};
-    const std::int64_t before = store.database.statements();
-    const auto made = store.instances.Create(wanted, NetworkTestStore::Ranked(nodes));
+    std::vector<NodeId> tried;
+    const auto note = [&](store::Session&, Instance& placed) -> Result<void> {
+      tried.push_back(placed.node);
+      return {};
+    };
+    const auto made = store.instances.Create(wanted, NetworkTestStore::Ranked(nodes), note);
     REQUIRE_FALSE(made);
-    return std::pair(made.error().message, store.database.statements() - before);
+    CHECK(tried == std::vector{store.n1});
+    return made.error().message;
   };
   CHECK(refused({"n1"}) == refused({"n1", "n2"}));
-  CHECK(refused({"n1"}).first == fmt::format("network {} has no free address", id));
+  CHECK(refused({"n1"}) == fmt::format("network {} has no free address", id));
   CHECK(refused({"n1"}, "10.0.0.3") == refused({"n1", "n2"}, "10.0.0.3"));
   CHECK(store.Count("SELECT COUNT(*) FROM instances") == 5);
   CHECK(store.Count("SELECT COUNT(*) FROM ports") == 10);
