@@ -18,10 +18,10 @@ from support.sf_program import NOT_ALLOWED, UNREACHABLE, USAGE
 from support.three_nodes import ThreeNodes
 
 # This program stands in for the serial console of a guest, at the address and the port in its arguments.
-CONSOLE = """
+CONSOLE = f"""
 import socket, sys
 with socket.create_server((sys.argv[1], int(sys.argv[2]))) as server:
-    server.settimeout(DEADLINE)
+    server.settimeout({DEADLINE})
     print(flush=True)
     server.accept()[0].sendall(b"login: ")
 """
