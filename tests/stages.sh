@@ -277,8 +277,7 @@ stage_functional() {
   build "$preset" functional_programs
   make_guests
   if is_short_tier; then set -- --no-alone "$@"; fi
-  # shellcheck disable=SC2086  # a list of words
-  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" "$@" ${SF_MODULES-}
+  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" "$@"
 }
 
 # The tests of promised times.
