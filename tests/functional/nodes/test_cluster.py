@@ -21,6 +21,8 @@ class Trio(ThreeNodes):
     def setUp(self):
         super().setUp()
         self.wait_well()
+        for node in self.nodes:
+            self.wait_successors(node)
 
     def rows(self, node):
         return {row["name"]: row for row in node.client().call("GET", "/nodes")}

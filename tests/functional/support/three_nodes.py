@@ -94,6 +94,11 @@ class ThreeNodes(unittest.TestCase):
             wait_for(lambda node=node: well(node), seconds, f"{node.name} sees all of {names}",
                      lambda node=node: f"{json.dumps(self.members(node), indent=1)}\n{node.tail()}")
 
+    def wait_successors(self, node):
+        """A new node first builds the image of its services. Until then, nobody hands the role over to it."""
+        wait_for(lambda: all(self.members(node)[other.name]["ready_to_serve"] for other in self.nodes), 60,
+                 f"{node.name} knows that all nodes can serve the networks", node.tail)
+
     def wait_state(self, state, of, at, seconds):
         for node in at:
             with within(seconds):
@@ -112,6 +117,7 @@ class ThreeNodes(unittest.TestCase):
         """Returns when all nodes are well and a node other than this one serves the networks."""
         self.wait_well()
         if self.holder(node)[0] == node.name:
+            self.wait_successors(node)
             node.stop()
             node.start()
             self.wait_well()
