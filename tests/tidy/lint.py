@@ -41,7 +41,7 @@ def clang_tidy(source, checked, build):
     """Reports only findings in the files `checked`, so that old headers stay out."""
     line_filter = json.dumps([{"name": path} for path in checked])
     return ["clang-tidy", "--quiet", "-p", build, "--header-filter=.*", f"--line-filter={line_filter}",
-            "--extra-arg=-w", source]
+            "--extra-arg=-w", '--extra-arg=-DSF_RELEASE=""', source]
 
 
 def linter_of(path, build):
@@ -124,15 +124,22 @@ def lint(base, build, cache):
     return dict.fromkeys(commands, "") | results
 
 
+def passed_together(files, found):
+    """If the files do not compile as one, if only because two of them use one name, none has passed."""
+    unnamed = [path for path in files if f"{path}:" not in found]
+    if found and ("clang-diagnostic-error" in found or "treated as error" not in found or unnamed == files):
+        return []
+    return unnamed
+
+
 def run_linters(commands, build):
     """Most of clang-tidy's time goes into the headers of libraries, so it first checks a folder's files together.
-    If that fails, if only because two files use one name, it checks each of them alone."""
+    It then checks alone each file that has not passed there."""
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         together = [(files, pool.submit(findings, command)) for files, command in batches(commands, build)]
         results = {}
         for files, found in together:
-            if not found.result():
-                results |= dict.fromkeys(files, "")
+            results |= dict.fromkeys(passed_together(files, found.result()), "")
             print(f"{len(results)} of {len(commands)} files have passed, up to {os.path.dirname(files[0])}", flush=True)
         others = {path: command for path, command in commands.items() if path not in results}
         return results | dict(zip(others, pool.map(findings, others.values())))
