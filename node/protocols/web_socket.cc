@@ -75,7 +75,9 @@ Result<void> WebSocket::Decode(std::string& bytes) {
 
 Result<void> WebSocket::HandleControl(std::uint8_t opcode, std::string_view payload) {
   if (opcode == FrameHead::kPing && !ended_) {
-    Frame(FrameHead::kPong, payload);
+    // A peer that reads nothing must not fill out_. RFC 6455, section 5.5.3, allows answering only
+    // the last ping.
+    unanswered_ping_ = payload;
     TRY(Flush());
   }
   if (opcode != FrameHead::kClose) return {};
@@ -103,7 +105,10 @@ Result<bool> WebSocket::Flush() {
   }
   std::string().swap(out_);
   sent_ = 0;
-  return true;
+  if (!unanswered_ping_ || ended_) return true;
+  Frame(FrameHead::kPong, *unanswered_ping_);
+  unanswered_ping_.reset();
+  return Flush();
 }
 
 Result<std::size_t> WebSocket::Write(std::string_view bytes) {

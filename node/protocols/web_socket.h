@@ -49,6 +49,7 @@ class WebSocket : public ByteStream {
   std::uint64_t arrived_ = 0;       // So many bytes of that payload are decoded.
   std::string control_;             // The payload of a control frame is collected here.
   std::string out_;                 // These frames wait to be sent.
+  std::optional<std::string> unanswered_ping_;
   std::size_t sent_ = 0;
   std::size_t framed_ = 0;  // So many bytes of the caller are in out_.
   bool closed_ = false;     // The peer has sent its close frame.

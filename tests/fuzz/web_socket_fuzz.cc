@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Frames of a client: however they are split, they have the same bytes, and the same end.
+// Frames of a client: however they are split, they have the same bytes, and the same end. A client
+// that reads nothing cannot make the answers pile up.
 #include "node/protocols/web_socket.h"
 
 #include <algorithm>
@@ -11,7 +12,8 @@
 namespace sf::fuzz {
 namespace {
 
-/// Gives `input` in pieces of `piece` bytes, and then nothing more.
+/// Gives `input` in pieces of `piece` bytes, and then nothing more. With single bytes, it reads
+/// nothing.
 class Input : public ByteStream {
  public:
   Input(std::string_view input, std::size_t piece) : rest_(input), piece_(piece) {}
@@ -23,7 +25,11 @@ class Input : public ByteStream {
     rest_.remove_prefix(std::min(piece_, rest_.size()));
     return Arrival::kBytes;
   }
-  Result<std::size_t> Write(std::string_view bytes) override { return bytes.size(); }
+  Result<std::size_t> Write(std::string_view bytes) override {
+    constexpr std::size_t kLongestPong = 127;
+    SF_CHECK(bytes.size() <= kLongestPong);
+    return piece_ == 1 ? 0 : bytes.size();
+  }
   Result<bool> End(std::string_view) override { return true; }
 
  private:
