@@ -33,7 +33,7 @@ auto FindAllOwn(const Call& call, const Table& table) -> decltype(table.List(Fil
   const NamespaceId owner(ref.substr(0, slash));
   if (filter.name_space.value_or(owner) != owner) return found;
   filter.name_space = owner;
-  filter.name = ref.substr(slash + 1);
+  filter.name = WithoutBlankEnd(ref.substr(slash + 1));
   return ListRows(call, table, filter);
 }
 

@@ -7,16 +7,20 @@
 
 #include <cstdint>
 
+#include "node/base/line_end.h"
+
 namespace sf {
 
 /// A string that identifies one kind of object, so that an instance's id cannot be used as a
 /// network's. Most are UUIDs; nodes and namespaces have names.
+///
+/// Blanks at the end are dropped. SQL ignores them, and the cached rows must compare alike.
 template <class Tag>
 struct Id {
   std::string value;
 
   Id() = default;
-  explicit Id(std::string text) : value(std::move(text)) {}
+  explicit Id(std::string text) : value(WithoutBlankEnd(std::move(text))) {}
   bool empty() const { return value.empty(); }
   auto operator<=>(const Id&) const = default;
 };

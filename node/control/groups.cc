@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "node/base/line_end.h"
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/group_members.h"
@@ -299,8 +298,8 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
   Group group;
   group.uuid = GroupId(MakeUuid());
   group.name = asked.name;
-  const std::string named = WithoutBlankEnd(asked.name_space.value_or(""));
-  group.name_space = named.empty() ? request.caller.name_space : NamespaceId(named);
+  const NamespaceId named(asked.name_space.value_or(""));
+  group.name_space = named.empty() ? request.caller.name_space : named;
   if (!request.caller.Owns(group.name_space)) {
     return InField("namespace",
                    Fail(Code::kNotFound, "namespace {:.63} not found", group.name_space));

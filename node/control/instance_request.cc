@@ -9,7 +9,6 @@
 #include "images/image_ref.h"
 #include "images/ssh_keys.h"
 #include "images/user_data.h"
-#include "node/base/line_end.h"
 #include "node/base/pci_device.h"
 #include "node/base/text.h"
 #include "node/control/architecture_fit.h"
@@ -144,8 +143,8 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   const json long_form = TRY(InLongForm(body));
   const auto request = TRY(ReadRequest<InstanceCreate>(long_form));
   TRY(CheckInstanceName(request.name, "name"));
-  const std::string named = WithoutBlankEnd(request.name_space.value_or(""));
-  const NamespaceId name_space = named.empty() ? caller.name_space : NamespaceId(named);
+  const NamespaceId named(request.name_space.value_or(""));
+  const NamespaceId name_space = named.empty() ? caller.name_space : named;
   if (!caller.Manages(name_space)) {
     return InField("namespace", Fail(Code::kNotFound, "namespace {:.63} not found", name_space));
   }

@@ -66,8 +66,8 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
                       "must have 1 to {} bytes, no control characters, and not look like a UUID",
                       kMaxNetworkName);
   }
-  const std::string named = WithoutBlankEnd(request.name_space.value_or(""));
-  network.name_space = named.empty() ? caller.name_space : NamespaceId(named);
+  const NamespaceId named(request.name_space.value_or(""));
+  network.name_space = named.empty() ? caller.name_space : named;
   if (!caller.Owns(network.name_space)) {
     return InField("namespace",
                    Fail(Code::kUnauthorized, "namespace {:.63} is not yours", network.name_space));

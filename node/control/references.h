@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/line_end.h"
 #include "node/base/result.h"
 #include "node/base/uuid.h"
 
@@ -32,7 +33,7 @@ Filter ByReference(const std::string& ref) {
   if (IsUuid(ref)) {
     filter.uuid.emplace(ref);
   } else {
-    filter.name = ref;
+    filter.name = WithoutBlankEnd(ref);
   }
   return filter;
 }

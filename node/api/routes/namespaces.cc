@@ -125,8 +125,9 @@ Answer List(Context& api, const Call& call) {
 
 Answer Create(Context& api, const Call& call) {
   const Fields fields(call.body);
-  const NamespaceId name(TRY(fields.Required("namespace")));
-  if (!IsName(name.value)) {
+  const std::string typed = TRY(fields.Required("namespace"));
+  const NamespaceId name(typed);
+  if (!IsName(typed)) {
     return Fail(Code::kInvalid, "namespace must be 1 to 63 letters, digits, '.', '-' and '_'");
   }
   std::optional<NamespaceKey> key;
