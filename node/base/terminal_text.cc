@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/text_encoding.h"
+
 namespace sf {
 namespace {
 
@@ -22,6 +24,15 @@ std::size_t SequenceLength(std::string_view text) {
   std::size_t end = is_control ? 2 : 1;
   while (end < text.size() && text[end] >= ' ' && text[end] <= (is_control ? '?' : '/')) ++end;
   return end < text.size() && text[end] > ' ' && text[end] <= '~' ? end + 1 : end;
+}
+
+/// Returns 0 if `text` does not begin with a character of UTF-8.
+std::size_t CharacterLength(std::string_view text) {
+  constexpr std::size_t kLongest = 4;
+  for (std::size_t length = 1; length <= kLongest; ++length) {
+    if (!FindBadUtf8(text.substr(0, length))) return length;
+  }
+  return 0;
 }
 
 bool OnlyDraws(std::string_view sequence) {
@@ -52,12 +63,19 @@ std::size_t UnicodeControlLength(std::string_view text) {
 std::string WithoutTerminalQueries(std::string_view text) {
   std::string kept;
   while (!text.empty()) {
+    const std::size_t character = CharacterLength(text);
+    if (character == 0) {
+      // Stray bytes could join to a control character when something between them is left out.
+      kept += "\uFFFD";
+      text.remove_prefix(1);
+      continue;
+    }
     if (const std::size_t length = UnicodeControlLength(text); length > 0) {
       text.remove_prefix(length);
       continue;
     }
     const bool is_sequence = text.front() == kEscape;
-    const std::string_view next = text.substr(0, is_sequence ? SequenceLength(text) : 1);
+    const std::string_view next = text.substr(0, is_sequence ? SequenceLength(text) : character);
     if (is_sequence ? OnlyDraws(next) : next.front() != kEnquiry) kept += next;
     text.remove_prefix(next.size());
   }

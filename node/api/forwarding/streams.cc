@@ -33,9 +33,11 @@ std::string_view ClientOf(const Call& call) {
   return call.caller.via.empty() || forwarded.empty() ? call.request.remote_address : forwarded;
 }
 
-/// The caller's name in events, and for other users of a console.
-std::string UserOf(const Call& call) {
+/// The caller's name in events, and for other users of a console. The instance's owner reads both,
+/// and must not see the keys and addresses of other namespaces.
+std::string UserOf(const Call& call, const Instance& instance) {
   if (IsRoot(call.caller)) return call.caller.key_name;
+  if (call.caller.name_space != instance.spec.name_space) return call.caller.name_space.value;
   return fmt::format("{}/{} from {}", call.caller.name_space, call.caller.key_name, ClientOf(call));
 }
 
@@ -209,7 +211,7 @@ Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& ins
   ticket.node = instance.node;
   ticket.instance = instance.uuid;
   ticket.instance_name = instance.spec.name;
-  ticket.user = UserOf(call);
+  ticket.user = UserOf(call, instance);
   ticket.actor = ActorScope::Current();
   if (to.starts_with(kTcp)) {
     TRY(AddTcpTarget(call, instance, std::string_view(to).substr(kTcp.size()), ticket));

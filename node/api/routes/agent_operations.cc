@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/agent/… and /agentoperations: a request for the agent in an instance becomes a
 // row, and the instance's node carries it out.
+#include <charconv>
 #include <string>
 
 #include "node/api/resources.h"
@@ -28,6 +29,22 @@ Result<std::string> Argument(const Call& call, const char* key, std::size_t most
   return text;
 }
 
+/// Some clients send the number 33188 as a text, and people write "0644" or "755". Three digits
+/// above 511 are octal, because the decimal number would set the sticky bit of a file.
+std::optional<int> ModeInDigits(const Call& call, const std::string& text) {
+  constexpr int kPermissions = 0777;
+  const auto decimal = ToNumber<int>(text);
+  int octal = 0;
+  const char* const end = text.data() + text.size();
+  const bool may_be_octal = decimal && std::from_chars(text.data(), end, octal, 8).ptr == end;
+  if (text.starts_with('0')) return may_be_octal ? std::optional(octal) : std::nullopt;
+  if (!may_be_octal || text.size() > 4) return decimal;
+  if (text.size() == 3 && decimal > kPermissions) return octal;
+  call.warnings.push_back(
+      fmt::format("mode {0} is read as a decimal number; for an octal one, write 0{0}", text));
+  return decimal;
+}
+
 /// A number, also as a string of digits, or a symbolic mode of chmod(1). The API requires kNotReady
 /// for anything else.
 Result<json> Mode(const Call& call) {
@@ -36,7 +53,7 @@ Result<json> Mode(const Call& call) {
   if (mode->is_string()) {
     const auto& text = mode->get_ref<const std::string&>();
     if (text.size() <= kMaxPath && IsSymbolicMode(text)) return *mode;
-    const auto number = ToNumber<int>(text);
+    const auto number = ModeInDigits(call, text);
     if (number && *number >= 0 && *number <= kMostMode) return json(*number);
   } else if (const auto number = ToWholeNumber(*mode);
              number && *number >= 0 && *number <= kMostMode) {

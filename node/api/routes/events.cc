@@ -15,6 +15,15 @@ namespace {
 constexpr std::array<std::string_view, 7> kEventTypes = {"audit",     "mutate", "status",  "usage",
                                                          "resources", "prune",  "historic"};
 
+void HideKeyAndAddress(Event& event) {
+  const std::string name_space = event.actor.value("namespace", "");
+  event.actor = {{"namespace", name_space}};
+  // Older releases also wrote both at the end of the message about a stream.
+  const std::string opened = " opened by " + name_space;
+  if (const std::size_t at = event.message.find(opened + "/"); at != std::string::npos)
+    event.message.resize(at + opened.size());
+}
+
 Answer AnswerEvents(const store::EventStore& events, const Call& call, store::EventFilter filter) {
   constexpr std::int64_t kMost = 10'000;
   const Fields fields(call.body);
@@ -29,7 +38,7 @@ Answer AnswerEvents(const store::EventStore& events, const Call& call, store::Ev
     // The caller must not see the keys and addresses of other namespaces.
     if (event.actor.contains("key") &&
         !call.caller.Owns(NamespaceId(event.actor.value("namespace", ""))))
-      event.actor = {{"namespace", event.actor["namespace"]}};
+      HideKeyAndAddress(event);
   }
   return Json(ViewAll(found));
 }

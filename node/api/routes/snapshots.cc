@@ -41,7 +41,12 @@ Answer Take(Context& api, const Call& call) {
   if (device) call.Ignores({"all"}, "together with device");
   if (!thin) call.Ignores({"thin"}, "until all nodes are upgraded");
   json answer = json::object();
-  if (devices.empty()) return Json(answer);
+  if (devices.empty()) {
+    call.warnings.push_back(fmt::format("no snapshot is taken, because {} has no disk{}{:.40}",
+                                        instance.spec.name, device ? " " : "",
+                                        device.value_or("")));
+    return Json(answer);
+  }
   for (const Snapshot& snapshot : TRY(api.store.snapshots.Request(instance, devices, thin))) {
     answer[snapshot.device] = {{"source_url", SnapshotUrl(snapshot.instance, snapshot.device)},
                                {"artifact_uuid", snapshot.artifact.value},
