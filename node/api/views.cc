@@ -89,6 +89,10 @@ json VersionView(const ArtifactVersion& version) {
       {"sha256", version.blob.sha256},
       {"sha512", version.blob.sha512},
       {"virtual size", version.blob.virtual_size},
+      {"inspection", ToString(version.blob.inspection)},
+      {"inspection_error", version.blob.inspection == Inspection::kDisk
+                               ? json()
+                               : OrNull(version.blob.inspection_error)},
       {"reference_count", version.references + static_cast<std::int64_t>(version.instances.size())},
       {"depends_on", OrNull(version.blob.depends_on.value)},
       {"instances", version.instances}};

@@ -12,6 +12,7 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/download.h"
+#include "node/cli/progress.h"
 #include "node/cli/stored_images.h"
 #include "node/cli/terminal.h"
 #include "node/cli/unpack.h"
@@ -91,16 +92,40 @@ Result<Outcome> ShowImage(ApiClient& client, const Arguments& given, Style style
   return ShowNamed(client, Text(given, "image"), style);
 }
 
+json NewestVersionOf(const json& artifact) {
+  return artifact.at("blobs").value(artifact.at("index").dump(), json::object());
+}
+
 /// `source` is the file or URL that `artifact` was made from.
 Result<void> CheckIsDisk(const json& artifact, const std::string& source) {
   const std::string error = TextAt(artifact, "error_message");
   if (!error.empty()) return Fail(Code::kConflict, "{}", error);
-  for (const json& version : artifact.at("blobs")) {
-    if (version.at("uuid") == artifact.at("blob_uuid") && version.at("virtual size") != 0)
-      return {};
-  }
+  if (NewestVersionOf(artifact).value("virtual size", json(0)) != 0) return {};
   return Fail(Code::kConflict, "{} is no disk image, or is cut off, or refers to other files",
               WithoutQueries(source));
+}
+
+/// Waits for the verdict on the upload of `file`.
+Result<void> AwaitInspection(ApiClient& client, const json& artifact, const std::string& file) {
+  json version = NewestVersionOf(artifact);
+  if (!version.contains("inspection")) {
+    if (!IsPacked(file)) return CheckIsDisk(artifact, file);
+    Warn(fmt::format("{} is not checked, because the node has an older release", file));
+    return {};
+  }
+  Progress progress(client);
+  for (const Backoff waiting; TextAt(version, "inspection") == "pending";) {
+    progress.Show({{"name", file}, {"state", "being inspected"}});
+    TRY(waiting.Pause());
+    const auto shown = client.Ask("GET", "/artifacts/" + TextAt(artifact, "uuid"));
+    if (!shown && shown.error().code != Code::kUnavailable) return tl::unexpected(shown.error());
+    if (shown) version = NewestVersionOf(*shown);
+  }
+  const std::string verdict = TextAt(version, "inspection");
+  if (verdict == "disk") return {};
+  return Fail(Code::kConflict, "{} {}: {}", file,
+              verdict == "no_disk" ? "is no disk image" : "could not be inspected",
+              TextAt(version, "inspection_error"));
 }
 
 Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::string& file) {
@@ -108,8 +133,7 @@ Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::
       TRY(UploadFile(client, file, fmt::format("{}-new-{}", name, RandomHex(4)), json::object())),
       nullptr, /*allow_exceptions=*/false);
   const HeldInterruption held("deleting what was uploaded");
-  // The content of a packed file is checked when a disk is made from it.
-  auto named = IsPacked(file) ? Result<void>() : CheckIsDisk(artifact, file);
+  auto named = AwaitInspection(client, artifact, file);
   const std::string origin = "file " + std::filesystem::path(file).filename().string();
   if (named) named = NameBlob(client, name, TextAt(artifact, "blob_uuid"), {{kOriginKey, origin}});
   DeleteInterimArtifact(client, TextAt(artifact, "uuid"));

@@ -18,6 +18,7 @@ sf_library(sf_control
   networks.cc
   password.cc
   scheduler.cc
+  successor.cc
   upgrade_check.cc)
 target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

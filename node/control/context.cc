@@ -19,6 +19,10 @@ Result<nlohmann::json> InNamespace(nlohmann::json body, const NamespaceId& owner
 // The keeper of groups asks again whenever it is woken, so only a new request wakes the node.
 Result<void> RequestImage(store::Store& store, const NodeId& self, const Wake& wake,
                           const NamespaceId& owner, const std::string& url) {
+  if (const auto blob = images::BlobOf(TRY(images::ParseImageSource(url)))) {
+    if (TRY(store.blobs.RequestInspection(BlobId(*blob), self))) wake(self);
+    return {};
+  }
   const auto before = FindArtifact(store.artifacts, {owner}, owner, "image", url);
   const Artifact requested = TRY(store.artifacts.Request(owner, url, /*shared=*/false, self));
   if (!before || requested.version != before->version) wake(self);

@@ -108,47 +108,6 @@ Result<void> CheckNvramTemplate(Context& context, const Caller& caller, const In
                     blob->size, most);
 }
 
-Result<void> CheckFits(const InstanceDisk& disk, const Blob& image) {
-  const auto bytes = static_cast<std::uint64_t>(disk.size_gb) * kGigabyte;
-  if (bytes == 0 || std::cmp_less_equal(image.virtual_size, bytes)) return {};
-  return Fail(Code::kInvalid, "disk {} has {} GB, but its image needs {} bytes", disk.device,
-              disk.size_gb, image.virtual_size);
-}
-
-Result<void> CheckFetched(const InstanceDisk& disk, const Result<Artifact>& image) {
-  if (image && !image->error_message.empty())
-    return Fail(Code::kInvalid, "{}", image->error_message);
-  if (!image || image->versions.empty()) return Fail(Code::kNotReady, "its image is being fetched");
-  const Blob& blob = image->versions.back().blob;
-  if (blob.virtual_size == 0)
-    return Fail(Code::kInvalid, "the file for disk {} is no disk image", disk.device);
-  return CheckFits(disk, blob);
-}
-
-bool IsOnLiveNode(const Context& context, const StoredBlob& stored) {
-  const auto view = context.cluster();
-  return std::ranges::any_of(stored.locations, [&view](const BlobLocation& location) {
-    return Answers(*view, location.node);
-  });
-}
-
-Result<void> CheckImage(Context& context, const NamespaceId& owner, const InstanceDisk& disk) {
-  if (disk.url.empty()) return {};
-  if (!disk.blob.empty()) {
-    for (const StoredBlob& stored : TRY(context.store.blobs.List({.uuid = disk.blob}))) {
-      TRY(CheckFits(disk, stored.blob));
-      if (stored.blob.stored && !IsOnLiveNode(context, stored))
-        return Fail(Code::kConflict, "all nodes that have the image of disk {} are away",
-                    disk.device);
-    }
-    return {};
-  }
-  auto usable =
-      CheckFetched(disk, FindArtifact(context.store.artifacts, {owner}, owner, "image", disk.url));
-  if (!usable) TRY(context.fetch_image(owner, disk.url));
-  return usable;
-}
-
 /// The image of a disk of `predecessor` that has this base, if it can still be had.
 Result<std::optional<Blob>> FindFormerImage(Context& context, const Instance& predecessor,
                                             const DiskSpec& wanted) {
@@ -232,12 +191,11 @@ Result<void> ResolveBases(Context& context, const Caller& caller, Instance& want
   return CheckNvramTemplate(context, caller, spec);
 }
 
-Result<void> CheckImages(Context& context, const Instance& wanted) {
-  for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
-    const auto usable = CheckImage(context, wanted.spec.name_space, wanted.disks[i]);
-    if (!usable) return InField(fmt::format("disk[{}].base", i), tl::unexpected(usable.error()));
-  }
-  return {};
+bool IsOnLiveNode(const Context& context, const StoredBlob& stored) {
+  const auto view = context.cluster();
+  return std::ranges::any_of(stored.locations, [&view](const BlobLocation& location) {
+    return Answers(*view, location.node);
+  });
 }
 
 }  // namespace sf::control

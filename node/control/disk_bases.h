@@ -16,9 +16,7 @@ namespace sf::control {
 Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted,
                           const Instance* predecessor = nullptr);
 
-/// Returns the error that the build of `wanted` would have because of its images, as far as it can
-/// be known. Has this node fetch new images, and returns kNotReady until they are fetched.
-Result<void> CheckImages(Context& context, const Instance& wanted);
+bool IsOnLiveNode(const Context& context, const StoredBlob& stored);
 
 /// Returns the artifact of `type` and `source_url` in `name_space`, if `caller` may see it.
 Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& caller,

@@ -16,6 +16,7 @@
 #include "node/control/instance_create.h"
 #include "node/control/instance_request.h"
 #include "node/control/networks.h"
+#include "node/control/successor.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 
@@ -51,10 +52,10 @@ Result<ChangeView> TryNetworkStep(Context& context, const Request& request,
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid};
 }
 
-Result<void> CheckImagesOf(Context& context, const Request& request) {
+Result<Successor> CheckImagesOf(Context& context, const Request& request) {
   Instance wanted = TRY(ParseInstanceRequest(request.body, request.caller));
   TRY(ResolveBases(context, request.caller, wanted));
-  return CheckImages(context, wanted);
+  return Successor::Admit(context, std::move(wanted));
 }
 
 /// A real create learns of a bad image only on its node, when other steps may have deleted disks.
@@ -87,7 +88,7 @@ Result<void> TryNewMembers(Context& context, const Request& request, const Group
     Instance member = TRY(DescribeMember(context, group, number));
     member.member = {};
     if (number == first) {
-      const auto usable = CheckImages(context, member);
+      const auto usable = Successor::Admit(context, member);
       if (!usable) return InMember(request.body, usable.error());
     }
     const auto placement = Rank(context, member);

@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 
-#include "node/control/disk_bases.h"
 #include "node/control/instance_create.h"
 #include "node/control/instance_request.h"
+#include "node/control/successor.h"
 #include "node/types/instance.h"
 
 namespace sf::control {
@@ -64,7 +64,7 @@ Result<void> MakeMember(Context& context, const Group& group, std::int64_t numbe
 Result<void> RehearseMember(Context& context, const Group& group, const Instance& member,
                             const Tenure& tenure) {
   const auto number = MemberNumber(group, member.spec.name);
-  TRY(CheckImages(context, TRY(DescribeMember(context, group, number))));
+  TRY(Successor::Admit(context, TRY(DescribeMember(context, group, number))));
   return Together(context, store::Finish::kRollBack, [&](Context& within) -> Result<void> {
     if (IsEnding(TRY(within.store.instances.Find(member.uuid)).state))
       return Fail(Code::kNotReady, "it is being deleted");

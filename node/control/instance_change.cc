@@ -15,6 +15,7 @@
 #include "node/control/instance_request.h"
 #include "node/control/metadata.h"
 #include "node/control/networks.h"
+#include "node/control/successor.h"
 #include "node/store/schema.h"
 #include "node/types/codec.h"
 
@@ -103,9 +104,10 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
   return placement;
 }
 
-/// Returns the successor. The images of `wanted` must have been checked.
+/// Returns the successor as it was recorded.
 Result<Instance> Replace(Context& context, const Request& request, const Instance& old,
-                         Instance wanted, ChangeView& change) {
+                         const Successor& successor, ChangeView& change) {
+  Instance wanted = successor.instance();
   if (!old.waits_for_node.empty()) {
     return Fail(Code::kNotReady, "instance {} still waits for node {} to stop its predecessor",
                 old.spec.name, old.waits_for_node);
@@ -173,15 +175,6 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
   return {};
 }
 
-/// The size of an image is only known once it is fetched. That may happen between the first lookup
-/// and the check, so a second lookup follows.
-Result<void> FindUsableImages(Context& context, const Caller& caller, Instance& wanted,
-                              const Instance* same_as) {
-  TRY(ResolveBases(context, caller, wanted, same_as));
-  TRY(CheckImages(context, wanted));
-  return ResolveBases(context, caller, wanted, same_as);
-}
-
 Result<ChangeView> ChangeTo(Context& context, const Request& request, const Instance& instance,
                             Instance wanted) {
   TRY(FitToArchitecture(context.architecture, wanted));
@@ -218,8 +211,9 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     change.loses_disks = true;
     TRY(CheckMayReplace(change, request.body));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
-    TRY(FindUsableImages(context, request.caller, wanted, &instance));
-    TRY(Replace(context, request, instance, std::move(wanted), change));
+    TRY(ResolveBases(context, request.caller, wanted, &instance));
+    const Successor successor = TRY(Successor::Admit(context, std::move(wanted)));
+    TRY(Replace(context, request, instance, successor, change));
   }
   return change;
 }
@@ -287,7 +281,8 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   // Somebody else may have made the instance from an image that its owner cannot see.
   const bool has_lost_name = Fields(request.body).Any("image") == nullptr && !finds(reader);
   if (instance.state != InstanceState::kError) TRY(CheckIsCreated(instance));
-  TRY(FindUsableImages(context, reader, wanted, has_lost_name ? &instance : nullptr));
+  TRY(ResolveBases(context, reader, wanted, has_lost_name ? &instance : nullptr));
+  const Successor successor = TRY(Successor::Admit(context, wanted));
   if (has_lost_name) {
     request.warnings.push_back(
         fmt::format("{} gets the same image as before, because that image's name is not found",
@@ -299,7 +294,7 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
                     .uuid = instance.uuid.value,
                     .differences = Compare(is, wanted, ImageNames::kFollowed),
                     .loses_disks = true};
-  rebuilt.successor = TRY(Replace(context, request, instance, std::move(wanted), rebuilt.change));
+  rebuilt.successor = TRY(Replace(context, request, instance, successor, rebuilt.change));
   return rebuilt;
 }
 

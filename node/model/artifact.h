@@ -7,8 +7,24 @@
 #include <vector>
 
 #include "node/base/id.h"
+#include "node/types/enum_names.h"
 
 namespace sf {
+
+/// What the cluster knows about a file as the image of a disk.
+enum class Inspection : std::uint8_t {
+  kPending,  ///< Nothing is known yet: no node has unpacked and converted it.
+  kDisk,
+  kNoDisk,
+  kFailed,  ///< A node could not find out, for example for lack of room. It may be tried again.
+};
+
+constexpr auto NamesOf(Inspection /*any*/) {
+  return std::to_array<Named<Inspection>>({{Inspection::kPending, "pending"},
+                                           {Inspection::kDisk, "disk"},
+                                           {Inspection::kNoDisk, "no_disk"},
+                                           {Inspection::kFailed, "failed"}});
+}
 
 /// Data identified by its digest. A stored blob is kept exactly as it was received. Any other is an
 /// image from a URL, of which each node keeps its own qcow2.
@@ -18,12 +34,14 @@ struct Blob {
   std::string sha512;             ///< likewise; clients find uploads by it
   std::int64_t size = 0;          ///< size of our file
   std::int64_t fetched_size = 0;  ///< size as received or fetched
-  std::int64_t virtual_size = 0;  ///< size of the disk that a guest sees; 0 if it is no disk
+  std::int64_t virtual_size = 0;  ///< size of the disk that a guest sees; 0 if there is none yet
   std::string source_format;      ///< of the disk as received or fetched; empty if it is no disk
   bool stored = false;
   double fetched_at = 0;
   double last_used = 0;
   BlobId depends_on = {};  ///< of a thin snapshot: the blob that it adds to
+  Inspection inspection = Inspection::kPending;
+  std::string inspection_error = {};  ///< for kNoDisk and kFailed
 };
 
 struct ArtifactVersion {

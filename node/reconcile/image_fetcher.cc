@@ -226,19 +226,26 @@ Result<void> ImageFetcher::ForgetClaims() {
   return store_.image_sources.KeepClaims(self_, cache_.Fetching());
 }
 
-// A blob exists already, so a failure affects only the instances that wait for it.
+// A blob exists already, so a failure affects only the instances that wait for it. Making an image
+// of it is also its inspection, so the verdict is that of a real build.
 Result<void> ImageFetcher::FetchBlob(const std::string& source, const images::ImageUrl& image,
                                      const std::stop_token& stop) {
-  if (cache_.FindDigest(*image.sha256)) return {};
-  TRY(shelf_.MakeRoom());
-  ProgressReport report(store_.artifacts, source);
-  const auto brought = BringBlob(BlobId(*images::BlobOf(image)), report, stop);
+  const BlobId id(*images::BlobOf(image));
+  Result<void> brought;
+  if (!cache_.FindDigest(*image.sha256)) {
+    TRY(shelf_.MakeRoom());
+    ProgressReport report(store_.artifacts, source);
+    brought = BringBlob(id, report, stop);
+  }
+  if (const auto disk = cache_.FindDigest(*image.sha256))
+    TRY(store_.blobs.RecordDisk(id, disk->virtual_bytes));
   if (brought) return {};
   const Code code = brought.error().code;
   if (stop.stop_requested() || code == Code::kUnavailable || code == Code::kNotReady) {
     return brought;
   }
   log::Warn("blob not usable source={} error={}", source, brought.error().message);
+  TRY(store_.blobs.RecordNoDisk(id, Inspection::kFailed, brought.error().message));
   return store_.instances.FailWaitingFor(self_, source, brought.error().message);
 }
 
@@ -258,8 +265,11 @@ Result<void> ImageFetcher::BringBlob(const BlobId& id, ProgressReport& report,
     bases.push_back(TRY(shelf_.Bring(base, stop)).path);
   }
   const auto admitted = cache_.AdmitStored(TRY(shelf_.Bring(blob, stop)), bases, stop);
-  if (!admitted) return Fail(admitted.error().code, "blob {}: {}", id, admitted.error().message);
-  return {};
+  if (admitted) return {};
+  const Error& error = admitted.error();
+  if (error.code == Code::kInvalid || error.code == Code::kCorrupt)
+    TRY(store_.blobs.RecordNoDisk(id, Inspection::kNoDisk, error.message));
+  return Fail(error.code, "blob {}: {}", id, error.message);
 }
 
 }  // namespace sf::reconcile

@@ -209,6 +209,29 @@ Result<Blob> BlobStore::Store(const NodeId& node, const Blob& given) {
   return stored;
 }
 
+Result<bool> BlobStore::RequestInspection(const BlobId& id, const NodeId& node) {
+  return TRY(database_.Execute(
+             "UPDATE blobs SET inspect_node = ?, inspection = 'pending', inspection_error = NULL"
+             " WHERE uuid = ? AND inspection IN ('pending', 'failed')",
+             node, id)) > 0;
+}
+
+Result<void> BlobStore::RecordDisk(const BlobId& id, std::uint64_t virtual_bytes) {
+  TRY(database_.Execute(
+      "UPDATE blobs SET inspect_node = '', inspection = 'disk', inspection_error = NULL,"
+      " virtual_size = ? WHERE uuid = ?",
+      virtual_bytes, id));
+  return {};
+}
+
+Result<void> BlobStore::RecordNoDisk(const BlobId& id, Inspection outcome, const std::string& why) {
+  TRY(
+      database_.Execute("UPDATE blobs SET inspect_node = '', inspection = ?, inspection_error = ?"
+                        " WHERE uuid = ? AND inspection IN ('pending', 'failed')",
+                        ToString(outcome), Storable(why), id));
+  return {};
+}
+
 Result<std::vector<Blob>> BlobStore::BasesOf(const BlobId& id) const {
   std::vector<Blob> bases;
   for (const Row& row : TRY(database_.Query(

@@ -53,6 +53,13 @@ class BlobStore {
   /// as just used, so that it is not reaped before something refers to it. Keeps the blob that it
   /// depends on, and what that one depends on.
   Result<Blob> Store(const NodeId& node, const Blob& given);
+  /// Has `node` inspect a stored blob, unless a verdict exists. Returns whether that is news to it.
+  Result<bool> RequestInspection(const BlobId& id, const NodeId& node);
+  /// Records that a node has made a disk of this size from the blob.
+  Result<void> RecordDisk(const BlobId& id, std::uint64_t virtual_bytes);
+  /// Records kNoDisk or kFailed. It does not overrule an earlier verdict.
+  Result<void> RecordNoDisk(const BlobId& id, Inspection outcome, const std::string& why);
+
   /// The blobs that a thin snapshot needs besides its own, the nearest first.
   Result<std::vector<Blob>> BasesOf(const BlobId& id) const;
   /// Counts successful calls of Store() in this process. A change means that there may be new

@@ -36,6 +36,9 @@ inline Result<void> FromText(std::string_view text, InstanceState& state) {
 inline Result<void> FromText(std::string_view text, NetworkState& state) {
   return ReadState(text, state);
 }
+inline Result<void> FromText(std::string_view text, Inspection& state) {
+  return ReadState(text, state);
+}
 inline Result<void> FromText(std::string_view text, AgentOperationState& state) {
   state = TRY(ParseAgentOperationState(text));
   return {};
@@ -231,6 +234,11 @@ void ListFields(Blob& blob, auto field) {
   field("last_used", blob.last_used);
   field("depends_on", blob.depends_on,
         "(SELECT t.base_uuid FROM blob_bases t WHERE t.blob_uuid = b.uuid AND t.depth = 1)");
+  // A fetch converts its image. These two formats are checked in full when they are stored.
+  field("inspection", blob.inspection,
+        "IF(b.virtual_size > 0 AND (NOT b.stored OR b.source_format IN ('qcow2', 'raw')),"
+        " 'disk', b.inspection)");
+  field("inspection_error", blob.inspection_error);
 }
 
 void ListFields(Artifact& artifact, auto field) {

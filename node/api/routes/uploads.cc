@@ -3,7 +3,9 @@
 // /artifacts/upload makes an artifact from it, or from an existing blob.
 //
 // An arriving body uses its thread, so only a few are received at once.
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <thread>
 #include <utility>
 #include <variant>
 #include "images/blob_files.h"
@@ -181,12 +183,29 @@ Result<BlobId> Keep(Context& api, const Upload& upload) {
   blob.sha512 = file.digests.sha512;
   blob.size = static_cast<std::int64_t>(file.bytes);
   blob.fetched_at = images::UnixNow();
-  // Any data is stored. It is checked again when it becomes a disk.
+  // Any data is stored. A packed file is not recognised before its inspection.
   if (const auto disk = images::IdentifyDiskImage(file.path, {})) {
     blob.virtual_size = static_cast<std::int64_t>(disk->virtual_bytes);
     blob.source_format = ToString(disk->format);
   }
   return TRY(api.store.blobs.Store(api.self, blob)).uuid;
+}
+
+/// Has the newest version inspected, and waits a moment, so that the answer has the verdict on a
+/// small file. The file is published in any case.
+Result<void> BeginInspection(Context& api, const Artifact& artifact) {
+  using namespace std::chrono_literals;
+  if (artifact.type != "image" || artifact.versions.empty()) return {};
+  const Blob& blob = artifact.versions.back().blob;
+  if (blob.inspection == Inspection::kDisk || blob.inspection == Inspection::kNoDisk) return {};
+  TRY(api.control.fetch_image(artifact.name_space,
+                              ToString(images::BlobSource(blob.uuid.value, blob.sha256))));
+  for (auto pause = 20ms; pause < 1s; pause *= 2) {
+    std::this_thread::sleep_for(pause);
+    const auto found = TRY(api.store.blobs.List({.uuid = blob.uuid}));
+    if (found.empty() || found[0].blob.inspection != Inspection::kPending) break;
+  }
+  return {};
 }
 
 Answer Publish(Context& api, const Call& call) {
@@ -200,6 +219,7 @@ Answer Publish(Context& api, const Call& call) {
   if (blob_uuid) {
     wanted.blob = TRY(control::FindBlob(api.store.blobs, call.caller, *blob_uuid)).blob.uuid;
     const Artifact artifact = TRY(api.store.artifacts.Publish(wanted));
+    TRY(BeginInspection(api, artifact));
     return artifacts::AnswerWith(api, call, artifact.uuid);
   }
   const Upload upload = TRY(Find(api, call, *upload_uuid));
@@ -209,6 +229,7 @@ Answer Publish(Context& api, const Call& call) {
   // The file goes last, so that the call can be repeated. Without a row, the node removes it later.
   TRY(api.store.uploads.Delete(upload.uuid));
   (void)api.uploads.Remove(upload.uuid.value);
+  TRY(BeginInspection(api, artifact));
   return artifacts::AnswerWith(api, call, artifact.uuid);
 }
 

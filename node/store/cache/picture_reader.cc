@@ -48,6 +48,8 @@ constexpr char kChanges[] =
     " JOIN instance_disks d ON d.instance_uuid = i.uuid"
     " JOIN artifacts a ON a.uuid = d.artifact_uuid"
     " WHERE i.node = ? AND i.state IN ('initial', 'creating')"
+    " UNION ALL SELECT 'image', CONCAT('sf://blob/', uuid, '#sha256=', sha256), '', '' FROM blobs"
+    " WHERE inspect_node = ?"
     " UNION ALL SELECT 'snapshot', instance_uuid, '', '' FROM snapshots"
     " WHERE node = ? AND state IN ('initial', 'creating')"
     " UNION ALL SELECT DISTINCT 'operation', '', '', '' FROM agent_operations o"
@@ -167,7 +169,7 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
   const std::string since = whole ? kLongAgo : read_at_;
   Changes changes;
   for (const Row& row : TRY(store_.database.Query(kChanges, since, since, since, since, self_,
-                                                  self_, self_, self_))) {
+                                                  self_, self_, self_, self_))) {
     const std::string& kind = row.Text(0);
     if (kind == "now") {
       changes.now = row.Text(2);
