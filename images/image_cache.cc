@@ -416,6 +416,11 @@ bool ImageCache::FreshEnough(const ImageUrl& image, UnixTime at) const {
   return FreshEnoughLocked(image, at);
 }
 
+void ImageCache::Expire(const std::string& url) {
+  const std::lock_guard lock(mutex_);
+  index_.NoteChecked(url, 0);
+}
+
 void ImageCache::Touch(const std::string& sha256) {
   const std::lock_guard lock(mutex_);
   index_.Touch(sha256, UnixNow());

@@ -105,6 +105,8 @@ class ImageCache {
   /// or is named by its digest. `at`: whether that was so at this time, or became so since.
   bool FreshEnough(const ImageUrl& image, UnixTime at = UnixNow()) const;
 
+  /// Makes the next Fetch() of `url` ask its source.
+  void Expire(const std::string& url);
   void Touch(const std::string& sha256);
 
   /// Removes images, least recently used first, until `bytes_wanted` are free or no more can be

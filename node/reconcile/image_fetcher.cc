@@ -106,19 +106,22 @@ ImageFetcher::ImageFetcher(Options options)
   });
 }
 
-Result<void> ImageFetcher::Fetch(const std::string& url, const std::stop_token& stop) {
+Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_asked_us,
+                                 const std::stop_token& stop) {
   const auto source = images::ParseImageSource(url);
   if (!source) return store_.artifacts.RecordFailure(url, source.error().message);
   if (images::BlobOf(*source)) return FetchBlob(url, *source, stop);
   TRY(shelf_.MakeRoom());
   ProgressReport report(store_.artifacts, url);
   const bool worth_asking = TRY(AskPeers(*source, report, stop));
-  if (cache_.FreshEnough(*source)) {
-    return Record(url, TRY(cache_.Fetch(*source, {}, stop)), report);
+  const bool must_ask = refresh_asked_us > 0 && !source->pinned();
+  if (!must_ask && cache_.FreshEnough(*source)) {
+    return Record(url, TRY(cache_.Fetch(*source, {}, stop)), report, refresh_asked_us);
   }
   const Claim claim = TRY(Claim::Take(store_.image_sources, copier_, self_, source->url));
   // The node that asked the source before has recorded the answer.
   if (worth_asking) TRY(AskPeers(*source, report, stop));
+  if (must_ask) cache_.Expire(source->url);
   report.from = {};
   const auto image = cache_.Fetch(*source, std::ref(report), stop);
   if (stop.stop_requested()) return Fail(Code::kUnavailable, "the fetch of {} was stopped", url);
@@ -135,8 +138,8 @@ Result<void> ImageFetcher::Fetch(const std::string& url, const std::stop_token& 
     fetched_bytes_ += image->fetched_bytes;
     log::Info("image fetched url={} bytes={}", url, image->fetched_bytes);
   }
-  if (!image->no_disk.empty()) return RecordFile(url, *image);
-  TRY(Record(url, *image, report));
+  if (!image->no_disk.empty()) return RecordFile(url, *image, refresh_asked_us);
+  TRY(Record(url, *image, report, refresh_asked_us));
   // The location of the file is recorded already, so a node that reads this finds it there.
   return Tell(source->url);
 }
@@ -192,20 +195,23 @@ Result<void> ImageFetcher::Copy(const store::KnownImage& known, ProgressReport& 
 }
 
 Result<void> ImageFetcher::Record(const std::string& url, const images::CachedImage& image,
-                                  const ProgressReport& report) {
+                                  const ProgressReport& report, std::int64_t refresh_asked_us) {
   std::string note = image.stale_reason;
   if (note.empty() && !report.copied_from.empty()) {
     note = fmt::format("image copied from node {}", report.copied_from);
   }
   const BlobLocation here{self_, static_cast<std::int64_t>(image.file_bytes), image.file_sha256};
-  TRY(store_.artifacts.RecordFetched(url, ToBlob(image), note, here));
+  TRY(store_.artifacts.RecordFetched(url, ToBlob(image), note, here,
+                                     {refresh_asked_us, image.stale_reason}));
   return shelf_.RecordHeld();
 }
 
 // In the same order as for a failed fetch, for the same reason.
-Result<void> ImageFetcher::RecordFile(const std::string& url, const images::CachedImage& file) {
+Result<void> ImageFetcher::RecordFile(const std::string& url, const images::CachedImage& file,
+                                      std::int64_t refresh_asked_us) {
   const Blob blob = TRY(store_.blobs.Store(self_, ToBlob(file)));
-  TRY(store_.artifacts.RecordFetched(url, blob, "file fetched; " + file.no_disk));
+  TRY(store_.artifacts.RecordFetched(url, blob, "file fetched; " + file.no_disk, {},
+                                     {refresh_asked_us}));
   return store_.instances.FailWaitingFor(self_, url, file.no_disk);
 }
 

@@ -36,8 +36,10 @@ class ImageFetcher {
   explicit ImageFetcher(Options options);
 
   /// An Error means that the result could not be recorded, or that the fetch was stopped.
-  /// kNotReady: other nodes are fetching it, so try again.
-  Result<void> Fetch(const std::string& url, const std::stop_token& stop);
+  /// kNotReady: other nodes are fetching it, so try again. With `refresh_asked_us` (see
+  /// store::Refresh), the source is asked even if the cached copy is recent.
+  Result<void> Fetch(const std::string& url, std::int64_t refresh_asked_us,
+                     const std::stop_token& stop);
 
   /// Releases claims of sources that this node no longer asks.
   Result<void> ForgetClaims();
@@ -60,9 +62,10 @@ class ImageFetcher {
   Result<void> Copy(const store::KnownImage& known, ProgressReport& report,
                     const std::stop_token& stop);
   Result<void> Record(const std::string& url, const images::CachedImage& image,
-                      const ProgressReport& report);
+                      const ProgressReport& report, std::int64_t refresh_asked_us);
   /// Records a file that is not a disk image, and fails the instances that wait for one.
-  Result<void> RecordFile(const std::string& url, const images::CachedImage& file);
+  Result<void> RecordFile(const std::string& url, const images::CachedImage& file,
+                          std::int64_t refresh_asked_us);
   /// Records the answer of the source of `url` for the other nodes.
   Result<void> Tell(const std::string& url);
 

@@ -65,7 +65,7 @@ std::vector<NeededImage> NeededImages(const store::Picture& rows,
                                       const std::vector<Instance>& instances) {
   std::vector<NeededImage> images;
   images.reserve(rows.tasks.images.size());
-  for (const auto& [url, recorded] : rows.tasks.images) images.push_back({url, recorded});
+  for (const auto& task : rows.tasks.images) images.push_back({task.url, task.recorded});
   std::set<std::string> blobs;
   for (const Instance& instance : instances) blobs.merge(BlobsNeededFor(instance));
   for (const std::string& source : blobs) images.push_back({source, /*recorded=*/true});
@@ -282,7 +282,11 @@ Result<void> Reconciler::FetchIfNeeded(const std::string& url) {
   const auto rows = TRY(rows_.Known());
   const auto needed = NeededImages(*rows, store::Records(rows->List({.node = settings_.self})));
   if (std::ranges::count(needed, url, &NeededImage::url) == 0) return {};
-  return fetcher_.Fetch(url, stop_.get_token());
+  std::int64_t refresh_asked_us = 0;
+  for (const auto& task : rows->tasks.images) {
+    if (task.url == url) refresh_asked_us = std::max(refresh_asked_us, task.refresh_asked_us);
+  }
+  return fetcher_.Fetch(url, refresh_asked_us, stop_.get_token());
 }
 
 bool Reconciler::InFlight(const std::string& key) const {

@@ -139,7 +139,7 @@ Result<bool> DeleteArtifact(Session& session, const ArtifactId& id) {
 }
 
 Result<Artifact> ArtifactStore::Request(const NamespaceId& name_space, const std::string& url,
-                                        bool shared, const NodeId& node) {
+                                        bool shared, const NodeId& node, Freshness freshness) {
   const ArtifactId id =
       TRY(database_.Transaction<ArtifactId>([&](Session& session) -> Result<ArtifactId> {
         const auto space = TRY(session.Query(
@@ -148,6 +148,12 @@ Result<Artifact> ArtifactStore::Request(const NamespaceId& name_space, const std
         if (space.empty()) return Fail(Code::kNotFound, "namespace {} not found", name_space);
         const ArtifactId made = TRY(EnsureArtifact(session, name_space, "image", url, shared));
         if (shared) TRY(SetShared(session, made, true));
+        if (freshness == Freshness::kAskSource) {
+          TRY(session.Execute(
+              "UPDATE artifacts SET refresh_asked_us = UNIX_TIMESTAMP(NOW(6)) * 1000000"
+              " WHERE uuid = ?",
+              made));
+        }
         const auto changed = TRY(session.Execute(
             "UPDATE artifacts SET fetch_node = ?, version = version + 1,"
             " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND fetch_node <> ?",
@@ -264,7 +270,8 @@ Result<void> ArtifactStore::DropOldVersions(Session& session, const std::string&
 
 Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& blob,
                                           const std::string& note,
-                                          const std::optional<BlobLocation>& cached) {
+                                          const std::optional<BlobLocation>& cached,
+                                          const Refresh& refresh) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const std::string blob_uuid = TRY(EnsureBlob(session, blob));
     if (cached) TRY(RecordCached(session, blob_uuid, *cached));
@@ -275,12 +282,13 @@ Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& bl
                             uuid));
       const bool changed = newest.empty() || newest[0].Text(0) != blob_uuid;
       if (changed) TRY(AddVersion(session, uuid, blob_uuid));
-      TRY(
-          session.Execute("UPDATE artifacts SET state = 'created', error_message = '',"
-                          " fetch_node = '', fetched_bytes = ?, total_bytes = ?,"
-                          " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6))"
-                          " WHERE uuid = ?",
-                          blob.fetched_size, blob.fetched_size, uuid));
+      TRY(session.Execute(
+          "UPDATE artifacts SET state = 'created', fetched_bytes = ?, total_bytes = ?,"
+          " error_message = IF(refresh_asked_us > 0, ?, ''),"
+          " refresh_asked_us = IF(refresh_asked_us > ?, refresh_asked_us, 0),"
+          " fetch_node = IF(refresh_asked_us > 0, fetch_node, ''),"
+          " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+          blob.fetched_size, blob.fetched_size, Storable(refresh.error), refresh.asked_us, uuid));
       if (changed || !note.empty()) {
         TRY(events_.Add(session, {.object_type = "artifact",
                                   .object = uuid,
@@ -297,18 +305,22 @@ Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& bl
 
 Result<void> ArtifactStore::RecordFailure(const std::string& url, const std::string& message) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    for (const std::string& uuid : TRY(LiveOf(session, url))) {
-      TRY(
-          session.Execute("UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
-                          " error_message = ?, fetch_node = '', version = version + 1,"
-                          " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
-                          Storable(message), uuid));
-      TRY(events_.Add(
-          session,
-          {.object_type = "artifact", .object = uuid, .message = "fetch failed: " + message}));
-    }
+    for (const std::string& uuid : TRY(LiveOf(session, url)))
+      TRY(FailFetch(session, uuid, message));
     return {};
   });
+}
+
+Result<void> ArtifactStore::FailFetch(Session& session, const std::string& artifact,
+                                      const std::string& message) {
+  TRY(session.Execute(
+      "UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
+      " error_message = ?, fetch_node = '', refresh_asked_us = 0, version = version + 1,"
+      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+      Storable(message), artifact));
+  return events_.Add(
+      session,
+      {.object_type = "artifact", .object = artifact, .message = "fetch failed: " + message});
 }
 
 Result<void> ArtifactStore::SetMaxVersions(const ArtifactId& id, std::int64_t count) {

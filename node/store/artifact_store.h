@@ -45,6 +45,15 @@ struct Publication {
   std::string message;  ///< becomes an event of the artifact
 };
 
+/// Whether a cached copy that was checked a short while ago satisfies a request for an image.
+enum class Freshness : std::uint8_t { kCachedWillDo, kAskSource };
+
+/// Describes which requests with Freshness::kAskSource a fetch answers.
+struct Refresh {
+  std::int64_t asked_us = 0;  ///< It answers those up to this time, and none that came during it.
+  std::string error = {};     ///< They fail with this, although there is a cached copy.
+};
+
 /// Artifacts, their versions and the blobs of these.
 ///
 /// Thread: HTTP or worker (blocks).
@@ -55,7 +64,7 @@ class ArtifactStore {
   /// Like EnsureArtifact() for the image at `url`, which `node` then fetches even if no instance
   /// there needs it. `shared` also shares an existing artifact.
   Result<Artifact> Request(const NamespaceId& name_space, const std::string& url, bool shared,
-                           const NodeId& node);
+                           const NodeId& node, Freshness freshness = Freshness::kCachedWillDo);
   Result<std::vector<Artifact>> List(const ArtifactFilter& filter) const;  ///< live, by creation
   Result<Artifact> Find(const ArtifactId& id) const;                       ///< kNotFound
 
@@ -72,7 +81,8 @@ class ArtifactStore {
   /// `note` becomes an event if it is not empty. `cached` is the file that a node has made of the
   /// image. It is recorded in the same transaction, so whoever sees the version can copy the file.
   Result<void> RecordFetched(const std::string& url, const Blob& blob, const std::string& note,
-                             const std::optional<BlobLocation>& cached = {});
+                             const std::optional<BlobLocation>& cached = {},
+                             const Refresh& refresh = {});
   /// Adds an event to every live artifact of `url`, and puts those in error that never had a
   /// version.
   Result<void> RecordFailure(const std::string& url, const std::string& message);
@@ -96,6 +106,7 @@ class ArtifactStore {
  private:
   Result<std::vector<std::string>> LiveOf(Session& session, const std::string& url) const;
   Result<void> AddVersion(Session& session, const std::string& artifact, const std::string& blob);
+  Result<void> FailFetch(Session& session, const std::string& artifact, const std::string& message);
   Result<void> SetShared(Session& session, const ArtifactId& id, bool shared);
   Result<void> DropOldVersions(Session& session, const std::string& artifact);
 

@@ -48,7 +48,8 @@ Answer Cache(Context& api, const Call& call) {
   if (!call.caller.Manages(owner))
     return Fail(Code::kNotFound, "namespace {:.63} not found", owner);
   const std::string source = ToString(*image);
-  const Artifact artifact = TRY(api.store.artifacts.Request(owner, source, shared, api.self));
+  const Artifact artifact = TRY(
+      api.store.artifacts.Request(owner, source, shared, api.self, store::Freshness::kAskSource));
   api.wake(api.self);
   return AnswerWith(api, call, artifact.uuid);
 }

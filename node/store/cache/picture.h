@@ -47,7 +47,8 @@ class Kept : public Record {
 struct Tasks {
   struct Image {
     std::string url;
-    bool recorded = false;  ///< the database knows that it was fetched
+    bool recorded = false;              ///< the database knows that it was fetched
+    std::int64_t refresh_asked_us = 0;  ///< see Refresh
     bool operator==(const Image&) const = default;
   };
   std::vector<Image> images;       ///< that it needs, by source

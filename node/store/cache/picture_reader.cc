@@ -42,7 +42,7 @@ constexpr char kChanges[] =
     " CAST(MAX(created_at) AS CHAR) FROM instance_groups"
     // The tasks of one node. Its images are those that it was asked for, and those of instances to
     // build. Many instances may have the same image, so the database must begin with the node's.
-    " UNION ALL SELECT 'image', source_url, state, '' FROM artifacts"
+    " UNION ALL SELECT 'image', source_url, '', CAST(refresh_asked_us AS CHAR) FROM artifacts"
     " WHERE fetch_node = ? AND live = 1"
     " UNION ALL SELECT STRAIGHT_JOIN 'image', a.source_url, a.state, '' FROM instances i"
     " JOIN instance_disks d ON d.instance_uuid = i.uuid"
@@ -102,7 +102,7 @@ bool TakeClusterRow(const Row& row, ClusterRows& cluster) {
 bool TakeTask(const Row& row, Tasks& tasks) {
   const std::string& kind = row.Text(0);
   if (kind == "image") {
-    tasks.images.push_back({row.Text(1), row.Text(2) == "created"});
+    tasks.images.push_back({row.Text(1), row.Text(2) == "created", row.Integer(3)});
   } else if (kind == "snapshot") {
     tasks.snapshots.insert(InstanceId(row.Text(1)));
   } else if (kind == "operation") {
