@@ -30,6 +30,9 @@ class InstanceFiles {
   std::filesystem::path Copy(const std::string& device) const {
     return folder_ / fmt::format("copy-{}.qcow2", device);
   }
+  static bool IsCopy(const std::filesystem::path& file) {
+    return file.filename().string().starts_with("copy-");
+  }
   std::filesystem::path Channel(const std::string& name) const {
     return folder_ / (name + ".sock");
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "compute/instance_files.h"
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -63,19 +64,33 @@ bool Disposal::IsUsed(const InstanceId& id) const {
              });
 }
 
-Result<void> Disposal::Dispose(const InstanceId& id, Ending ending) {
-  const fs::path folder = storage_ / "instances" / id.value;
-  if (!Exists(folder)) return {};
-  if (ending == Ending::kNoRow && TRY(store::HasTombstone(store_.database, id.value))) {
-    ending = Ending::kOwnersWish;
+Result<DiskFate> Disposal::Decide(const InstanceId& id, Ending ending) const {
+  switch (TRY(store_.snapshots.DebtOf(id))) {
+    case store::SnapshotDebt::kUnderWay:
+      return Fail(Code::kNotReady, "a snapshot of instance {} is under way", id);
+    case store::SnapshotDebt::kFailed: return DiskFate(id, "its last snapshot has failed");
+    case store::SnapshotDebt::kNone: break;
   }
-  if (ending == Ending::kOwnersWish || ending == Ending::kFirstBuildFailed)
-    return RemoveAll(folder);
-  std::string reason = kNoRowReason;
-  if (ending == Ending::kBuiltAnew) reason = "its row asked for new disks";
-  if (ending == Ending::kSuccessorFailed) reason = "its successor has not started";
-  Announce(TRY(lost_found_.AddInstance(id.value, reason)),
-           "set aside in lost-found, because " + reason);
+  switch (ending) {
+    case Ending::kOwnersWish:
+    case Ending::kFirstBuildFailed: return DiskFate(id, "");
+    case Ending::kBuiltAnew: return DiskFate(id, "its row asked for new disks");
+    case Ending::kSuccessorFailed: return DiskFate(id, "its successor has not started");
+    case Ending::kNoRow: break;
+  }
+  const bool was_wished = TRY(store::HasTombstone(store_.database, id.value));
+  return DiskFate(id, was_wished ? "" : kNoRowReason);
+}
+
+Result<void> Disposal::Dispose(const DiskFate& fate) {
+  const fs::path folder = storage_ / "instances" / fate.instance_.value;
+  if (!Exists(folder)) return {};
+  if (!fate.is_set_aside()) return RemoveAll(folder);
+  for (const fs::path& file : ListFolder(folder)) {
+    if (compute::InstanceFiles::IsCopy(file)) TRY(RemoveAll(file));
+  }
+  Announce(TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_)),
+           "set aside in lost-found, because " + fate.reason_);
   return {};
 }
 
@@ -188,9 +203,20 @@ void Disposal::Announce(const LostEntry& entry, const std::string& message) cons
                   entry.plate.name.empty() ? entry.object : entry.plate.name,
                   (entry.is_instance ? "were " : "was ") + message);
   log::Warn("{} id={}", text, entry.id);
-  // If the event is lost, the log and the metric remain.
-  (void)store_.events.Add(
-      {.object_type = "node", .object = self_.value, .message = text, .extra = {{"id", entry.id}}});
+  // If an event is lost, the log and the metric remain.
+  const auto add_event = [&](const char* type, const std::string& object) {
+    (void)store_.events.Add(
+        {.object_type = type, .object = object, .message = text, .extra = {{"id", entry.id}}});
+  };
+  add_event("node", self_.value);
+  if (!entry.is_instance) return;
+  // By the instance's name, its owner finds the events of the successor.
+  std::string told = entry.object;
+  const auto rows = rows_.Last();
+  for (const auto& [id, instance] : rows->instances) {
+    if (instance->spec.replaces.value == entry.object) told = id.value;
+  }
+  add_event("instance", told);
 }
 
 Result<void> ReapUploads(const NodeId& self, store::UploadStore& uploads,

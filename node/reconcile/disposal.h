@@ -26,9 +26,25 @@ enum class Ending {
   kBuiltAnew,        ///< A guest has used the files, but the row asks for a first build.
 };
 
+/// Says what becomes of the disks of an instance that ends. Only Disposal::Decide() makes one, and
+/// no domain or disk is removed without one.
+class DiskFate {
+ public:
+  const InstanceId& instance() const { return instance_; }
+  bool is_set_aside() const { return !reason_.empty(); }
+
+ private:
+  friend class Disposal;
+  DiskFate(InstanceId instance, std::string reason)
+      : instance_(std::move(instance)), reason_(std::move(reason)) {}
+
+  InstanceId instance_;
+  std::string reason_;  ///< It says why they are set aside. If it is empty, they are deleted.
+};
+
 /// Only this class removes disks, uploads and snapshots from the cluster. They are deleted only at
-/// their owner's wish, or if their first build failed. In all other cases they are set aside in
-/// lost-found, and return if their row does.
+/// their owner's wish and after all accepted snapshots are done, or if their first build failed. In
+/// all other cases they are set aside in lost-found, and return if their row does.
 ///
 /// Thread: worker, one job per instance at a time.
 class Disposal {
@@ -38,8 +54,10 @@ class Disposal {
 
   /// Returns whether the instance has a folder that a guest has used.
   bool IsUsed(const InstanceId& id) const;
+  /// Every ending passes this gate. Returns kNotReady while a snapshot needs the disks.
+  Result<DiskFate> Decide(const InstanceId& id, Ending ending) const;
   /// Deletes the folder of an instance whose guest is off, or sets it aside.
-  Result<void> Dispose(const InstanceId& id, Ending ending);
+  Result<void> Dispose(const DiskFate& fate);
   /// Deletes or sets aside all stored blobs without a row. The database must be that of this
   /// cluster.
   Result<void> DisposeOfBlobs();

@@ -126,7 +126,7 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   const bool runs = TRY(Runs(instance.uuid));
   if (!runs) TRY(FitDisks(instance, images));
   if (!runs && disposal_.IsUsed(instance.uuid))
-    TRY(disposal_.Dispose(instance.uuid, Ending::kBuiltAnew));
+    TRY(disposal_.Dispose(TRY(disposal_.Decide(instance.uuid, Ending::kBuiltAnew))));
   TRY(steps.Run("folder", [&] { return MakeFolder(files.folder(), Readable::kByAll); }));
   if (!runs) TRY(steps.Run("disks", [&] { return MakeDisks(instance, images); }));
   TRY(steps.Run("nvram", [&] { return MakeNvram(store_, shelf_, instance.spec, files.nvram()); }));
@@ -482,44 +482,6 @@ Result<void> InstanceBuilder::RecordPower(const InstanceId& id) {
   const compute::DomainState state = TRY(hypervisor_.State(id));
   return store_.instances.RecordPower(id, std::string(ToString(state.power)),
                                       state.by_guest_or_owner);
-}
-
-Result<void> InstanceBuilder::RemoveDomain(const InstanceId& id, bool keeps_disks) {
-  if (keeps_disks && compute::HasTpmState(id) && Exists(FilesOf(id).folder())) {
-    const auto off = hypervisor_.PowerOff(id);
-    if (!off && off.error().code != Code::kNotFound) return off;
-    TRY(compute::KeepTpmState(id, FilesOf(id)));
-  }
-  return hypervisor_.Remove(id, /*keep_nvram=*/keeps_disks);
-}
-
-Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps) {
-  const bool keeps_disks = ending != Ending::kOwnersWish && ending != Ending::kFirstBuildFailed;
-  TRY(steps.Run("libvirt", [&] { return RemoveDomain(id, keeps_disks); }));
-  // The folder goes last: the successor of a rebuild waits for that, and has the same NICs.
-  if (ending != Ending::kFirstBuildFailed && ending != Ending::kBuiltAnew)
-    TRY(steps.Run("nics", [&] { return plugs_.leave(id); }));
-  return steps.Run("files", [&] { return disposal_.Dispose(id, ending); });
-}
-
-Result<void> InstanceBuilder::Retire(const InstanceId& id, const InstanceId& successor) {
-  TRY(RemoveDomain(id, /*keeps_disks=*/true));
-  TRY(plugs_.leave(id));
-  return store_.instances.RecordPredecessorStopped(successor);
-}
-
-Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {
-  const auto rows = rows_.Last();
-  const auto row = rows->instances.find(id);
-  const RequestScope scope(row == rows->instances.end() ? "" : row->second->request);
-  Steps steps("remove", metrics_);
-  TRY(RemoveFromHost(id, ending, steps));
-  if (ending == Ending::kOwnersWish) {
-    auto deleted = steps.Run("record", [&] { return store_.instances.Deleted(id); });
-    if (!deleted && deleted.error().code != Code::kConflict) return deleted;
-  }
-  log::Info("instance removed instance={} seconds={:.3f}", id, steps.seconds());
-  return {};
 }
 
 }  // namespace sf::reconcile

@@ -140,8 +140,10 @@ class InstanceBuilder {
                                            const std::vector<Nic>& nics) const;
   /// kConflict if one of its devices is gone or in doubt.
   Result<std::vector<PciDevice>> DevicesOf(const Instance& instance) const;
-  /// With `keeps_disks`, its UEFI variables and the state of its TPM stay with them.
-  Result<void> RemoveDomain(const InstanceId& id, bool keeps_disks);
+  /// Like Disposal::Decide(), but silences the guest while a snapshot holds its ending back.
+  Result<DiskFate> AwaitSnapshots(const InstanceId& id, Ending ending);
+  /// If its disks are set aside, its UEFI variables and the state of its TPM stay with them.
+  Result<void> RemoveDomain(const DiskFate& fate);
   Result<void> RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps);
   Result<bool> Runs(const InstanceId& id) const;
   Result<void> OnFailedRestart(const Instance& instance, bool has_domain, const Error& error);

@@ -129,6 +129,7 @@ Reconciler::Reconciler(Options options)
 void Reconciler::Stop() {
   gathering_.Stop();
   stop_.request_stop();
+  for (auto& [id, source] : snapshot_stops_) source.request_stop();
 }
 
 Result<Actual> Reconciler::Look() const {
@@ -212,6 +213,7 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   if (!found) return gathering_.BeginIn(1);
   report_(found->desired, found->actual);
   if (found->waits) gathering_.BeginIn(1);
+  StopOverdueSnapshots(found->desired);
   std::vector<Job> jobs;
   std::set<std::string> keys;
   for (const Action& action : found->actions) keys.insert(jobs.emplace_back(JobFor(action)).key);
@@ -220,60 +222,71 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   for (const Job& job : jobs) Submit(job);
 }
 
+void Reconciler::StopOverdueSnapshots(const Desired& desired) {
+  std::erase_if(snapshot_stops_, [&desired](const auto& entry) {
+    const auto row = std::ranges::find(desired.instances, entry.first, &Instance::uuid);
+    const bool has_ended = row == desired.instances.end() || IsEnding(row->state);
+    if (!has_ended || desired.snapshots.contains(entry.first)) return false;
+    std::stop_source(entry.second).request_stop();
+    return true;
+  });
+}
+
 Reconciler::Job Reconciler::JobFor(const Action& action) {
-  return std::visit(
-      Overloaded{
-          [this](const FetchImage& fetch) {
-            return Job{"fetch", &fetches_, "image " + fetch.url,
-                       [this, url = fetch.url] { return FetchIfNeeded(url); }};
-          },
-          [this](const BuildInstance& build) {
-            return Job{"build", &builds_, build.id.value,
-                       [this, id = build.id] { return builder_.Build(id); }};
-          },
-          [this](const StartInstance& start) {
-            return Job{"start", &builds_, start.id.value,
-                       [this, id = start.id] { return builder_.Restart(id); }};
-          },
-          [this](const PlugInterfaces& plug) {
-            return Job{"plug", &builds_, plug.id.value,
-                       [this, id = plug.id] { return builder_.Plug(id); }};
-          },
-          [this](const RemoveInstance& remove) {
-            return Job{"remove", &removals_, remove.id.value,
-                       [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); }};
-          },
-          [this](const RetireInstance& retire) {
-            return Job{"retire", &removals_, retire.id.value,
-                       [this, retire] { return builder_.Retire(retire.id, retire.successor); }};
-          },
-          [this](const StopInstance& stop) {
-            return Job{"stop", &removals_, stop.id.value,
-                       [this, id = stop.id] { return builder_.Stop(id); }};
-          },
-          [this](const RecordPower& power) {
-            return Job{"record_power", &removals_, power.id.value,
-                       [this, id = power.id] { return builder_.RecordPower(id); }};
-          },
-          [this](const TakeSnapshots& take) {
-            // An instance that is off must stay off while it is copied. One that runs may
-            // change its state, and the copy fails if it is deleted.
-            return Job{"snapshot", &snapshots_, "snapshot " + take.id.value,
-                       [this, take] {
-                         return snapshot_taker_.Take(take.id, take.running, stop_.get_token());
-                       },
-                       take.running ? "" : take.id.value};
-          },
-          [this](const PutBackDisks& back) {
-            return Job{"put_back", &removals_, back.id.value,
-                       [this, id = back.id] { return disposal_.PutBack(id); }};
-          },
-          [this](const TakeBackInstance& back) {
-            return Job{"take_back", &removals_, back.id.value,
-                       [this, id = back.id] { return store_.nodes.TakeBack(id); }};
-          },
-      },
-      action);
+  return std::visit(Overloaded{
+                        [this](const FetchImage& fetch) {
+                          return Job{"fetch", &fetches_, "image " + fetch.url,
+                                     [this, url = fetch.url] { return FetchIfNeeded(url); }};
+                        },
+                        [this](const BuildInstance& build) {
+                          return Job{"build", &builds_, build.id.value,
+                                     [this, id = build.id] { return builder_.Build(id); }};
+                        },
+                        [this](const StartInstance& start) {
+                          return Job{"start", &builds_, start.id.value,
+                                     [this, id = start.id] { return builder_.Restart(id); }};
+                        },
+                        [this](const PlugInterfaces& plug) {
+                          return Job{"plug", &builds_, plug.id.value,
+                                     [this, id = plug.id] { return builder_.Plug(id); }};
+                        },
+                        [this](const RemoveInstance& remove) {
+                          return Job{"remove", &removals_, remove.id.value, [this, remove] {
+                                       return builder_.Remove(remove.id, EndingOf(remove));
+                                     }};
+                        },
+                        [this](const RetireInstance& retire) {
+                          return Job{"retire", &removals_, retire.id.value, [this, retire] {
+                                       return builder_.Retire(retire.id, retire.successor);
+                                     }};
+                        },
+                        [this](const StopInstance& stop) {
+                          return Job{"stop", &removals_, stop.id.value,
+                                     [this, id = stop.id] { return builder_.Stop(id); }};
+                        },
+                        [this](const RecordPower& power) {
+                          return Job{"record_power", &removals_, power.id.value,
+                                     [this, id = power.id] { return builder_.RecordPower(id); }};
+                        },
+                        [this](const TakeSnapshots& take) {
+                          // An instance that is off must stay off while it is copied. One that runs
+                          // may change its state.
+                          return Job{"snapshot", &snapshots_, "snapshot " + take.id.value,
+                                     [this, take, stop = snapshot_stops_[take.id].get_token()] {
+                                       return snapshot_taker_.Take(take.id, take.running, stop);
+                                     },
+                                     take.running ? "" : take.id.value};
+                        },
+                        [this](const PutBackDisks& back) {
+                          return Job{"put_back", &removals_, back.id.value,
+                                     [this, id = back.id] { return disposal_.PutBack(id); }};
+                        },
+                        [this](const TakeBackInstance& back) {
+                          return Job{"take_back", &removals_, back.id.value,
+                                     [this, id = back.id] { return store_.nodes.TakeBack(id); }};
+                        },
+                    },
+                    action);
 }
 
 // The pass may have read its rows while an earlier fetch of this URL ran. If that fetch left no

@@ -103,6 +103,8 @@ class Reconciler {
   Result<Comparison> Gather();                                                         // worker
   Result<Comparison> WithoutDatabase(const Actual& actual, const Error& error) const;  // worker
   void OnGathered(const Result<Comparison>& found);
+  /// Ends the copies that the cluster has given up, because they hold an ending back for too long.
+  void StopOverdueSnapshots(const Desired& desired);
   Job JobFor(const Action& action);
   Result<void> FetchIfNeeded(const std::string& url);  // worker
   void Submit(const Job& job);
@@ -127,6 +129,7 @@ class Reconciler {
   PeriodicJob gathering_;
   JobPlaces builds_, removals_, fetches_, snapshots_;
   std::stop_source stop_;
+  std::map<InstanceId, std::stop_source> snapshot_stops_;
 
   Durations passes_took_;
   Count passes_ = 0;  ///< that made a plan

@@ -124,10 +124,9 @@ std::vector<SnapshotTaker::Copy> SnapshotTaker::CopiesOf(
 Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> copies,
                                     bool running, Steps& steps, const std::stop_token& stop) {
   const InstanceId& id = instance.uuid;
-  if (instance.state != InstanceState::kCreated) {
-    return Fail(Code::kConflict, "instance {} is {}", id, ToString(instance.state));
-  }
-  const bool runs = !IsOff(TRY(hypervisor_.State(id)));
+  const auto state = hypervisor_.State(id);
+  if (!state && state.error().code != Code::kNotFound) return tl::unexpected(state.error());
+  const bool runs = state && !IsOff(*state);
   if (runs != running)
     return Fail(Code::kNotReady,
                 "instance {} was started or stopped meanwhile; the snapshot will be retried", id);

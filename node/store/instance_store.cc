@@ -150,8 +150,13 @@ Result<void> InstanceStore::Built(const Instance& instance,
   });
 }
 
-Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& message) {
+Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    std::string message = cause;
+    for (const Instance& failed : TRY(SelectInstances(session, {.uuid = id}))) {
+      if (failed.spec.keeps_old_disks && !failed.was_built())
+        message += fmt::format("; the old disks {}", kGoToLostFound);
+    }
     if (!TRY(ChangeState(session, id, Transition::kFail, Storable(message)))) return {};
     return events_.Add(session, {.object_type = "instance",
                                  .object = id.value,
@@ -374,10 +379,11 @@ Result<void> InstanceStore::ReplacePorts(const InstanceId& id) {
 }
 
 Result<std::int64_t> InstanceStore::Reap(double age_s, int limit) {
-  const auto rows =
-      TRY(database_.Query("SELECT uuid FROM instances WHERE state = 'deleted' AND group_uuid = ''"
-                          " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
-                          age_s, limit));
+  const auto rows = TRY(database_.Query(
+      "SELECT uuid FROM instances WHERE state = 'deleted' AND group_uuid = ''"
+      " AND uuid NOT IN (SELECT instance_uuid FROM snapshots WHERE state <> 'error')"
+      " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
+      age_s, limit));
   for (const Row& row : rows) {
     TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
       TRY(session.Execute("DELETE FROM instance_disks WHERE instance_uuid = ?", row.Text(0)));

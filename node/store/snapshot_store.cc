@@ -7,11 +7,16 @@
 #include "node/store/artifact_store.h"
 #include "node/store/event_store.h"
 #include "node/store/select.h"
+#include "node/store/tombstones.h"
 
 namespace sf::store {
 namespace {
 
 constexpr std::string_view kUnderWay = "s.state IN ('initial', 'creating')";
+
+constexpr double kLongestWaitS = 3600;
+/// A node may be away for long, and must then still find out that it has to keep the disks.
+constexpr double kDebtAgeS = 90 * 86400;
 
 Result<std::vector<Snapshot>> SelectSnapshots(auto& source, const InstanceId& instance,
                                               std::string_view condition) {
@@ -117,6 +122,12 @@ Result<void> SnapshotStore::Done(const BlobId& blob, const Event& event) {
 
 Result<void> SnapshotStore::Fail(const InstanceId& instance, const std::string& message) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const bool has_ended =
+        TRY(session.Query(
+                "SELECT 1 FROM instances WHERE uuid = ? AND state NOT IN ('delete-wait', 'deleted')"
+                " FOR UPDATE",
+                instance))
+            .empty();
     // Snapshots that became versions before a crash have not failed.
     TRY(
         session.Execute("DELETE s FROM snapshots s JOIN artifact_versions v"
@@ -124,7 +135,13 @@ Result<void> SnapshotStore::Fail(const InstanceId& instance, const std::string& 
                         instance));
     const auto rows =
         TRY(SelectSnapshots(session, instance, fmt::format("{} FOR UPDATE", kUnderWay)));
-    for (const Snapshot& snapshot : rows) TRY(FailIn(session, snapshot, message));
+    for (const Snapshot& snapshot : rows) {
+      TRY(FailIn(session, snapshot,
+                 has_ended ? fmt::format("{}; the disks {}", message, kGoToLostFound) : message));
+      if (has_ended)
+        TRY(session.Execute("UPDATE snapshots SET keeps_disks = TRUE WHERE blob_uuid = ?",
+                            snapshot.blob));
+    }
     return {};
   });
 }
@@ -144,17 +161,37 @@ Result<void> SnapshotStore::FailIn(Session& session, const Snapshot& snapshot,
                       .extra = {{"device", snapshot.device}, {"blob_uuid", snapshot.blob.value}}});
 }
 
+Result<SnapshotDebt> SnapshotStore::DebtOf(const InstanceId& instance) const {
+  const Row row =
+      TRY(database_.Query(
+              fmt::format(
+                  "SELECT MAX({}), MAX(s.keeps_disks) FROM snapshots s WHERE s.instance_uuid = ?",
+                  kUnderWay),
+              instance))
+          .at(0);
+  if (row.Integer(0) != 0) return SnapshotDebt::kUnderWay;
+  return row.Integer(1) != 0 ? SnapshotDebt::kFailed : SnapshotDebt::kNone;
+}
+
 Result<void> SnapshotStore::Reap(double age_s) {
   TRY(
       database_.Execute("DELETE FROM snapshots WHERE state = 'error'"
-                        " AND created_at < UNIX_TIMESTAMP(NOW(6)) - ?",
-                        age_s));
-  TRY(
-      database_.Execute(fmt::format("UPDATE snapshots s SET s.state = 'error', s.error_message ="
-                                    " 'its node was deleted' WHERE {} AND NOT EXISTS"
-                                    " (SELECT 1 FROM nodes n WHERE n.name = s.node"
-                                    " AND n.state <> 'deleted')",
-                                    kUnderWay)));
+                        " AND created_at < UNIX_TIMESTAMP(NOW(6)) - IF(keeps_disks, ?, ?)",
+                        kDebtAgeS, age_s));
+  const auto overdue = TRY(
+      database_.Query(fmt::format("SELECT DISTINCT s.instance_uuid, n.name IS NULL FROM snapshots s"
+                                  " LEFT JOIN nodes n ON n.name = s.node AND n.state <> 'deleted'"
+                                  " LEFT JOIN instances i ON i.uuid = s.instance_uuid"
+                                  " WHERE {} AND (n.name IS NULL OR i.uuid IS NULL OR (i.state IN "
+                                  "('delete-wait', 'deleted')"
+                                  " AND i.updated_at < UNIX_TIMESTAMP(NOW(6)) - ?))",
+                                  kUnderWay),
+                      kLongestWaitS));
+  for (const Row& row : overdue) {
+    TRY(Fail(InstanceId(row.Text(0)),
+             row.Integer(1) != 0 ? "its node was deleted"
+                                 : "it was not done an hour after the end of its instance"));
+  }
   return {};
 }
 

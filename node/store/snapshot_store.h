@@ -12,6 +12,13 @@
 
 namespace sf::store {
 
+/// What the snapshots that were accepted before the end of an instance mean for its disks.
+enum class SnapshotDebt : std::uint8_t {
+  kNone,
+  kUnderWay,  ///< The disks must stay where they are.
+  kFailed,    ///< The disks have the only copy of what a snapshot was to keep.
+};
+
 /// Snapshots, from their request until they are versions of their artifacts or have failed.
 ///
 /// Thread: HTTP or worker (blocks).
@@ -40,8 +47,11 @@ class SnapshotStore {
   /// -> error, for all of the instance that are in progress and not yet versions.
   Result<void> Fail(const InstanceId& instance, const std::string& message);
 
-  /// Removes failed snapshots older than `age_s` seconds, and puts unfinished ones in error whose
-  /// node has no row any more.
+  /// The instance must have ended, so that no further snapshot is accepted.
+  Result<SnapshotDebt> DebtOf(const InstanceId& instance) const;
+
+  /// Removes failed snapshots older than `age_s` seconds. Puts unfinished ones in error if their
+  /// node has no row any more, or if their instance ended more than an hour ago.
   Result<void> Reap(double age_s);
 
  private:

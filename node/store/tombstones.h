@@ -10,6 +10,10 @@ namespace sf::store {
 // A row can vanish although nobody asked for that, as in a restore. So nodes need proof before they
 // delete the files of an object without a row. See node/reconcile/disposal.h.
 
+/// Ends the sentence that tells an owner what becomes of disks that are not deleted.
+inline constexpr const char* kGoToLostFound =
+    "go to lost-found, from where an administrator can export them for seven days";
+
 /// Records that an instance or a stored blob, by UUID or SHA-256, has ended at its owner's wish.
 Result<void> AddTombstone(Session& session, const std::string& object);
 /// Returns whether a tombstone was recorded within the last `age_s` seconds.
