@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "node/cli/agent.h"
@@ -230,10 +231,10 @@ Verb RebuildVerb() {
                         {"[image]", "for the first disk (default: the same again)", "image"},
                         {"--cpus", "how many", "cpus", Type::kNumber},
                         {"--memory", "in MB, or with a unit: 2G", "memory", Type::kMegabytes},
-                        {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}});
+                        YesFlag()});
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
     if (body.is_object()) TRY(UploadLocalImages(client, body));
-    if (Has(given, "yes") || ::isatty(STDIN_FILENO) != 1) return {};
+    if (!MayAsk(given)) return {};
     // The dry run warns before the question if the old disks cannot stay until the new ones work.
     json trial = body;
     trial["dry_run"] = true;
@@ -256,12 +257,44 @@ View SnapshotTable() {
                 {"ERROR", "/error_message"}});
 }
 
-Result<void> CheckLabel(ApiClient& client, const Arguments& given, json& /*body*/) {
+Result<void> CheckLabel(const ApiClient& client, const Arguments& given) {
   if (!Has(given, "label") && Has(given, "delete-snapshot-after-label")) {
     return Fail(Code::kInvalid, "--delete-snapshot-after-label needs a --label");
   }
   if (!Has(given, "label") || client.patience().count() > 0) return {};
   return Fail(Code::kInvalid, "--label needs the finished snapshot: do not use --async continue");
+}
+
+/// Asks before new snapshots displace the oldest ones of their disks.
+Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
+  const std::string path = PathOf({"GET", "/instances/{instance}"}, given);
+  std::string only = Text(given, "device");
+  if (only.empty() && !Has(given, "all")) {
+    const json instance = TRY(client.Ask("GET", path));
+    for (const json& disk : instance.at("disks")) {
+      if (only.empty() && !disk.value("snapshot_ignores", false)) only = TextAt(disk, "device");
+    }
+  }
+  std::set<std::string> seen;
+  std::string consequence;
+  for (const json& oldest : TRY(client.Ask("GET", path + "/snapshot"))) {
+    const std::string device = TextAt(oldest, "device");
+    if (TextAt(oldest, "state") != "created" || (!only.empty() && device != only) ||
+        !seen.insert(device).second)
+      continue;
+    const json artifact = TRY(client.Ask("GET", "/artifacts/" + TextAt(oldest, "uuid")));
+    const std::size_t count = artifact.at("blobs").size();
+    if (count < artifact.at("max_versions").get<std::size_t>()) continue;
+    consequence += fmt::format("This deletes the oldest of the {} snapshots of {}, taken {} ago. ",
+                               count, device, AgeInWords(oldest.value("created", 0.0)));
+  }
+  if (consequence.empty()) return {};
+  return Confirm(consequence + "A label would keep it.");
+}
+
+Result<void> PrepareSnapshot(ApiClient& client, const Arguments& given, json& /*body*/) {
+  TRY(CheckLabel(client, given));
+  return MayAsk(given) ? ConfirmDisplacement(client, given) : Result<void>();
 }
 
 /// Of `snapshots`, by device, the one of the first disk.
@@ -309,10 +342,11 @@ Verb SnapshotVerb() {
                  "delete the snapshot, but keep the label",
                  {},
                  Type::kSwitch},
-                {"--thin", "only what the disk has besides its image", "thin", Type::kSwitch}});
+                {"--thin", "only what the disk has besides its image", "thin", Type::kSwitch},
+                YesFlag()});
   take.calls.front().until = Until::kSnapshots;
   take.calls.push_back({"GET", kPath});
-  take.prepare = &CheckLabel;
+  take.prepare = &PrepareSnapshot;
   take.follow = &LabelSnapshot;
   return take;
 }

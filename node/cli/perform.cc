@@ -2,6 +2,7 @@
 #include "node/cli/perform.h"
 
 #include <chrono>
+#include <filesystem>
 #include <utility>
 
 #include "node/base/json_text.h"
@@ -80,12 +81,16 @@ Result<json> FirstUnderWay(const json& asked, const json& listed) {
 }
 
 /// `answer` contains the requested snapshots by device.
-Result<void> WaitForSnapshots(ApiClient& client, const std::string& path,
-                              const std::string& answer) {
+Result<void> WaitForSnapshots(ApiClient& client, const std::string& answer) {
   const json asked = json::parse(answer, nullptr, false);
   if (!asked.is_object() || asked.empty()) {
     return Fail(Code::kNotFound, "the instance has no such disk");
   }
+  // After a rebuild, the instance's name leads to its successor. The URL is
+  // sf://instance/UUID/DEVICE.
+  const std::filesystem::path source = TextAt(asked.front(), "source_url");
+  const std::string path =
+      fmt::format("/instances/{}/snapshot", source.parent_path().filename().string());
   const Backoff waiting;
   Progress progress(client);
   while (true) {
@@ -103,10 +108,9 @@ Result<void> WaitForSnapshots(ApiClient& client, const std::string& path,
 }
 
 /// Waits for what a call has started: one object, or several whose UUIDs are in the answer.
-Result<void> WaitForAll(ApiClient& client, const Call& call, const std::string& asked,
-                        std::string& answer) {
+Result<void> WaitForAll(ApiClient& client, const Call& call, std::string& answer) {
   if (call.until == Until::kNow || client.patience() == 0s) return {};
-  if (call.until == Until::kSnapshots) return WaitForSnapshots(client, asked, answer);
+  if (call.until == Until::kSnapshots) return WaitForSnapshots(client, answer);
   const std::string collection(call.of.empty() ? call.path.substr(0, call.path.find('/', 1))
                                                : call.of);
   const json begun = json::parse(answer, nullptr, false);
@@ -190,7 +194,7 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
     const std::string path = PathOf(call, known);
     answer = TRY(client.Call(call.method, path, sent));
     if (sent.contains("password")) password = PasswordIn(answer, sent);
-    waited = WaitForAll(client, call, path, answer);
+    waited = WaitForAll(client, call, answer);
     // No snapshot was taken, so there is none to show.
     if (!waited && call.until == Until::kSnapshots && waited.error().code == Code::kNotFound)
       return tl::unexpected(std::move(waited).error());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verb.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <functional>
 #include <iterator>
@@ -118,6 +120,10 @@ Parameter NamespaceFlag() {
 Parameter ConfirmFlag() {
   return {"-y,--yes,--confirm", "delete all of them; required", "confirm", Type::kSwitch};
 }
+
+Parameter YesFlag() { return {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}; }
+
+bool MayAsk(const Arguments& given) { return !Has(given, "yes") && ::isatty(STDIN_FILENO) == 1; }
 
 Verb EventsVerb(std::string_view noun, std::string_view path, std::string_view example) {
   return MakeVerb("events", "GET", path,

@@ -152,6 +152,9 @@ inline constexpr std::string_view kReachHelp =
     "names and netblocks that guests may reach outside, with commas; or all, or none";
 Parameter NamespaceFlag();
 Parameter ConfirmFlag();
+Parameter YesFlag();
+/// Whether a person is there to answer a question, and has not given YesFlag().
+bool MayAsk(const Arguments& given);
 
 /// Converts a typed value of the metadata. `tags` and `affinity` are JSON, all others are text.
 Result<nlohmann::json> MetadataValue(const std::string& key, const std::string& text);

@@ -269,14 +269,23 @@ Result<void> SnapshotTaker::Keep(const Instance& instance, const Copy& copy, con
   blob.sha512 = file.digests.sha512;
   blob.size = static_cast<std::int64_t>(file.bytes);
   TRY(Insist<Blob>(stop, [&] { return store_.blobs.Store(settings_.self, blob); }));
+  std::vector<std::string> displaced;
   TRY(Insist<Artifact>(stop, [&] {
     return store_.artifacts.Publish(
         {.name_space = instance.spec.name_space,
          .type = "snapshot",
          .source_url = SnapshotUrl(instance.uuid, snapshot.device),
          .blob = blob.uuid,
-         .message = "snapshot taken of instance " + instance.uuid.value});
+         .message = "snapshot taken of instance " + instance.uuid.value},
+        &displaced);
   }));
+  for (const std::string& message : displaced) {
+    // The artifact has the same event.
+    (void)store_.events.Add({.object_type = "instance",
+                             .object = instance.uuid.value,
+                             .type = "prune",
+                             .message = "oldest snapshot: " + message});
+  }
   return Insist<void>(stop, [&] {
     return store_.snapshots.Done(blob.uuid, {.object_type = "instance",
                                              .object = instance.uuid.value,

@@ -5,7 +5,9 @@
 
 namespace sf::store {
 
-Result<Artifact> ArtifactStore::Publish(const Publication& publication) {
+Result<Artifact> ArtifactStore::Publish(const Publication& publication,
+                                        std::vector<std::string>* warnings) {
+  std::vector<std::string> dropped;
   const auto publish = [&](Session& session) -> Result<ArtifactId> {
     const Limits limits = TRY(LockNamespace(session, publication.name_space));
     // The lock prevents its removal until the version refers to it.
@@ -26,7 +28,7 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication) {
                           " ORDER BY version_index DESC LIMIT 1",
                           id));
     if (!newest.empty() && newest[0].Text(0) == publication.blob.value) return id;
-    TRY(AddVersion(session, id.value, publication.blob.value));
+    dropped = TRY(AddVersion(session, id.value, publication.blob.value));
     TRY(CheckLimits(session, publication.name_space, limits, {{"disk", 0}}));  // It counts already.
     TRY(events_.Add(
         session, {.object_type = "artifact",
@@ -35,7 +37,9 @@ Result<Artifact> ArtifactStore::Publish(const Publication& publication) {
                   .extra = {{"blob_uuid", publication.blob.value}, {"sha256", blob[0].Text(0)}}}));
     return id;
   };
-  return Find(TRY(database_.Transaction<ArtifactId>(publish)));
+  const ArtifactId id = TRY(database_.Transaction<ArtifactId>(publish));
+  if (warnings != nullptr) warnings->insert(warnings->end(), dropped.begin(), dropped.end());
+  return Find(id);
 }
 
 }  // namespace sf::store

@@ -245,8 +245,9 @@ Result<void> ArtifactStore::RecordProgress(const std::string& url, std::int64_t 
   });
 }
 
-Result<void> ArtifactStore::AddVersion(Session& session, const std::string& artifact,
-                                       const std::string& blob) {
+Result<std::vector<std::string>> ArtifactStore::AddVersion(Session& session,
+                                                           const std::string& artifact,
+                                                           const std::string& blob) {
   TRY(session.Execute("UPDATE artifacts SET last_index = last_index + 1 WHERE uuid = ?", artifact));
   TRY(
       session.Execute("INSERT INTO artifact_versions (artifact_uuid, version_index, blob_uuid)"
@@ -256,16 +257,28 @@ Result<void> ArtifactStore::AddVersion(Session& session, const std::string& arti
 }
 
 // Counts the newer versions, because deleted versions leave gaps in the indices.
-Result<void> ArtifactStore::DropOldVersions(Session& session, const std::string& artifact) {
-  TRY(session.Execute(
-      "DELETE v FROM artifact_versions v JOIN"
-      " (SELECT o.version_index FROM artifact_versions o JOIN artifact_versions n"
-      "  ON n.artifact_uuid = o.artifact_uuid AND n.version_index >= o.version_index"
-      "  WHERE o.artifact_uuid = ? GROUP BY o.version_index"
-      "  HAVING COUNT(*) > (SELECT max_versions FROM artifacts WHERE uuid = ?)) old"
-      " ON old.version_index = v.version_index WHERE v.artifact_uuid = ?",
-      artifact, artifact, artifact));
-  return {};
+Result<std::vector<std::string>> ArtifactStore::DropOldVersions(Session& session,
+                                                                const std::string& artifact) {
+  const auto versions = TRY(session.Query(
+      "SELECT v.version_index, v.blob_uuid, a.source_url, a.max_versions FROM artifact_versions v"
+      " JOIN artifacts a ON a.uuid = v.artifact_uuid WHERE a.uuid = ? ORDER BY v.version_index "
+      "DESC",
+      artifact));
+  std::vector<std::string> dropped;
+  for (std::int64_t newer = 0; const Row& version : versions) {
+    if (newer++ < version.Integer(3)) continue;
+    TRY(session.Execute(
+        "DELETE FROM artifact_versions WHERE artifact_uuid = ? AND version_index = ?", artifact,
+        version.Integer(0)));
+    dropped.push_back(fmt::format("version {} of {} is deleted, because max_versions is {}",
+                                  version.Integer(0), version.Text(2), version.Integer(3)));
+    TRY(events_.Add(session, {.object_type = "artifact",
+                              .object = artifact,
+                              .type = "prune",
+                              .message = dropped.back(),
+                              .extra = {{"blob_uuid", version.Text(1)}}}));
+  }
+  return dropped;
 }
 
 Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& blob,

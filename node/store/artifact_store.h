@@ -88,8 +88,10 @@ class ArtifactStore {
   Result<void> RecordFailure(const std::string& url, const std::string& message);
 
   /// Creates the artifact of this type and URL if there is none, and makes the blob its newest
-  /// version. kNotFound if the namespace or the blob does not exist.
-  Result<Artifact> Publish(const Publication& publication);
+  /// version. kNotFound if the namespace or the blob does not exist. `warnings` gets the versions
+  /// that it displaces.
+  Result<Artifact> Publish(const Publication& publication,
+                           std::vector<std::string>* warnings = nullptr);
 
   /// Keeps the newest `count` versions, now and in future.
   Result<void> SetMaxVersions(const ArtifactId& id, std::int64_t count);
@@ -105,10 +107,12 @@ class ArtifactStore {
 
  private:
   Result<std::vector<std::string>> LiveOf(Session& session, const std::string& url) const;
-  Result<void> AddVersion(Session& session, const std::string& artifact, const std::string& blob);
+  /// This and DropOldVersions() return a sentence for each version that they delete.
+  Result<std::vector<std::string>> AddVersion(Session& session, const std::string& artifact,
+                                              const std::string& blob);
   Result<void> FailFetch(Session& session, const std::string& artifact, const std::string& message);
   Result<void> SetShared(Session& session, const ArtifactId& id, bool shared);
-  Result<void> DropOldVersions(Session& session, const std::string& artifact);
+  Result<std::vector<std::string>> DropOldVersions(Session& session, const std::string& artifact);
 
   Database& database_;
   EventStore& events_;

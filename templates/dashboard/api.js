@@ -40,11 +40,11 @@ export async function logIn(namespace, key) {
 /** The answer to a call: JSON, or as `as` says "text" or "blob". `body`: what becomes JSON, or a Blob. */
 export async function call(method, path, body, as = "json") {
   const answer = await authorized(method, path, body);
-  const stale = answer.headers.get("Warning");
-  noted(path, stale ? `The database does not answer. What you see is ${asOf(stale)}.` : "");
+  const warning = answer.headers.get("Warning");
+  noted(path, warning ? inWords(warning) : "");
   // What is asked for only once would keep its note for ever.
   clearTimeout(notes.get(path));
-  if (stale) notes.set(path, setTimeout(() => noted(path, ""), NOTE_LASTS));
+  if (warning) notes.set(path, setTimeout(() => noted(path, ""), NOTE_LASTS));
   if (answer.status === NOT_MODIFIED) return lists.get(path).data;
   try {
     const data = await answer[as]();
@@ -73,6 +73,11 @@ export function openStream(at) {
 
 /** A path of segments that may hold anything. */
 export const path = (...segments) => `/${segments.map(encodeURIComponent).join("/")}`;
+
+function inWords(warning) {
+  if (/(^|, )110 /.test(warning)) return `The database does not answer. What you see is ${asOf(warning)}.`;
+  return [...warning.matchAll(/"([^"]*)"/g)].map(([, text]) => `Warning: ${text}.`).join(" ");
+}
 
 function asOf(warning) {
   const at = /as of ([0-9TZ:-]+)/.exec(warning);

@@ -40,7 +40,8 @@ Answer Set(Context& api, const Call& call) {
                                                              .type = "label",
                                                              .source_url = label.url,
                                                              .blob = blob,
-                                                             .message = "label set"}));
+                                                             .message = "label set"},
+                                                            &call.warnings));
   return artifacts::AnswerWith(api, call, artifact.uuid);
 }
 

@@ -26,6 +26,23 @@ std::vector<std::string> Wanted(const Instance& instance, bool all,
   return devices;
 }
 
+/// Returns a warning for each earlier snapshot that new ones of `devices` will displace.
+Result<std::vector<std::string>> Displaced(store::Store& store, const Instance& instance,
+                                           const std::vector<std::string>& devices) {
+  std::vector<std::string> warnings;
+  for (const std::string& device : devices) {
+    for (const Artifact& earlier :
+         TRY(store.artifacts.List({.source_url = SnapshotUrl(instance.uuid, device)}))) {
+      if (std::ssize(earlier.versions) < earlier.max_versions) continue;
+      warnings.push_back(fmt::format(
+          "this deletes the oldest snapshot of {}, blob {}, because max_versions of artifact {} is "
+          "{}",
+          device, earlier.versions.front().blob.uuid, earlier.uuid, earlier.max_versions));
+    }
+  }
+  return warnings;
+}
+
 /// Runs on the node of the instance. If that is away, the call must fail: a snapshot that is taken
 /// when the node is back would be too late.
 Answer Take(Context& api, const Call& call) {
@@ -47,7 +64,16 @@ Answer Take(Context& api, const Call& call) {
                                         device.value_or("")));
     return Json(answer);
   }
-  for (const Snapshot& snapshot : TRY(api.store.snapshots.Request(instance, devices, thin))) {
+  // In one transaction, no snapshot is finished between the request and the count.
+  std::vector<Snapshot> requested;
+  std::vector<std::string> displaced;
+  TRY(api.store.Together(store::Finish::kCommit, [&](store::Store& store) -> Result<void> {
+    requested = TRY(store.snapshots.Request(instance, devices, thin));
+    displaced = TRY(Displaced(store, instance, devices));
+    return {};
+  }));
+  call.warnings.insert(call.warnings.end(), displaced.begin(), displaced.end());
+  for (const Snapshot& snapshot : requested) {
     answer[snapshot.device] = {{"source_url", SnapshotUrl(snapshot.instance, snapshot.device)},
                                {"artifact_uuid", snapshot.artifact.value},
                                {"blob_uuid", snapshot.blob.value}};

@@ -218,14 +218,14 @@ Answer Publish(Context& api, const Call& call) {
   store::Publication wanted = TRY(ReadPublication(api, call, call.names.at(0)));
   if (blob_uuid) {
     wanted.blob = TRY(control::FindBlob(api.store.blobs, call.caller, *blob_uuid)).blob.uuid;
-    const Artifact artifact = TRY(api.store.artifacts.Publish(wanted));
+    const Artifact artifact = TRY(api.store.artifacts.Publish(wanted, &call.warnings));
     TRY(BeginInspection(api, artifact));
     return artifacts::AnswerWith(api, call, artifact.uuid);
   }
   const Upload upload = TRY(Find(api, call, *upload_uuid));
   if (upload.node != api.self) return api.forward.To(upload.node, call);
   wanted.blob = TRY(Keep(api, upload));
-  const Artifact artifact = TRY(api.store.artifacts.Publish(wanted));
+  const Artifact artifact = TRY(api.store.artifacts.Publish(wanted, &call.warnings));
   // The file goes last, so that the call can be repeated. Without a row, the node removes it later.
   TRY(api.store.uploads.Delete(upload.uuid));
   (void)api.uploads.Remove(upload.uuid.value);
