@@ -109,7 +109,8 @@ json View(const Instance& instance) {
   view.name_space = spec.name_space.value;
   // As requested: an Ansible task compares them, and recreates the instance if they differ.
   view.disk_spec = spec.disks;
-  for (const InstanceDisk& disk : instance.disks) view.disks.push_back(ToView(disk));
+  for (std::size_t i = 0; i < instance.disks.size(); ++i)
+    view.disks.emplace_back(ToView(instance.disks[i])).image = IfSet(spec.ImageNameOf(i));
   for (const Interface& interface : instance.interfaces)
     view.interfaces.push_back(ToView(interface));
   view.machine_type = control::MachineName(spec);

@@ -16,6 +16,14 @@ namespace {
 
 using Kind = images::StoredImage::Kind;
 
+/// A stored image has a blob, and any other one a URL, which only the instance's node can follow. A
+/// blank disk has neither.
+struct FoundImage {
+  std::optional<Blob> blob = {};
+  std::string full_name = {};  ///< Only labels and uploads have one.
+  std::string url = {};
+};
+
 bool MayUse(const Caller& caller, const Artifact& artifact) {
   return artifact.shared || caller.Manages(artifact.name_space);
 }
@@ -34,27 +42,34 @@ Result<Artifact> FindByUuid(store::ArtifactStore& artifacts, const Caller& calle
   return std::move(found.front());
 }
 
-Result<Blob> FindBase(store::Store& store, const Caller& caller, const images::StoredImage& image) {
-  if (image.kind == Kind::kBlob) return TRY(FindBlob(store.blobs, caller, image.name)).blob;
+Result<FoundImage> FindBase(store::Store& store, const Caller& caller,
+                            const images::StoredImage& image) {
+  if (image.kind == Kind::kBlob)
+    return FoundImage{TRY(FindBlob(store.blobs, caller, image.name)).blob};
   const bool label = image.kind == Kind::kLabel;
   const NamespaceId space(image.namespace_name.empty() ? caller.name_space.value
                                                        : image.namespace_name);
   const std::string url =
       fmt::format("sf://{}/{}/{}", label ? "label" : "upload", space, image.name);
+  const bool by_uuid = image.kind == Kind::kSnapshot || image.kind == Kind::kArtifact;
   const Artifact artifact =
-      image.kind == Kind::kSnapshot || image.kind == Kind::kArtifact
-          ? TRY(FindByUuid(store.artifacts, caller, image))
-          : TRY(FindArtifact(store.artifacts, caller, space, label ? "label" : "image", url));
+      by_uuid ? TRY(FindByUuid(store.artifacts, caller, image))
+              : TRY(FindArtifact(store.artifacts, caller, space, label ? "label" : "image", url));
   if (artifact.versions.empty()) {
     return Fail(Code::kNotFound, "a version of {} not found", artifact.source_url);
   }
-  return artifact.versions.back().blob;
+  return FoundImage{artifact.versions.back().blob, by_uuid ? "" : url};
+}
+
+Result<FoundImage> FindListed(Context& context, const Caller& caller, const ImageView& image) {
+  return FoundImage{TRY(FindBlob(context.store.blobs, caller, image.blob_uuid.value_or(""))).blob,
+                    image.url};
 }
 
 /// A label without a namespace is looked up in that of the caller, of the instance, and of system.
 /// Everybody may use a label of system that the list of images has.
-Result<Blob> FindBaseFor(Context& context, const Caller& caller, const NamespaceId& owner,
-                         images::StoredImage image) {
+Result<FoundImage> FindBaseFor(Context& context, const Caller& caller, const NamespaceId& owner,
+                               images::StoredImage image) {
   auto blob = FindBase(context.store, caller, image);
   if (blob || blob.error().code != Code::kNotFound || image.kind != Kind::kLabel) return blob;
   if (image.namespace_name.empty()) {
@@ -67,12 +82,12 @@ Result<Blob> FindBaseFor(Context& context, const Caller& caller, const Namespace
       context, caller.name_space, fmt::format("sf://label/{}/{}", kSystemNamespace, image.name));
   if (!shared)
     return shared.error().code == Code::kNotFound ? blob : tl::unexpected(shared.error());
-  return TRY(FindBlob(context.store.blobs, caller, shared->blob_uuid.value_or(""))).blob;
+  return FindListed(context, caller, *shared);
 }
 
 /// A bare name means what the list of the instance's namespace says, or else that of the caller.
-Result<Blob> FindNamedBase(Context& context, const Caller& caller, const NamespaceId& owner,
-                           const std::string& name) {
+Result<FoundImage> FindNamedBase(Context& context, const Caller& caller, const NamespaceId& owner,
+                                 const std::string& name) {
   auto image = FindImageByName(context, owner, name);
   if (!image && image.error().code == Code::kNotFound && caller.name_space != owner) {
     if (auto callers = FindImageByName(context, caller.name_space, name))
@@ -81,7 +96,7 @@ Result<Blob> FindNamedBase(Context& context, const Caller& caller, const Namespa
   // The API has always answered an unknown word with 400.
   if (!image && image.error().code == Code::kNotFound) image.error().code = Code::kInvalid;
   if (!image) return tl::unexpected(image.error());
-  return TRY(FindBlob(context.store.blobs, caller, image->blob_uuid.value_or(""))).blob;
+  return FindListed(context, caller, *image);
 }
 
 /// For a disk without a size: that of the last image from its URL. 0 if that is unknown; the node
@@ -100,42 +115,111 @@ Result<void> CheckNvramTemplate(Context& context, const Caller& caller, const In
   auto ref = TRY(images::ParseImageRef(*spec.nvram_template));
   auto& image = std::get<images::StoredImage>(ref);
   if (image.namespace_name.empty()) image.namespace_name = spec.name_space.value;
-  const auto blob = FindBase(context.store, caller, image);
-  if (!blob) return Blame("nvram_template", blob.error());
+  const auto found = FindBase(context.store, caller, image);
+  if (!found) return Blame("nvram_template", found.error());
+  const std::optional<Blob>& blob = found->blob;
   const std::size_t most = compute::PlatformOf(context.architecture).most_nvram_bytes;
   if (std::cmp_less_equal(blob->size, most)) return {};
   return WrongField("nvram_template", "has {} bytes, but the variables of UEFI have at most {}",
                     blob->size, most);
 }
 
-/// The image of a disk of `predecessor` that has this base, if it can still be had.
-Result<std::optional<Blob>> FindFormerImage(Context& context, const Instance& predecessor,
-                                            const DiskSpec& wanted) {
-  for (std::size_t i = 0; i < predecessor.disks.size(); ++i) {
-    const BlobId& blob = predecessor.disks[i].blob;
-    if (blob.empty() || predecessor.spec.disks[i].base != wanted.base) continue;
-    for (const StoredBlob& stored : TRY(context.store.blobs.List({.uuid = blob}))) {
-      if (stored.blob.stored || IsOnLiveNode(context, stored)) return stored.blob;
-    }
+Result<FoundImage> FindImage(Context& context, const Caller& caller, const NamespaceId& owner,
+                             const std::string& word) {
+  const auto ref = TRY(images::ParseImageRef(word));
+  if (std::holds_alternative<images::BlankDisk>(ref)) return FoundImage();
+  if (const auto* const image = std::get_if<images::StoredImage>(&ref))
+    return FindBaseFor(context, caller, owner, *image);
+  if (const auto url = images::ParseImageUrl(word, context.short_names))
+    return FoundImage{.url = ToString(*url)};
+  return FindNamedBase(context, caller, owner, word);
+}
+
+bool IsUnknown(const Result<FoundImage>& found) {
+  return !found && (found.error().code == Code::kNotFound || found.error().code == Code::kInvalid);
+}
+
+/// In a rebuild, a label without a namespace is the owner's, unless only the caller has one.
+Result<FoundImage> FindOwnersImage(Context& context, const Caller& caller, const NamespaceId& owner,
+                                   const std::string& word) {
+  auto found = FindImage(context, {owner}, owner, word);
+  return IsUnknown(found) ? FindImage(context, caller, owner, word) : found;
+}
+
+/// Returns the disk of the predecessor that has the same word, if possible at the same position.
+std::optional<std::size_t> FindFormerDisk(const Succession& succession, std::size_t position,
+                                          const DiskSpec& wanted) {
+  if (succession.named_anew == position) return std::nullopt;
+  const auto& disks = succession.predecessor.spec.disks;
+  if (position < disks.size() && disks[position].base == wanted.base) return position;
+  const auto found = std::ranges::find(disks, wanted.base, &DiskSpec::base);
+  if (found == disks.end()) return std::nullopt;
+  return static_cast<std::size_t>(found - disks.begin());
+}
+
+/// Returns the blob that `disk` was made from, if it can still be had.
+Result<std::optional<Blob>> FindFormerBlob(Context& context, const InstanceDisk& disk) {
+  if (disk.blob.empty()) return std::nullopt;
+  for (const StoredBlob& stored : TRY(context.store.blobs.List({.uuid = disk.blob}))) {
+    if (stored.blob.stored || IsOnLiveNode(context, stored)) return stored.blob;
   }
   return std::nullopt;
 }
 
-/// Nothing for a blank disk, and for a URL, which only the instance's node can follow.
-Result<std::optional<Blob>> FindImage(Context& context, const Caller& caller,
-                                      const InstanceSpec& spec, const DiskSpec& wanted,
-                                      InstanceDisk& disk) {
-  const auto ref = TRY(images::ParseImageRef(wanted.base.value_or("")));
-  if (const auto* const image = std::get_if<images::StoredImage>(&ref)) {
-    return TRY(FindBaseFor(context, caller, spec.name_space, *image));
+Result<FoundImage> FindImageAgain(Context& context, const Request& request,
+                                  const Succession& succession, std::size_t position) {
+  const InstanceSpec& old = succession.predecessor.spec;
+  const InstanceDisk& disk = succession.predecessor.disks.at(position);
+  const FoundImage former{TRY(FindFormerBlob(context, disk)), old.ImageNameOf(position)};
+  if (former.blob && !succession.is_rebuild) return former;
+  const std::string word =
+      former.full_name.empty() ? old.disks[position].base.value_or("") : former.full_name;
+  auto found = FindOwnersImage(context, request.caller, old.name_space, word);
+  // The name was deleted, or somebody else made the instance from an image that is hidden now.
+  if (IsUnknown(found) && former.blob) {
+    request.warnings.push_back(fmt::format(
+        "{} gets the same image as before, because that image's name is not found", old.name));
+    return former;
   }
-  if (std::holds_alternative<images::ShortName>(ref)) {
-    const std::string name = wanted.base.value_or("");
-    const auto url = images::ParseImageUrl(name, context.short_names);
-    if (!url) return TRY(FindNamedBase(context, caller, spec.name_space, name));
-    disk.url = ToString(*url);
+  // An older release has stored only the word, which may have meant something else then.
+  if (found && !found->full_name.empty() && found->full_name != word &&
+      found->blob->uuid != disk.blob)
+    request.warnings.push_back(
+        fmt::format("{} gets another file than before, from {}", old.name, found->full_name));
+  return found;
+}
+
+Result<FoundImage> FindSuccessorsImage(Context& context, const Request& request,
+                                       const Succession& succession, const InstanceSpec& spec,
+                                       std::size_t position) {
+  if (const auto former = FindFormerDisk(succession, position, spec.disks[position]))
+    return FindImageAgain(context, request, succession, *former);
+  const std::string word = spec.disks[position].base.value_or("");
+  const auto find = succession.is_rebuild ? FindOwnersImage : FindImage;
+  FoundImage found = TRY(find(context, request.caller, spec.name_space, word));
+  TRY(WarnOfShadowed(context, request, spec.name_space, word, found.full_name));
+  return found;
+}
+
+/// `find` returns the image for the disk at a position.
+Result<void> UseImages(Context& context, const Caller& caller, Instance& wanted,
+                       const std::function<Result<FoundImage>(std::size_t)>& find) {
+  InstanceSpec& spec = wanted.spec;
+  wanted.disk_gb = 0;
+  spec.image_names.clear();
+  for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
+    const auto found = find(i);
+    if (!found) return Blame(fmt::format("disk[{}].base", i), found.error());
+    const std::optional<Blob>& image = found->blob;
+    InstanceDisk& disk = wanted.disks[i];
+    disk.blob = image ? image->uuid : BlobId();
+    disk.url = image ? ToString(images::BlobSource(image->uuid.value, image->sha256)) : found->url;
+    spec.image_names.push_back(found->full_name);
+    const std::uint64_t bytes = image ? static_cast<std::uint64_t>(image->virtual_size)
+                                      : LastSizeOf(context.store, caller, spec.name_space, disk);
+    wanted.disk_gb += DiskGb(disk, bytes) + SpareGb(wanted, i);
   }
-  return std::nullopt;
+  return CheckNvramTemplate(context, caller, spec);
 }
 
 }  // namespace
@@ -168,27 +252,31 @@ Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& cal
   return Fail(Code::kNotFound, "{} {:.200} not found", type, source_url);
 }
 
-Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted,
-                          const Instance* predecessor) {
-  const InstanceSpec& spec = wanted.spec;
-  wanted.disk_gb = 0;
-  for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
-    InstanceDisk& disk = wanted.disks[i];
-    Result<std::optional<Blob>> found = std::optional<Blob>();
-    if (predecessor != nullptr) found = FindFormerImage(context, *predecessor, spec.disks[i]);
-    if (found && !*found) found = FindImage(context, caller, spec, spec.disks[i], disk);
-    if (!found) return Blame(fmt::format("disk[{}].base", i), found.error());
+Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted) {
+  return UseImages(context, caller, wanted, [&](std::size_t position) {
+    return FindImage(context, caller, wanted.spec.name_space,
+                     wanted.spec.disks[position].base.value_or(""));
+  });
+}
 
-    const std::optional<Blob>& image = *found;
-    if (image) {
-      disk.blob = image->uuid;
-      disk.url = ToString(images::BlobSource(image->uuid.value, image->sha256));
-    }
-    const std::uint64_t bytes = image ? static_cast<std::uint64_t>(image->virtual_size)
-                                      : LastSizeOf(context.store, caller, spec.name_space, disk);
-    wanted.disk_gb += DiskGb(disk, bytes) + SpareGb(wanted, i);
-  }
-  return CheckNvramTemplate(context, caller, spec);
+Result<void> ResolveBases(Context& context, const Request& request, Instance& wanted,
+                          const Succession& succession) {
+  return UseImages(context, request.caller, wanted, [&](std::size_t position) {
+    return FindSuccessorsImage(context, request, succession, wanted.spec, position);
+  });
+}
+
+std::size_t DiskForImage(Context& context, const Request& request, const Instance& instance,
+                         const std::string& image) {
+  const auto& disks = instance.disks;
+  const auto real = std::ranges::find(disks, "disk", &InstanceDisk::type);
+  if (real == disks.begin() || real == disks.end()) return 0;
+  const auto found = FindOwnersImage(context, request.caller, instance.spec.name_space, image);
+  const std::string format = found && found->blob ? found->blob->source_format : "";
+  if (!format.empty() && format != "raw") return static_cast<std::size_t>(real - disks.begin());
+  request.warnings.push_back(
+      fmt::format("the image goes into the CD drive, and not onto disk {}", real->device));
+  return 0;
 }
 
 bool IsOnLiveNode(const Context& context, const StoredBlob& stored) {

@@ -10,11 +10,25 @@ namespace sf::control {
 
 /// Finds the images for the disks of `wanted`: those of bare names, sf://... and label:NAME. Also
 /// checks its nvram_template. kNotFound names what does not exist or is hidden from `caller`.
-///
-/// A disk that names its image with the same words as in `predecessor` gets the same bytes, as
-/// long as a node has them.
-Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted,
-                          const Instance* predecessor = nullptr);
+Result<void> ResolveBases(Context& context, const Caller& caller, Instance& wanted);
+
+/// A disk that names its image with the same word as in the predecessor keeps that word's meaning.
+struct Succession {
+  const Instance& predecessor;
+  /// A rebuild gives such a disk the newest version of its image. Any other change gives it the
+  /// same bytes as before, as long as a node has them.
+  bool is_rebuild = false;
+  std::optional<std::size_t> named_anew = {};  ///< The word of this disk is looked up in any case.
+};
+
+/// Does the same for a successor, and warns if a word may not mean what its author thinks.
+Result<void> ResolveBases(Context& context, const Request& request, Instance& wanted,
+                          const Succession& succession);
+
+/// Returns the position of the disk that gets `image`, if a call names no disk. That is the first
+/// one. But a snapshot leaves out CDs, so an image that cannot be a CD goes to the first real disk.
+std::size_t DiskForImage(Context& context, const Request& request, const Instance& instance,
+                         const std::string& image);
 
 bool IsOnLiveNode(const Context& context, const StoredBlob& stored);
 

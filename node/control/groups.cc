@@ -11,6 +11,7 @@
 
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
+#include "node/control/disk_bases.h"
 #include "node/control/group_members.h"
 #include "node/control/image_names.h"
 #include "node/control/instance_request.h"
@@ -125,7 +126,23 @@ Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
   return {};
 }
 
-/// Changes the fields of `group` that `body` names. An `image` is that of the first disk.
+/// Turns the `image` among the changed fields `given` into a list of all disks.
+Result<void> PutImageOnDisk(Context& context, const Request& request, const Group& group,
+                            json& given) {
+  json changed = group.wanted;
+  TRY(MergeMemberFields(given, changed));
+  const auto image = TRY(Fields(given, "instance.").NonEmpty("image"));
+  if (!image) return {};
+  const auto member = ParseMember(group, changed);
+  const json::json_pointer disk =
+      json::json_pointer("/disk") / (member ? DiskForImage(context, request, *member, *image) : 0);
+  if (!changed.contains(disk) || !changed[disk].is_object()) return {};
+  changed[disk]["base"] = *image;
+  given["disk"] = changed["disk"];
+  return {};
+}
+
+/// Changes the fields of `group` that `body` names.
 Result<void> ReadSomeFields(const json& body, Group& group) {
   const Fields fields(body);
   group.keep = TRY(fields.Integer("keep", 0, kMaxMembers)).value_or(group.keep);
@@ -133,12 +150,7 @@ Result<void> ReadSomeFields(const json& body, Group& group) {
   TRY(SetHealthCheck(TRY(fields.NonEmpty("ready")), group));
   const json* const member = fields.Any("instance");
   if (member == nullptr) return {};
-  TRY(MergeMemberFields(*member, group.wanted));
-  const auto image = TRY(Fields(*member, "instance.").NonEmpty("image"));
-  const json::json_pointer first("/disk/0");
-  if (image && group.wanted.contains(first) && group.wanted[first].is_object())
-    group.wanted[first]["base"] = *image;
-  return {};
+  return MergeMemberFields(*member, group.wanted);
 }
 
 Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
@@ -304,7 +316,8 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
     return InField("namespace",
                    Fail(Code::kNotFound, "namespace {:.63} not found", group.name_space));
   }
-  TRY(UseFullImageNames(context, group.name_space, asked.instance));
+  const auto in_full =
+      TRY(UseFullImageNames(context, request, group, asked.instance, /*keeps_meanings=*/false));
   TRY(ReadWholeGroup(asked, group));
   const Instance member = TRY(CheckGroup(group, request.body));
 
@@ -315,6 +328,7 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
           TRY(within.store.nodes.CheckAllKnow(store::kGroupSchema));
           return PublishAll(within, TRY(within.store.groups.Create(group)), group.published);
         }));
+    TRY(outer.store.groups.RecordNamedInFull(group, in_full));
     WakeHolder(outer);
     return outer.store.groups.Find(group.uuid);
   });
@@ -323,8 +337,12 @@ Result<Group> CreateGroup(Context& context, const Request& request) {
 Result<Group> EditGroup(Context& context, const Request& request, const Group& group,
                         GroupEdit edit) {
   json body = request.body;
-  if (edit == GroupEdit::kSet && body.contains("instance"))
-    TRY(UseFullImageNames(context, group.name_space, body["instance"]));
+  std::vector<std::string> in_full = group.named_in_full;
+  if (edit == GroupEdit::kSet && Fields(body).Any("instance") != nullptr) {
+    in_full =
+        TRY(UseFullImageNames(context, request, group, body["instance"], /*keeps_meanings=*/false));
+    TRY(PutImageOnDisk(context, request, group, body["instance"]));
+  }
   Group preview = group;
   TRY(ApplyEdit(edit, body, preview));
   const bool sets_request =
@@ -345,14 +363,15 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
     row.described.emplace(DescribeMember(within, preview));
     if (edit != GroupEdit::kUndo) TRY(AdmitMember(within, request, *row.described));
     changed = TRY(StoreChange(within, group.uuid, row));
-    return {};
+    return within.store.groups.RecordNamedInFull(group, in_full);
   }));
   return changed;
 }
 
 Result<ChangeView> ChangeGroup(Context& context, const Request& request, const Group& group) {
   auto asked = TRY(ReadRequest<GroupCreate>(TRY(InNamespace(request.body, group.name_space))));
-  TRY(UseFullImageNames(context, group.name_space, asked.instance, group.wanted));
+  const auto in_full =
+      TRY(UseFullImageNames(context, request, group, asked.instance, /*keeps_meanings=*/true));
   Group wanted = group;
   if (group.ready_by == "owner") {  // Only a health check that the cluster has chosen is kept.
     wanted.ready = kReadyWhenCreated;
@@ -365,7 +384,7 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
   TRY(WithDefaultNetwork(context, request.caller, member.spec,
                          [&](Context& within) -> Result<void> {
                            change = TRY(ChangeGroupTo(within, request, group, wanted, member));
-                           return {};
+                           return within.store.groups.RecordNamedInFull(group, in_full);
                          }));
   return change;
 }

@@ -42,7 +42,7 @@ std::optional<ImageKind> KindOf(const Artifact& artifact) {
   if (artifact.type == "label") return ImageKind::kLabel;
   if (artifact.type == "snapshot" && is_disk) return ImageKind::kSnapshot;
   if (artifact.type != "image") return std::nullopt;
-  // The size of a packed upload is not known before a disk is made from it.
+  // The size of a packed upload is not known before its inspection.
   if (artifact.source_url.starts_with(fmt::format("sf://upload/{}/", artifact.name_space)))
     return ImageKind::kUpload;
   return is_disk && artifact.source_url.starts_with("http") ? std::optional(ImageKind::kUrl)
@@ -184,21 +184,43 @@ std::vector<ImageView> ViewsOf(std::vector<NamedImage> named) {
   return views;
 }
 
-Result<void> UseFullName(Context& context, const NamespaceId& name_space, json& base,
-                         const json& former) {
-  if (!base.is_string()) return {};
-  const std::string text = base;
-  if (!IsBareName(text) || context.short_names.contains(Lowered(text))) return {};
-  for (const json& disk : former.is_object() ? former.value("disk", json()) : json()) {
-    const std::string full = TextAt(disk, "base");
-    if (!full.starts_with("sf://") || LastPartOf(full) != text) continue;
-    base = full;
-    return {};
+/// Returns the places in `member`, a group's request for its instances, that name an image.
+std::vector<json*> BasesIn(json& member) {
+  std::vector<json*> bases;
+  if (member.contains("image")) bases.push_back(&member["image"]);
+  if (member.contains("disk") && member["disk"].is_array()) {
+    for (json& disk : member["disk"]) {
+      if (disk.contains("base")) bases.push_back(&disk["base"]);
+    }
   }
-  const auto image = FindImageByName(context, name_space, text);
+  std::erase_if(bases, [](const json* base) { return !base->is_string(); });
+  return bases;
+}
+
+/// Returns what `word` means in the present request of `group`, if its owner wrote it there.
+std::optional<std::string> FormerMeaning(const Group& group, const std::string& word) {
+  for (const json& disk : group.wanted.value("disk", json::array())) {
+    std::string base = TextAt(disk, "base");
+    const bool was_bare =
+        base.starts_with("sf://") && std::ranges::count(group.named_in_full, base) == 0;
+    if (base == word || (was_bare && LastPartOf(base) == word)) return base;
+  }
+  return std::nullopt;
+}
+
+/// Returns the full name of the stored image that `word` means as a bare name, or an empty text.
+Result<std::string> FullNameOf(Context& context, const NamespaceId& owner,
+                               const std::string& word) {
+  if (!IsBareName(word) || context.short_names.contains(Lowered(word))) return "";
+  const auto image = FindImageByName(context, owner, word);
   if (!image && image.error().code != Code::kNotFound) return tl::unexpected(image.error());
-  if (image) base = image->url;
-  return {};
+  return image ? image->url : "";
+}
+
+/// Describes what `word` means if that is no stored image. Otherwise, returns an empty text.
+std::string FixedMeaning(const Context& context, const std::string& word) {
+  if (context.short_names.contains(Lowered(word))) return "the image of a vendor";
+  return Lowered(word) == "none" ? "a blank disk" : "";
 }
 
 }  // namespace
@@ -237,16 +259,65 @@ Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_spac
   return FindImageIn(ViewsOf(TRY(NameImages(context, name_space))), text);
 }
 
-Result<void> UseFullImageNames(Context& context, const NamespaceId& name_space, json& member,
-                               const json& former) {
-  if (!member.is_object()) return {};
-  if (member.contains("image")) TRY(UseFullName(context, name_space, member["image"], former));
-  if (!member.contains("disk") || !member["disk"].is_array()) return {};
-  for (json& disk : member["disk"]) {
-    if (disk.is_object() && disk.contains("base"))
-      TRY(UseFullName(context, name_space, disk["base"], former));
+Result<void> WarnOfShadowed(Context& context, const Request& request, const NamespaceId& owner,
+                            const std::string& word, const std::string& full_name) {
+  const std::string meaning = full_name.empty() ? FixedMeaning(context, word) : full_name;
+  if (meaning.empty() || meaning == word) return {};
+  const bool is_label = word.starts_with(kLabelPrefix);
+  const std::string name = word.substr(is_label ? kLabelPrefix.size() : 0);
+  std::map<std::string, std::optional<std::string>> blobs_by_full_name;
+  for (const NamespaceId& space : std::set{owner, request.caller.name_space}) {
+    for (const ImageView& image : ViewsOf(TRY(NameImages(context, space)))) {
+      const bool may_be_meant =
+          image.kind == ImageKind::kLabel || (image.kind == ImageKind::kUpload && !is_label);
+      if (may_be_meant && LastPartOf(image.url) == name)
+        blobs_by_full_name[image.url] = image.blob_uuid;
+    }
+  }
+  const auto chosen = blobs_by_full_name[full_name];
+  for (const auto& [other, blob] : blobs_by_full_name) {
+    if (blob != chosen)
+      request.warnings.push_back(fmt::format("{} means {} here, and not {}", word, meaning, other));
   }
   return {};
+}
+
+Result<void> WarnOfUnreachable(Context& context, const Request& request, const NamespaceId& owner,
+                               const std::string& full_name) {
+  const std::string word = LastPartOf(full_name);
+  std::string meaning =
+      word.starts_with(kLabelPrefix) ? "another label" : FixedMeaning(context, word);
+  if (meaning.empty()) meaning = TRY(FullNameOf(context, owner, word));
+  if (meaning.empty() || meaning == full_name) return {};
+  request.warnings.push_back(
+      fmt::format("for instances of {}, {} means {}; to use this label, write {}", owner, word,
+                  meaning, full_name));
+  return {};
+}
+
+Result<std::vector<std::string>> UseFullImageNames(Context& context, const Request& request,
+                                                   const Group& group, json& member,
+                                                   bool keeps_meanings) {
+  std::set<std::string> in_full;
+  // Names that are no longer used stay for an undo.
+  const std::string known = group.wanted.dump() + group.previous.dump();
+  for (const std::string& name : group.named_in_full) {
+    if (known.find(name) != std::string::npos) in_full.insert(name);
+  }
+  for (json* const base : BasesIn(member)) {
+    const std::string word = *base;
+    if (const auto former = keeps_meanings ? FormerMeaning(group, word) : std::nullopt) {
+      *base = *former;
+    } else {
+      const std::string full_name = TRY(FullNameOf(context, group.name_space, word));
+      if (!full_name.empty()) *base = full_name;
+      if (!group.wanted.empty())
+        TRY(WarnOfShadowed(context, request, group.name_space, word, full_name));
+    }
+    in_full.erase(base->get<std::string>());
+    if (word.starts_with("sf://")) in_full.insert(word);
+  }
+  return std::vector(in_full.begin(), in_full.end());
 }
 
 }  // namespace sf::control

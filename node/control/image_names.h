@@ -23,10 +23,22 @@ Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::s
 Result<ImageView> FindImageByName(Context& context, const NamespaceId& name_space,
                                   const std::string& text);
 
-/// Replaces the bare names of stored images in `member`, a group's request for its instances, by
-/// their full names. A name that a disk of `former` was made with keeps its meaning. Unknown names
-/// stay, and are refused later.
-Result<void> UseFullImageNames(Context& context, const NamespaceId& name_space,
-                               nlohmann::json& member, const nlohmann::json& former = {});
+/// Warns if `word`, which means the image `full_name` for an instance of `owner`, is also the name
+/// of another file there or in the caller's namespace. An empty `full_name` is no stored image.
+Result<void> WarnOfShadowed(Context& context, const Request& request, const NamespaceId& owner,
+                            const std::string& word, const std::string& full_name);
+
+/// Warns if the bare name of the label `full_name` means something else for instances of `owner`.
+Result<void> WarnOfUnreachable(Context& context, const Request& request, const NamespaceId& owner,
+                               const std::string& full_name);
+
+/// Replaces the bare names of stored images in `member`, a request for the instances of `group`, by
+/// their full names. Unknown names stay, and are refused later. With `keeps_meanings`, a bare name
+/// that the group has already means the same as before.
+///
+/// Returns the value of Group::named_in_full after that request.
+Result<std::vector<std::string>> UseFullImageNames(Context& context, const Request& request,
+                                                   const Group& group, nlohmann::json& member,
+                                                   bool keeps_meanings);
 
 }  // namespace sf::control

@@ -184,8 +184,9 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   // now.
   const Instance is = AsRequested(instance);
   auto differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
-  if (std::ranges::count(differences, "disk", &Difference::field) > 0) {
-    TRY(ResolveBases(context, request.caller, wanted, &instance));
+  const bool has_other_disks = std::ranges::count(differences, "disk", &Difference::field) > 0;
+  if (has_other_disks) {
+    TRY(ResolveBases(context, request, wanted, {instance}));
     differences = Compare(is, wanted, ImageNames::kSameWordsSameImage);
   }
   if (is.state == InstanceState::kError)
@@ -211,7 +212,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     change.loses_disks = true;
     TRY(CheckMayReplace(change, request.body));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
-    TRY(ResolveBases(context, request.caller, wanted, &instance));
+    if (!has_other_disks) TRY(ResolveBases(context, request, wanted, {instance}));
     const Successor successor = TRY(Successor::Admit(context, std::move(wanted)));
     TRY(Replace(context, request, instance, successor, change));
   }
@@ -220,7 +221,8 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
 
 /// Returns the request of `old` with the changes that a rebuild asks for, but without its
 /// interfaces.
-Result<json> RebuildRequest(const json& body, const Instance& old) {
+Result<json> RebuildRequest(const json& body, const Succession& succession) {
+  const Instance& old = succession.predecessor;
   InstanceCreate whole;
   static_cast<InstanceSettings&>(whole) = static_cast<const InstanceSettings&>(old.spec);
   whole.name = old.spec.name;
@@ -232,7 +234,8 @@ Result<json> RebuildRequest(const json& body, const Instance& old) {
 
   const Fields fields(body);
   whole.force = fields.Any("memory") == nullptr;
-  if (const auto image = TRY(fields.NonEmpty("image"))) whole.disks.front().base = image;
+  if (succession.named_anew)
+    whole.disks.at(*succession.named_anew).base = TRY(fields.NonEmpty("image"));
   json request = ToApi(whole);
   for (const char* const field : {"cpus", "memory"}) {
     if (fields.Any(field) != nullptr) request[field] = body[field];
@@ -267,28 +270,16 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
                                         const Instance& instance) {
   TRY(CheckIsInNoGroup(instance));
   const Instance is = AsRequested(instance);
+  Succession succession{.predecessor = instance, .is_rebuild = true};
+  if (const auto image = TRY(Fields(request.body).NonEmpty("image")))
+    succession.named_anew = DiskForImage(context, request, instance, *image);
   Instance wanted =
-      TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, instance)), request.caller));
+      TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, succession)), request.caller));
   wanted.spec.interfaces = is.spec.interfaces;
   wanted.spec.lifetime_s = LifetimeOf(instance);
-  // A label without a namespace is the owner's, unless only the caller has one of that name.
-  Caller reader{instance.spec.name_space};
-  const auto finds = [&](const Caller& who) {
-    const auto found = ResolveBases(context, who, wanted);
-    return found || (found.error().code != Code::kNotFound && found.error().code != Code::kInvalid);
-  };
-  if (!finds(reader)) reader = request.caller;
-  // Somebody else may have made the instance from an image that its owner cannot see.
-  const bool has_lost_name = Fields(request.body).Any("image") == nullptr && !finds(reader);
   if (instance.state != InstanceState::kError) TRY(CheckIsCreated(instance));
-  TRY(ResolveBases(context, reader, wanted, has_lost_name ? &instance : nullptr));
+  TRY(ResolveBases(context, request, wanted, succession));
   const Successor successor = TRY(Successor::Admit(context, wanted));
-  if (has_lost_name) {
-    request.warnings.push_back(
-        fmt::format("{} gets the same image as before, because that image's name is not found",
-                    instance.spec.name));
-  }
-
   RebuiltInstance rebuilt;
   rebuilt.change = {.verdict = ChangeVerdict::kReplace,
                     .uuid = instance.uuid.value,

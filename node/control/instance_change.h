@@ -20,7 +20,7 @@ struct RebuiltInstance {
   ChangeView change;
 };
 
-/// Replaces `instance` even if nothing differs, with the images that its names mean now. The
+/// Replaces `instance` even if nothing differs, with the newest versions of its images. The
 /// request may have `image`, `cpus` and `memory`.
 Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
                                         const Instance& instance);

@@ -26,6 +26,8 @@ struct Group {
   std::int64_t keep = 0;
   /// The request for each member, as for POST /instances, but without a name. See kRevision.
   nlohmann::json wanted = nlohmann::json::object();
+  /// `wanted` has the full names of stored images. The owner wrote these so, and the others bare.
+  std::vector<std::string> named_in_full = {};
   nlohmann::json previous = {};           ///< the last earlier one that was complete; null: none
   std::string completed = {};             ///< MarkOf() the last request that was complete
   std::string ready = kReadyWhenCreated;  ///< when a member counts: created, agent, or tcp/PORT

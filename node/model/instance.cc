@@ -17,6 +17,7 @@ json ToJson(const InstanceSpec& spec) {
   stored.erase("configdrive");
   stored["config_drive"] = spec.has_config_drive();
   stored["disks"] = ToApi(spec.disks);
+  if (!spec.image_names.empty()) stored["image_names"] = spec.image_names;
   stored["replaces"] = spec.replaces.value;
   stored["new_devices"] = spec.new_devices;
   stored["has_agent"] = spec.has_agent;
@@ -41,6 +42,8 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   }
   if (!TRY(fields.Flag("config_drive", true))) spec.config_drive = ConfigDrive::kNone;
   spec.disks = TRY(ReadAnswer<std::vector<DiskSpec>>(stored["disks"]));
+  spec.image_names =
+      TRY(ReadAnswer<std::vector<std::string>>(stored.value("image_names", json::array())));
   spec.replaces = InstanceId(TRY(fields.Text("replaces")).value_or(""));
   spec.new_devices = TRY(fields.Flag("new_devices", false));
   spec.has_agent = TRY(fields.Flag("has_agent", false));

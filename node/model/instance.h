@@ -23,6 +23,9 @@ struct InstanceSpec : InstanceSettings {
   std::string name;
   NamespaceId name_space;
   std::vector<DiskSpec> disks;
+  /// For each disk, the full name of the label or upload that its `base` meant, or an empty text.
+  /// Older releases did not store these.
+  std::vector<std::string> image_names = {};
   std::optional<NodeId> placed_on;  ///< only if the owner required it
   /// `delete_after` as requested. Older releases did not store it.
   std::optional<std::int64_t> lifetime_s = {};
@@ -38,6 +41,10 @@ struct InstanceSpec : InstanceSettings {
   std::vector<InterfaceSpec> interfaces = {};  ///< not stored: see Instance::interfaces
   std::vector<InstancePortCreate> ports = {};  ///< not stored: see InterfaceSpec::published
   std::int64_t delete_after_s = 0;             ///< not stored: see Instance::delete_at
+
+  std::string ImageNameOf(std::size_t disk) const {
+    return disk < image_names.size() ? image_names[disk] : "";
+  }
 };
 
 /// Everything of a spec except its name, namespace and interfaces, as the store keeps it.

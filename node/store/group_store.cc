@@ -344,6 +344,14 @@ Result<void> GroupStore::End(const Group& group, const std::vector<Instance>& me
   });
 }
 
+Result<void> GroupStore::RecordNamedInFull(const Group& group,
+                                           const std::vector<std::string>& names) {
+  if (names == group.named_in_full) return {};
+  TRY(database_.Execute("UPDATE instance_groups SET named_in_full = ? WHERE uuid = ?",
+                        fmt::to_string(fmt::join(names, " ")), group.uuid));
+  return {};
+}
+
 Result<void> GroupStore::SetReady(const InstanceId& member, bool ready) {
   TRY(
       database_.Execute("UPDATE instances SET member_ready = ?, version = version + 1"

@@ -59,6 +59,8 @@ class GroupStore {
   Result<void> Unpublish(const GroupId& id, int port);  ///< kNotFound
   /// Makes this port of the members the health check, for as long as it is published.
   Result<void> AdoptPort(const GroupId& id, int port);
+  /// Stores a new Group::named_in_full. That is no change of the group, and replaces no member.
+  Result<void> RecordNamedInFull(const Group& group, const std::vector<std::string>& names);
   /// Deletes the group with its members, and returns these.
   Result<std::vector<Instance>> Delete(const GroupId& id);
 

@@ -172,6 +172,7 @@ void ListFields(Group& group, auto field) {
   field("name_space", group.name_space, "namespace");
   field("keep", group.keep);
   field("wanted", group.wanted);
+  field("named_in_full", group.named_in_full);
   field("previous", group.previous);
   field("ready", group.ready);
   field("ready_by", group.ready_by);

@@ -26,6 +26,7 @@ struct DiskView {
   std::int64_t size_gb = 0;
   std::optional<std::string> blob_uuid;
   bool snapshot_ignores = false;
+  std::optional<std::string> image = {};
 };
 
 void ListApiFields(DiskView& disk, auto field) {
@@ -35,6 +36,11 @@ void ListApiFields(DiskView& disk, auto field) {
   field("size", disk.size_gb, {.about = "GB"});
   field("blob_uuid", disk.blob_uuid, {.about = "The blob that the disk was made from"});
   field("snapshot_ignores", disk.snapshot_ignores, {});
+  field(
+      "image", disk.image,
+      {.about =
+           "The full name of the label or upload that its base meant. A rebuild follows this name",
+       .omitted_if_unset = true});
 }
 
 /// Describes an instance as the API shows it.

@@ -4,6 +4,7 @@
 #include <utility>
 #include "images/image_ref.h"
 #include "node/api/resources.h"
+#include "node/control/image_names.h"
 
 namespace sf::api::labels {
 namespace {
@@ -35,13 +36,18 @@ Answer Set(Context& api, const Call& call) {
     return Fail(Code::kNotFound, "namespace {:.63} not found", label.name_space);
   }
   const std::string uuid = TRY(Fields(call.body).Required("blob_uuid"));
-  const BlobId blob = TRY(control::FindBlob(api.store.blobs, call.caller, uuid)).blob.uuid;
+  const StoredBlob stored = TRY(control::FindBlob(api.store.blobs, call.caller, uuid));
   const Artifact artifact = TRY(api.store.artifacts.Publish({.name_space = label.name_space,
                                                              .type = "label",
                                                              .source_url = label.url,
-                                                             .blob = blob,
+                                                             .blob = stored.blob.uuid,
                                                              .message = "label set"},
                                                             &call.warnings));
+  // The snapshot of a tenant's instance is probably meant for that instance.
+  for (const NamespaceId& owner : std::set{label.name_space, stored.holder}) {
+    if (owner == label.name_space || (call.caller.IsAdmin() && owner != kSystemNamespace))
+      TRY(control::WarnOfUnreachable(api.control, call.ToRequest(), owner, label.url));
+  }
   return artifacts::AnswerWith(api, call, artifact.uuid);
 }
 
