@@ -97,13 +97,17 @@ std::string InWords(const json& value) {
 
 /// On a terminal, also prints the fields that change.
 Result<void> NestAndShow(ApiClient& client, const Arguments& given, json& body) {
+  // An older node would ignore the image.
+  if (Has(given, "image")) TRY(client.AskNewerNode("GET", "/images", nullptr));
   TRY(UploadLocalImages(client, body));
   Nest(body);
   if (::isatty(STDERR_FILENO) == 0 || !body.contains("instance")) return {};
   const json before =
       TRY(client.Ask("GET", PathOf({"GET", "/groups/{group}"}, given))).at("instance");
   for (const auto& [field, value] : body["instance"].items()) {
-    const std::string old = InWords(before.value(field, json("none")));
+    const std::string old =
+        InWords(field == "image" ? json(TextAt(before.at("disk").front(), "base"))
+                                 : before.value(field, json("none")));
     if (old != InWords(value))
       fmt::print(stderr, "{}: {} -> {}\n", field, Printable(old), InWords(value));
   }
@@ -167,7 +171,10 @@ Verb CreateGroupVerb() {
 
 Verb SetGroupVerb() {
   std::vector<Parameter> parameters = {
-      kGroup, {"--cpus", "how many for each"}, {"--memory", "in MB, or with a unit: 2G"}};
+      kGroup,
+      {"--cpus", "how many for each"},
+      {"--memory", "in MB, or with a unit: 2G"},
+      {"--image", "for the first disk, which keeps its size; -d replaces all disks", "image"}};
   for (const Parameter& parameter : MemberParameters()) {
     constexpr std::string_view kRead[] = {
         "disk",       "diskspec", "floated",         "network",  "networkspec",  "sshkey",

@@ -153,6 +153,31 @@ Result<void> ReadSomeFields(const json& body, Group& group) {
   return MergeMemberFields(*member, group.wanted);
 }
 
+/// A field of `set` replaces the whole list or object, which people do not expect.
+void WarnOfDropped(const Instance& before, const Instance& after,
+                   std::vector<std::string>& warnings) {
+  std::vector<std::string> dropped;
+  for (std::size_t i = 0; i < before.disks.size(); ++i) {
+    const InstanceDisk& disk = before.disks[i];
+    if (i >= after.disks.size()) {
+      dropped.push_back("disk " + disk.device);
+    } else if (disk.size_gb > 0 && after.disks[i].size_gb == 0) {
+      dropped.push_back(fmt::format("the size of disk {} ({} GB)", disk.device, disk.size_gb));
+    }
+  }
+  const bool drops_disks = !dropped.empty();
+  for (std::size_t i = after.spec.interfaces.size(); i < before.spec.interfaces.size(); ++i)
+    dropped.push_back(fmt::format("interface {}", i + 1));
+  for (const auto& entry : before.metadata.items()) {
+    if (!after.metadata.contains(entry.key())) dropped.push_back("the metadata " + entry.key());
+  }
+  if (dropped.empty()) return;
+  warnings.push_back(
+      fmt::format("the members lose what the request leaves out: {:.500}{}",
+                  fmt::to_string(fmt::join(dropped, ", ")),
+                  drops_disks ? "; image (sf: --image) changes only the image" : ""));
+}
+
 Result<void> ApplyEdit(GroupEdit edit, const json& body, Group& group) {
   if (edit == GroupEdit::kRoll) {
     group.wanted[kRevision] = group.version;
@@ -365,6 +390,8 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
     changed = TRY(StoreChange(within, group.uuid, row));
     return within.store.groups.RecordNamedInFull(group, in_full);
   }));
+  if (const auto before = ParseMember(group, group.wanted); before && sets_request)
+    WarnOfDropped(*before, **row.described, request.warnings);
   return changed;
 }
 
