@@ -46,14 +46,6 @@ bool MayUseProxy(const std::string& url) {
          !url.starts_with("https://localhost:");
 }
 
-void PrintWarnings(std::string_view header) {
-  constexpr std::string_view kBegin = "299 shakenfist \"";
-  for (std::size_t at = 0; (at = header.find(kBegin)) != std::string_view::npos;) {
-    header.remove_prefix(at + kBegin.size());
-    Warn(std::string(header.substr(0, header.find('"'))));
-  }
-}
-
 /// The server's error message. An answer in another format is quoted, with its status.
 tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& response) {
   const int status = response.head.status;
@@ -218,6 +210,18 @@ Result<std::unique_ptr<ByteStream>> ApiClient::Open(std::string_view path) {
   return std::make_unique<WebSocket>(std::move(answer->stream), WebSocket::Side::kClient);
 }
 
+void ApiClient::WarnOnce(const std::string& text) {
+  if (warned_.insert(text).second) Warn(text);
+}
+
+void ApiClient::PrintWarnings(std::string_view header) {
+  constexpr std::string_view kBegin = "299 shakenfist \"";
+  for (std::size_t at = 0; (at = header.find(kBegin)) != std::string_view::npos;) {
+    header.remove_prefix(at + kBegin.size());
+    WarnOnce(std::string(header.substr(0, header.find('"'))));
+  }
+}
+
 void ApiClient::NextNode() {
   settings_.others.push_back(settings_.url);
   settings_.url = settings_.others.front();
@@ -278,10 +282,8 @@ Result<std::string> ApiClient::CallHere(std::string_view method, std::string_vie
   if (!response) return tl::unexpected(response.error());
   if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
-  // Of these, only a list of events has a warning of its own. It is read again and again.
-  const bool is_first_of_events =
-      path.ends_with("/events") && !std::exchange(has_read_events_, true);
-  if (method == "POST" || method == "PUT" || is_first_of_events)
+  // Of these, only a list of events has a warning of its own.
+  if (method == "POST" || method == "PUT" || path.ends_with("/events"))
     PrintWarnings(response->head.Header("warning"));
   return std::move(response->body);
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -52,6 +53,9 @@ class ApiClient {
   /// Opens the stream to which the `path` of a ticket leads.
   Result<std::unique_ptr<ByteStream>> Open(std::string_view path);
 
+  /// Prints a warning of the cluster, unless a dry run or another call has given it already.
+  void WarnOnce(const std::string& text);
+
   /// From now on, names are those of this namespace, and lists have only its objects.
   void ActIn(const std::string& name_space) { acting_ = name_space; }
   /// The namespace in which it acts, or else its own.
@@ -83,13 +87,14 @@ class ApiClient {
   /// One attempt, at the present node. `arrived`: an earlier one may have had its effect.
   Result<std::string> CallHere(std::string_view method, std::string_view path,
                                const Content& content, const std::string& key, bool& arrived);
+  void PrintWarnings(std::string_view header);
   Result<void> LogIn();
   void NextNode();
 
   Settings settings_;  ///< its `url` is that of the present node
   std::string acting_;
   HttpClient http_;
-  bool has_read_events_ = false;
+  std::set<std::string> warned_;
   std::string token_;
   std::vector<std::string> nodes_;
   bool older_ = false;  ///< the present node has release 0.2.0 or before

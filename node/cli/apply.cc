@@ -47,6 +47,11 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   prepared.plan = TRY(PlanLab(file, prepared.present, trial.steps));
   prepared.entries = DescribePlan(prepared.plan, prepared.present);
   prepared.warnings = steps.warnings;
+  // The warning of a real call would come too late, or never.
+  for (const LabStep& step : trial.steps) {
+    if (step.change.loses_disks || step.change.verdict == ChangeVerdict::kUnchanged)
+      std::ranges::copy(step.change.warnings, std::back_inserter(prepared.warnings));
+  }
   if (!trial.is_whole && !std::ranges::all_of(prepared.plan.steps, &LabStep::deletes)) {
     prepared.warnings.emplace_back(
         "there are too many changes to check that all of them fit together; the run stops at the "
@@ -84,7 +89,7 @@ Result<Prepared> PrepareInTurn(ApiClient& client, const Document& file, const La
   }
 }
 
-void PrintPlan(const Prepared& prepared, Style style) {
+void PrintPlan(ApiClient& client, const Prepared& prepared, Style style) {
   json lines = json::array();
   std::string text = prepared.entries.empty() ? "nothing to change\n" : "";
   for (const PlanEntry& entry : prepared.entries) {
@@ -95,7 +100,7 @@ void PrintPlan(const Prepared& prepared, Style style) {
   }
   fmt::print("{}", style == Style::kJson ? ToText(lines) + "\n" : text);
   std::fflush(stdout);
-  std::ranges::for_each(prepared.warnings, Warn);
+  for (const std::string& warning : prepared.warnings) client.WarnOnce(warning);
 }
 
 /// The run has succeeded, so an address that cannot be read is only left out.
@@ -122,12 +127,12 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
                      .adopts = Has(given, "adopt"),
                      .deletes_all = Has(given, "delete")};
   if (Has(given, "dry-run")) {
-    PrintPlan(TRY(Prepare(client, file, wish)), style);
+    PrintPlan(client, TRY(Prepare(client, file, wish)), style);
     return Outcome{};
   }
   LabLock lock(client);
   Prepared prepared = TRY(PrepareInTurn(client, file, wish, lock));
-  PrintPlan(prepared, style);
+  PrintPlan(client, prepared, style);
   if (prepared.plan.loses_disks && !Has(given, "yes")) {
     if (::isatty(STDIN_FILENO) != 1) return Fail(Code::kConflict, "this deletes disks; add --yes");
     // The answer may take hours, or never come. So the run releases the lock, and plans again

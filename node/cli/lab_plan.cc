@@ -54,8 +54,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
   for (std::size_t i = 0; i < entries.size(); ++i) {
     LabStep made{.step = {.kind = kind},
                  .name = TextAt(entries[i], "name"),
-                 .at = Document::Pointer() / list / i,
-                 .position = all.steps.size()};
+                 .at = Document::Pointer() / list / i};
     Candidates& among = own.contains(made.name) ? own : others;
     if (among.contains(made.name)) {
       const Candidate found = among.extract(among.lower_bound(made.name)).mapped();
@@ -77,10 +76,8 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
       all.steps.push_back(std::move(made));
   }
   for (const auto& [name, candidate] : own) {
-    all.steps.push_back({.step = {.kind = kind, .uuid = candidate.uuid},
-                         .name = name,
-                         .owner = candidate.owner,
-                         .position = all.steps.size()});
+    all.steps.push_back(
+        {.step = {.kind = kind, .uuid = candidate.uuid}, .name = name, .owner = candidate.owner});
   }
 }
 

@@ -22,8 +22,7 @@ struct LabStep {
   nlohmann::json owner = {};                   ///< This file owned the object before the run.
   /// The file does not own the object, so the object must already match the file.
   bool is_foreign = false;
-  std::size_t position = 0;  ///< It orders the lines of the plan.
-  StepOutcome change = {};   ///< This is the node's answer.
+  StepOutcome change = {};  ///< This is the node's answer.
 
   bool deletes() const { return step.request.is_null(); }
   bool is_network() const { return step.kind == ObjectKind::kNetwork; }

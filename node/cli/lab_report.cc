@@ -257,16 +257,13 @@ std::vector<PlanEntry> DescribePlan(const Plan& plan, const LabObjects& present)
   InstanceIndex index;
   for (const InstanceView& instance : present.instances)
     index.emplace(instance.group_uuid.value_or(instance.uuid), &instance);
-  std::map<std::size_t, PlanEntry> by_position;
+  std::vector<PlanEntry> entries;
   for (const LabStep& step : plan.steps) {
-    PlanEntry& entry = by_position[step.position];
+    PlanEntry& entry = entries.emplace_back();
     entry.line = LineOf(step);
     StepDetails(step, present).AddDifferences(entry.details);
     if (step.change.loses_disks) AddLostDisks(step, index, entry);
   }
-  std::vector<PlanEntry> entries;
-  entries.reserve(by_position.size());
-  for (auto& entry : by_position) entries.push_back(std::move(entry.second));
   return entries;
 }
 

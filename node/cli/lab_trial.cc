@@ -118,6 +118,28 @@ Result<Trial> TryInOrder(ApiClient& client, const Document& file, std::vector<La
   return Trial{std::move(unchanged)};
 }
 
+/// `trial` begins with all deletions. Moves each to the end, unless another step needs it.
+Trial PostponeDeletions(ApiClient& client, const Document& file, Trial trial) {
+  std::vector<LabStep> unchanged;
+  std::vector<LabStep> order;
+  for (const LabStep& step : trial.steps)
+    (step.change.verdict == ChangeVerdict::kUnchanged ? unchanged : order).push_back(step);
+  // From the last one, so that machines still go before their networks.
+  auto late = std::ssize(order);
+  for (auto i = late - 1; i >= 0; --i) {
+    if (!order[static_cast<std::size_t>(i)].deletes()) continue;
+    std::vector<LabStep> moved = order;
+    std::rotate(moved.begin() + i, moved.begin() + i + 1, moved.begin() + late);
+    const auto tried = TryTogether(client, file, moved);
+    if (!tried) continue;
+    order = std::move(moved);
+    --late;
+    trial.steps = unchanged;
+    trial.steps.insert(trial.steps.end(), tried->begin(), tried->end());
+  }
+  return trial;
+}
+
 }  // namespace
 
 Result<Trial> TryLab(ApiClient& client, const Document& file, const std::vector<LabStep>& steps) {
@@ -127,7 +149,9 @@ Result<Trial> TryLab(ApiClient& client, const Document& file, const std::vector<
   if (trial || trial.error().code == Code::kUnavailable ||
       std::ranges::none_of(steps, &LabStep::deletes))
     return trial;
-  return TryInOrder(client, file, steps, Deletions::kFirst);
+  trial = TryInOrder(client, file, steps, Deletions::kFirst);
+  if (!trial || !trial->is_whole) return trial;
+  return PostponeDeletions(client, file, *std::move(trial));
 }
 
 }  // namespace sf::cli

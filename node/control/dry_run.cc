@@ -133,17 +133,21 @@ Result<ChangeView> TryGroupStep(Context& context, const Request& request, const 
 }
 
 /// A step that may be postponed changes all or nothing.
-Result<ChangeView> TryStep(Context& context, const Caller& caller, const DryRunStep& step) {
+Result<ChangeView> TryStep(Context& context, const Caller& caller, const DryRunStep& step,
+                           std::vector<std::string>& warnings) {
   if (!step.request.is_object() && !(step.request.is_null() && step.uuid))
     return Fail(Code::kInvalid, "request is not an object");
   json body = step.request;
   body["replace"] = true;
-  std::vector<std::string> warnings;  // They are dropped, because the real calls will report them.
   const Request request{caller, body, warnings};
   if (step.kind == ObjectKind::kNetwork) return TryNetworkStep(context, request, step);
   if (step.kind == ObjectKind::kInstance) return TryInstanceStep(context, request, step);
   return Together<ChangeView>(context, store::Finish::kCommit,
                               [&](Context& within) { return TryGroupStep(within, request, step); });
+}
+
+bool DeletesMachine(const DryRunStep& step) {
+  return step.kind != ObjectKind::kNetwork && step.request.is_null();
 }
 
 bool MayWorkLater(const DryRunStep& step, const Error& error) {
@@ -187,6 +191,31 @@ tl::unexpected<Error> InStep(std::size_t number, Error error) {
   return tl::unexpected(std::move(error));
 }
 
+/// The next of the `due` steps deletes a machine. Returns the deletion to take instead, because a
+/// step that was `put_off` needs it: the first one after which, with those before it, such a step
+/// works. If those before it are needed as well, the next calls find them in the same way.
+Result<std::size_t> FindNeededDeletion(Context& context, const Caller& caller,
+                                       const std::vector<DryRunStep>& steps,
+                                       const std::set<std::size_t>& due,
+                                       const std::map<std::size_t, Error>& put_off,
+                                       std::chrono::steady_clock::time_point deadline) {
+  return Together<std::size_t>(
+      context, store::Finish::kRollBack, [&](Context& within) -> Result<std::size_t> {
+        std::vector<std::string> ignored;
+        const auto works = [&](std::size_t number) {
+          return std::chrono::steady_clock::now() < deadline &&
+                 TryStep(within, caller, steps[number], ignored).has_value();
+        };
+        for (const std::size_t deletion : due) {
+          if (!DeletesMachine(steps[deletion]) || !works(deletion)) break;
+          for (const auto& waiting : put_off) {
+            if (works(waiting.first)) return deletion;
+          }
+        }
+        return *due.begin();
+      });
+}
+
 Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& caller,
                                            const std::vector<DryRunStep>& steps) {
   const auto deadline = std::chrono::steady_clock::now() + kLongestDryRun;
@@ -208,8 +237,12 @@ Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& calle
                      Fail(Code::kTooLarge, "these steps take longer than {} s; send fewer at once",
                           kLongestDryRun.count()));
     }
-    const std::size_t number = due.extract(due.begin()).value();
-    auto change = TryStep(context, caller, steps[number]);
+    std::size_t number = *due.begin();
+    if (!put_off.empty() && due.size() > 1 && DeletesMachine(steps[number]))
+      number = TRY(FindNeededDeletion(context, caller, steps, due, put_off, deadline));
+    due.erase(number);
+    std::vector<std::string> warnings;
+    auto change = TryStep(context, caller, steps[number], warnings);
     if (!change && !MayWorkLater(steps[number], change.error()))
       return InStep(number, change.error());
     if (!change) {
@@ -220,7 +253,8 @@ Result<std::vector<StepOutcome>> TakeSteps(Context& context, const Caller& calle
       for (const auto& waiting : std::exchange(put_off, {})) due.insert(waiting.first);
     }
     outcomes.push_back({*std::move(change), static_cast<std::int64_t>(number),
-                        given_up.contains(number) ? given_up[number] : std::vector<int>()});
+                        given_up.contains(number) ? given_up[number] : std::vector<int>(),
+                        std::move(warnings)});
   }
   if (!put_off.empty()) return InStep(put_off.begin()->first, put_off.begin()->second);
   return outcomes;

@@ -13,8 +13,9 @@ namespace sf::control {
 /// as finished at once, and each change may replace its object.
 ///
 /// A step for an instance or a group that lacks something is postponed until another step has freed
-/// it. The result has the order that works. The field of an error begins with "steps[N]". Returns
-/// kTooLarge if the steps take too long, because they hold locks that other calls need.
+/// it. Only the deletions that it needs overtake it. The result has the order that works. The field
+/// of an error begins with "steps[N]". Returns kTooLarge if the steps take too long, because they
+/// hold locks that other calls need.
 Result<std::vector<StepOutcome>> TrySteps(Context& context, const Caller& caller,
                                           const std::vector<DryRunStep>& steps);
 

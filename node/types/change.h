@@ -102,12 +102,14 @@ struct StepOutcome : ChangeView {
 
   std::int64_t step = 0;
   std::vector<int> unpublish_first = {};
+  std::vector<std::string> warnings = {};
 };
 
 void ListApiFields(StepOutcome& outcome, auto field) {
   field("step", outcome.step, {.about = "Its position in the request, from 0"});
   field("unpublish_first", outcome.unpublish_first,
         {.about = "If objects exchange ports: those to unpublish before any step is taken"});
+  field("warnings", outcome.warnings, {.about = "Those that the real call would give"});
   ListApiFields(static_cast<ChangeView&>(outcome), field);
 }
 

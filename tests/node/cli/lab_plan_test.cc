@@ -57,7 +57,7 @@ TEST_CASE("StepsFor: only the file's own objects are deleted, and fixed addresse
                                  R"(front n1 "deleted")"});
 }
 
-TEST_CASE("PlanLab: the lines follow the file, and objects of others are never changed") {
+TEST_CASE("PlanLab: the lines follow the steps, and objects of others are never changed") {
   auto steps = InOrder(StepsFor(LabFile(), PresentLab(), {}).steps, Deletions::kFirst);
   REQUIRE(steps.size() == 5);
   steps[0].change = {{.verdict = ChangeVerdict::kDelete, .loses_disks = true}};
@@ -70,11 +70,10 @@ TEST_CASE("PlanLab: the lines follow the file, and objects of others are never c
     lines.push_back(entry.line);
     lines.insert(lines.end(), entry.details.begin(), entry.details.end());
   }
-  CHECK(lines ==
-        std::vector<std::string>{"change instance kept: delete_after",
-                                 "delete_after: never -> 2h, so its disks are deleted 2h from now",
-                                 "create instance new", "delete instance dropped",
-                                 "loses disk vda of dropped (8G)"});
+  CHECK(lines == std::vector<std::string>{
+                     "delete instance dropped", "loses disk vda of dropped (8G)",
+                     "create instance new", "change instance kept: delete_after",
+                     "delete_after: never -> 2h, so its disks are deleted 2h from now"});
   CHECK(plan.loses_disks);
 
   SECTION("an instance of others differs") {
