@@ -71,8 +71,11 @@ Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) 
     return Fail(Code::kInvalid, "{} is true or false, and not {}", field, text);
   }
   if (schema["type"] == "integer") {
+    // Exports have seconds. But the author of a small number probably means another unit.
+    constexpr int kHour = 3600;
+    const bool lacks_unit = field == "delete_after" && value > 0 && value < kHour;
     const std::int64_t number =
-        value.is_number_integer()
+        value.is_number_integer() && !lacks_unit
             ? value.get<std::int64_t>()
             : TRY(ToInteger(field, text, at.parent_pointer().back() == "video"));
     if (number >= schema.value("minimum", number)) return number;

@@ -2,10 +2,13 @@
 #include "node/control/instance_change.h"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <fmt/chrono.h>
 
 #include "node/base/uuid.h"
 #include "node/control/architecture_fit.h"
@@ -43,6 +46,28 @@ Result<void> CheckIsNoAnswer(const json& body) {
 
 bool HasNewLifetime(const std::vector<Difference>& differences) {
   return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
+}
+
+/// A deadline that was set by a call of its own outlives a request that does not mention it, but
+/// not one that says "never".
+void CompareDeadline(const Request& request, const Instance& is,
+                     std::vector<Difference>& differences) {
+  if (is.delete_at == 0 || HasNewLifetime(differences)) return;
+  const auto end = static_cast<std::time_t>(is.delete_at);
+  const std::int64_t lifetime = LifetimeOf(is);
+  // A successor has the deadline of its predecessor, so its age tells nothing.
+  const bool is_shortened =
+      is.spec.replaces.empty() &&
+      is.delete_at - is.created_at < static_cast<double>(lifetime - kShortestNoticeS);
+  if (lifetime == 0 && Fields(request.body).Any("delete_after") != nullptr) {
+    differences.push_back({"delete_after",
+                           std::max<std::int64_t>(1, std::llround(is.delete_at - is.created_at)), 0,
+                           true});
+  } else if (lifetime == 0 || is_shortened) {
+    request.warnings.push_back(
+        fmt::format("{} will be deleted at {:%Y-%m-%d %H:%M:%S} UTC, because of delete-after",
+                    is.spec.name, fmt::gmtime(end)));
+  }
 }
 
 /// Names the ports that are open now wherever `wanted` names none, so that a restriction also
@@ -192,6 +217,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   if (is.state == InstanceState::kError)
     differences.push_back({"state", ToString(is.state), ToString(InstanceState::kCreated), false});
 
+  CompareDeadline(request, is, differences);
   ChangeView change = VerdictOn(instance.uuid.value, std::move(differences));
   if (change.verdict == ChangeVerdict::kInPlace) {
     const std::int64_t lifetime = wanted.spec.delete_after_s;
@@ -204,6 +230,11 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
               "delete_after",
               Fail(Code::kConflict,
                    "delete_after is less than a minute; send replace to allow the loss of disks")));
+    }
+    if (wanted.leased && !instance.leased) {
+      change.loses_disks = true;
+      request.warnings.push_back(
+          fmt::format("{} will be deleted unless a client keeps renewing its lease", is.spec.name));
     }
     TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
       return ChangeInPlace(within, instance, wanted, change.differences);
