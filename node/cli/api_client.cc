@@ -86,6 +86,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view pa
     if (!acting_.empty() && path.starts_with(kind) && !body.contains("namespace"))
       body["namespace"] = acting_;
   }
+  if (!body.contains("namespace")) NameForeignOwner(path);
   const auto deadline = std::chrono::steady_clock::now() + settings_.patience;
   for (int attempt = 1;; ++attempt) {
     Result<std::string> answer = CallOnce(method, path, ToContent(body));
@@ -208,6 +209,22 @@ Result<std::unique_ptr<ByteStream>> ApiClient::Open(std::string_view path) {
                 settings_.url);
   }
   return std::make_unique<WebSocket>(std::move(answer->stream), WebSocket::Side::kClient);
+}
+
+void ApiClient::NameForeignOwner(std::string_view path) {
+  if (name_space() != "system" || ::isatty(STDERR_FILENO) != 1) return;
+  for (const char* const kind : {"instance", "group", "network"}) {
+    const std::string list = fmt::format("/{}s/", kind);
+    if (!path.starts_with(list)) continue;
+    const std::string object(path.substr(0, path.find_first_of("/?", list.size())));
+    const std::string ref = object.substr(list.size());
+    if (IsUuid(ref) || ref.find("%2F") != std::string::npos || !looked_up_.insert(object).second)
+      return;
+    const json found = json::parse(CallOnce("GET", object, {}).value_or(""), nullptr, false);
+    if (const std::string owner = TextAt(found, "namespace");
+        !owner.empty() && owner != name_space())
+      Hint(fmt::format("{} {} belongs to the namespace {}", kind, TextAt(found, "name"), owner));
+  }
 }
 
 void ApiClient::WarnOnce(const std::string& text) {

@@ -87,6 +87,8 @@ class ApiClient {
   /// One attempt, at the present node. `arrived`: an earlier one may have had its effect.
   Result<std::string> CallHere(std::string_view method, std::string_view path,
                                const Content& content, const std::string& key, bool& arrived);
+  /// An administrator's bare name also finds the objects of others. On a terminal, this says so.
+  void NameForeignOwner(std::string_view path);
   void PrintWarnings(std::string_view header);
   Result<void> LogIn();
   void NextNode();
@@ -95,6 +97,7 @@ class ApiClient {
   std::string acting_;
   HttpClient http_;
   std::set<std::string> warned_;
+  std::set<std::string> looked_up_;  ///< by NameForeignOwner()
   std::string token_;
   std::vector<std::string> nodes_;
   bool older_ = false;  ///< the present node has release 0.2.0 or before

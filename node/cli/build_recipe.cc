@@ -13,6 +13,7 @@
 #include "node/cli/file_tree.h"
 #include "node/cli/fresh_machine.h"
 #include "node/cli/stored_images.h"
+#include "node/cli/take_member.h"
 
 namespace sf::cli {
 namespace {
@@ -72,8 +73,7 @@ Result<std::string> PresentBlobOf(ApiClient& client, const std::string& base) {
 }
 
 Result<json> RequestOf(ApiClient& client, const Job& job) {
-  if (Has(job.given, "from"))
-    return TRY(client.Ask("GET", PathOf({"GET", "/groups/{from}"}, job.given))).at("instance");
+  if (Has(job.given, "from")) return TRY(FindGroupOf(client, job)).at("instance");
   json request = TRY(MachineRequest(job));
   TRY(UploadLocalImages(client, request));
   return request;

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/uuid.h"
 #include "node/cli/instance_request.h"
 #include "node/cli/progress.h"
 #include "node/types/codec.h"
@@ -80,9 +81,16 @@ Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& gro
 
 }  // namespace
 
+Result<json> FindGroupOf(ApiClient& client, const Job& job) {
+  const std::string& ref = Text(job.given, "from");
+  const bool is_bare = !IsUuid(ref) && ref.find('/') == std::string::npos;
+  return client.Ask("GET", PathOf({"GET", "/groups/{from}"}, job.given),
+                    is_bare ? json{{"namespace", client.name_space()}} : json());
+}
+
 Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::string& keys) {
   TRY(CheckFlags(job));
-  json group = TRY(client.Ask("GET", PathOf({"GET", "/groups/{from}"}, job.given)));
+  json group = TRY(FindGroupOf(client, job));
   const std::string path = "/groups/" + TextAt(group, "uuid");
   const std::string name = TextAt(group, "name");
   const Backoff waiting;

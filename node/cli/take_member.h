@@ -21,4 +21,8 @@ struct TakenMember {
 /// needs no passphrase, or if the members have no agent. Otherwise the agent adds `keys`.
 Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::string& keys);
 
+/// Returns the group of --from. A bare name means only one's own, also for an administrator,
+/// because the group's owner can read all that the job has.
+Result<nlohmann::json> FindGroupOf(ApiClient& client, const Job& job);
+
 }  // namespace sf::cli
