@@ -36,7 +36,8 @@ View ImageRecord() {
                  {"Size as a disk", "/disk_size", Format::kBytes},
                  {"Created", "/created_at", Format::kTime},
                  {"Instances", "/instances"},
-                 {"Groups", "/groups"}});
+                 {"Groups", "/groups"},
+                 {"Versions", "/versions"}});
 }
 
 Result<ImageView> FindNamedImage(ApiClient& client, const std::string& name) {
@@ -202,9 +203,27 @@ Result<Outcome> DeleteImages(ApiClient& client, const Arguments& given, Style /*
   return Outcome{};
 }
 
+Result<void> ConfirmOlderVersions(ApiClient& client, const ImageView& image,
+                                  const std::string& path) {
+  std::vector<std::string> older;
+  for (const json& version : TRY(client.Ask("GET", path + "/versions"))) {
+    if (TextAt(version, "uuid") == image.blob_uuid) continue;
+    const json blob = TRY(client.Ask("GET", "/blobs/" + TextAt(version, "uuid")));
+    const std::string origin = TextAt(blob.at("metadata"), kOriginKey);
+    older.push_back(fmt::format("version {} ({}{} old)", version.at("index").dump(),
+                                origin.empty() ? "" : origin + ", ",
+                                AgeInWords(blob.value("fetched_at", 0.0))));
+  }
+  if (older.empty()) return {};
+  return Confirm(fmt::format("All namespaces can then also read the older versions of {}: {}.",
+                             image.name, fmt::join(older, ", ")));
+}
+
 Result<Outcome> ShareImage(ApiClient& client, const Arguments& given, Style /*style*/) {
   const ImageView image = TRY(FindNamedImage(client, Text(given, "image")));
-  TRY(client.Call("POST", TRY(OwnArtifactOf(client, image)) + "/share"));
+  const std::string path = TRY(OwnArtifactOf(client, image));
+  if (MayAsk(given)) TRY(ConfirmOlderVersions(client, image, path));
+  TRY(client.Call("POST", path + "/share"));
   return Outcome{};
 }
 
@@ -270,7 +289,7 @@ Noun ImageNoun() {
                      &DeleteImages),
            ImageVerb("share", {"POST", "/artifacts/{uuid}/share"},
                      "Let all namespaces use an image; for administrators.", "share mine",
-                     {kImageName}, &ShareImage),
+                     {kImageName, YesFlag()}, &ShareImage),
            ImageVerb("unshare", {"POST", "/artifacts/{uuid}/unshare"}, "Stop sharing an image.",
                      "unshare mine", {kImageName}, &UnshareImage),
            ImageVerb("download", {"GET", "/blobs/{uuid}/data"}, "Download an image to a new file.",

@@ -110,6 +110,41 @@ Verb DeleteKeyVerb() {
   return verb;
 }
 
+/// The cluster refuses to delete a namespace with other instances than failed ones.
+Result<void> ConfirmContent(ApiClient& client, const Arguments& given, json& /*body*/) {
+  constexpr std::size_t kMostNamed = 20;
+  if (!MayAsk(given)) return {};
+  const json its = {{"namespace", Text(given, "namespace")}};
+  std::vector<std::string> lost;
+  for (const json& instance : TRY(client.Ask("GET", "/instances", its))) {
+    if (instance.at("namespace") != its["namespace"]) continue;
+    if (TextAt(instance, "state") != "error") return {};
+    lost.push_back("the failed instance " + TextAt(instance, "name"));
+  }
+  for (const json& artifact : TRY(client.Ask("GET", "/artifacts", its))) {
+    const std::string url = TextAt(artifact, "source_url");
+    if (artifact.at("namespace") != its["namespace"] || !url.starts_with("sf://")) continue;
+    lost.push_back(TextAt(artifact, "artifact_type") == "snapshot"
+                       ? "sf://snapshot/" + TextAt(artifact, "uuid")
+                       : url);
+  }
+  if (lost.empty()) return {};
+  if (const std::size_t all = lost.size(); all > kMostNamed) {
+    lost.resize(kMostNamed);
+    lost.push_back(fmt::format("and {} more", all - kMostNamed));
+  }
+  return Confirm(fmt::format("This also deletes {}.", fmt::join(lost, ", ")));
+}
+
+Verb DeleteNamespaceVerb() {
+  Verb verb = MakeVerb("delete", "DELETE", "/auth/namespaces/{namespace}",
+                       "Delete a namespace with its keys, images and snapshots; for "
+                       "administrators. Delete its instances and networks first.",
+                       "delete team1", Nothing(), {kNamespace, YesFlag()});
+  verb.prepare = &ConfirmContent;
+  return verb;
+}
+
 /// Networks wait for instances that are still being deleted.
 Result<json> WaitForInstances(const Arguments&) { return json{{"clean_wait", true}}; }
 
@@ -129,9 +164,7 @@ Noun NamespaceNoun() {
                 NamespaceRecord(), {kNamespace}),
        MakeVerb("create", "POST", "/auth/namespaces", "Create a namespace; for administrators.",
                 "create team1", NamespaceRecord(), {{"namespace", "its name", "namespace"}}),
-       MakeVerb("delete", "DELETE", "/auth/namespaces/{namespace}",
-                "Delete an empty namespace; for administrators.", "delete team1", Nothing(),
-                {kNamespace}),
+       DeleteNamespaceVerb(),
        {"clean",
         {{"DELETE", "/instances", Until::kDeleted},
          {"DELETE", "/networks"},

@@ -42,6 +42,7 @@ struct ImageView {
   std::optional<std::int64_t> size;
   std::optional<std::int64_t> disk_size;
   std::optional<double> created_at;
+  std::optional<std::int64_t> versions;
   std::vector<std::string> instances;
   std::vector<std::string> groups;
 };
@@ -60,6 +61,7 @@ void ListApiFields(ImageView& image, auto field) {
   field("disk_size", image.disk_size, {.about = "As a guest sees it, in bytes"});
   field("created_at", image.created_at,
         {.about = "When the cluster got it, in seconds since the epoch"});
+  field("versions", image.versions, {.about = "How many the cluster keeps. Sharing it shares all"});
   field("instances", image.instances,
         {.about = "The names of those with a disk from any of its versions"});
   field("groups", image.groups, {.about = "The names of those that need it for new members"});
