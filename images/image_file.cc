@@ -115,15 +115,14 @@ Result<Qcow2Header> CheckHeader(std::string_view head, std::uint64_t file_bytes,
   return header;
 }
 
-/// Without the holes of a sparse file.
+}  // namespace
+
 std::uint64_t AllocatedBytes(const std::filesystem::path& path) {
   constexpr std::uint64_t kSector = 512;
   struct stat status = {};
   return ::stat(path.c_str(), &status) == 0 ? static_cast<std::uint64_t>(status.st_blocks) * kSector
                                             : 0;
 }
-
-}  // namespace
 
 bool LooksLikeDisk(const std::filesystem::path& path) {
   const auto file = File::OpenForReading(path);

@@ -34,6 +34,9 @@ struct DiskImage {
 /// which it refers are not opened.
 Result<DiskImage> IdentifyDiskImage(const std::filesystem::path& path, const DiskLimits& limits);
 
+/// The size of a file without its holes; 0 if there is no such file.
+std::uint64_t AllocatedBytes(const std::filesystem::path& path);
+
 /// Whether a file from an archive begins like a disk image. It is not checked.
 bool LooksLikeDisk(const std::filesystem::path& path);
 

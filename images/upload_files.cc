@@ -45,28 +45,27 @@ Result<T> UploadFiles::Alone(const std::string& uuid,
 
 Result<void> UploadFiles::Begin(const std::string& uuid, std::uint64_t expected) {
   return Alone<void>(uuid, [&](Running&) -> Result<void> {
-    TRY(CheckRoom(uuid, 0, expected));
+    TRY(CheckRoom(uuid, 0, expected, limits_.kept_free()));
     TRY(File::Create(PathOf(uuid)));
     return {};
   });
 }
 
-Result<void> UploadFiles::CheckRoom(const std::string& uuid, std::uint64_t size,
-                                    std::uint64_t more) const {
+Result<void> UploadFiles::CheckRoom(const std::string& uuid, std::uint64_t size, std::uint64_t more,
+                                    std::uint64_t kept_free) const {
   if (more > limits_.max_bytes - std::min(size, limits_.max_bytes)) {
     return Fail(Code::kTooLarge, "upload {} has more than {} bytes", uuid, limits_.max_bytes);
   }
   const auto has_room = [&] {
     std::error_code error;
     const fs::space_info space = fs::space(root_, error);
-    return !error && space.available >= limits_.reserve_bytes + more;
+    return !error && space.available >= kept_free + more;
   };
   if (has_room()) return {};
   make_room_(std::max(more, kRoomBytes));
   if (has_room()) return {};
   return Fail(Code::kNoCapacity,
-              "not enough disk space for upload {}: the node keeps {} bytes free", uuid,
-              limits_.reserve_bytes);
+              "not enough disk space for upload {}: the node keeps {} bytes free", uuid, kept_free);
 }
 
 Result<void> UploadFiles::CheckIsOpen(const std::string& uuid) const {
@@ -89,8 +88,10 @@ Result<std::uint64_t> UploadFiles::Append(const std::string& uuid, std::optional
     std::uint64_t size = before;
     RunningDigest digest_before = running.digest;
     const std::uint64_t digested_before = running.digested;
+    std::uint64_t kept_free = limits_.kept_free();
     const Result<void> added = read([&](std::string_view piece) -> Result<void> {
-      TRY(CheckRoom(uuid, size, piece.size()));
+      if (size / kRoomBytes != (size + piece.size()) / kRoomBytes) kept_free = limits_.kept_free();
+      TRY(CheckRoom(uuid, size, piece.size(), kept_free));
       TRY(file.WriteAt(size, piece));
       BeginWriteOut(file, size, size + piece.size());
       if (running.digested == size) {

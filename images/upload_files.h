@@ -19,7 +19,7 @@ namespace sf::images {
 
 struct UploadLimits {
   std::uint64_t max_bytes = std::uint64_t{50} << 30;
-  std::uint64_t reserve_bytes = 0;  ///< disk space that stays free
+  std::function<std::uint64_t()> kept_free = [] { return 0; };  ///< bytes of the disk
 };
 
 /// Uploads in progress on this host: a file for each, in the folder of the blobs that they become.
@@ -35,7 +35,7 @@ class UploadFiles {
   /// `make_room` is called with the number of bytes needed if the disk is too full.
   UploadFiles(std::filesystem::path root, UploadLimits limits,
               std::function<void(std::uint64_t bytes)> make_room)
-      : root_(std::move(root)), limits_(limits), make_room_(std::move(make_room)) {}
+      : root_(std::move(root)), limits_(std::move(limits)), make_room_(std::move(make_room)) {}
 
   /// Call this once, first: creates the folder.
   Result<void> Recover();
@@ -67,7 +67,8 @@ class UploadFiles {
 
   template <class T>
   Result<T> Alone(const std::string& uuid, const std::function<Result<T>(Running&)>& body);
-  Result<void> CheckRoom(const std::string& uuid, std::uint64_t size, std::uint64_t more) const;
+  Result<void> CheckRoom(const std::string& uuid, std::uint64_t size, std::uint64_t more,
+                         std::uint64_t kept_free) const;
   /// kConflict if a blob was made of it.
   Result<void> CheckIsOpen(const std::string& uuid) const;
   std::filesystem::path PathOf(const std::string& uuid) const { return root_ / uuid; }

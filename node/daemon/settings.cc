@@ -93,14 +93,8 @@ images::ImageLimits ToImageLimits(const Config& config, ReadCluster cluster,
   return limits;
 }
 
-images::UploadLimits ToUploadLimits(const Config& config) {
-  return {config.upload_max_bytes, config.disk_reserve_gib * kGigabyte};
-}
-
 reconcile::Agents::Settings ToAgentSettings(const Config& config) {
-  return {{.self = NodeId(config.node_name),
-           .most_bytes = config.upload_max_bytes,
-           .reserve_bytes = config.disk_reserve_gib * kGigabyte},
+  return {{.self = NodeId(config.node_name), .most_bytes = config.upload_max_bytes},
           config.agent_deadline};
 }
 

@@ -36,7 +36,6 @@ std::unique_ptr<store::Store> OpenStore(const Config& config);
 /// Includes the check of image URLs, which uses `cluster` to know the nodes.
 images::ImageLimits ToImageLimits(const Config& config, ReadCluster cluster,
                                   images::EnsureRoom room);
-images::UploadLimits ToUploadLimits(const Config& config);
 http::Options ToHttpOptions(const Config& config, const http::TlsServer* tls,
                             std::function<bool(const http::Request&)> streams_body,
                             Tunnels& tunnels);

@@ -48,7 +48,7 @@ Result<AgentRun::Files> AgentOperationJob::Prepare(const AgentOperation& operati
   }
   files.fetched = blobs_.NewPart();
   files.most_bytes = settings_.most_bytes;
-  files.reserve_bytes = settings_.reserve_bytes;
+  files.reserve_bytes = shelf_.KeptFree();
   TestPoint("agent", "preflight");
   return files;
 }

@@ -25,8 +25,7 @@ class AgentOperationJob {
  public:
   struct Settings {
     NodeId self;
-    std::uint64_t most_bytes = 0;     ///< of a file, either way
-    std::uint64_t reserve_bytes = 0;  ///< of the disk, left alone
+    std::uint64_t most_bytes = 0;  ///< of a file, either way
   };
 
   AgentOperationJob(Settings settings, store::Store& store, images::BlobFiles& blobs,

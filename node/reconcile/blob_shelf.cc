@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "compute/capacity.h"
+#include "compute/instance_files.h"
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/number.h"
 #include "node/reconcile/lost_nodes.h"
 
 namespace sf::reconcile {
@@ -31,6 +33,14 @@ std::vector<CopyNode> ToCopyNodes(std::vector<NodeRecord> rows, const ClusterVie
     nodes.push_back({row.name, row.state == "created", room_gb << 30});
   }
   return nodes;
+}
+
+std::uint64_t UnusedRoomOf(const Instance& instance, const ShelfSettings& settings) {
+  const compute::InstanceFiles files(settings.folder.parent_path() / "instances", instance.uuid);
+  std::uint64_t room = static_cast<std::uint64_t>(DiskTotalGb(instance)) * kGigabyte;
+  for (std::size_t i = 0; i < instance.disks.size(); ++i)
+    room -= std::min(room, images::AllocatedBytes(files.Disk(i)));
+  return room;
 }
 
 /// The digests of the images that disks on this host are based on. A row can name another one, if
@@ -151,9 +161,21 @@ Result<Blob> BlobShelf::StoreImage(const std::string& sha256) {
   return store_.blobs.Store(settings_.self, blob);
 }
 
+// The scheduler promises all but the reserve. So files may use half of it, or else a node whose
+// room is all promised could not fetch the images for those disks.
+std::uint64_t BlobShelf::KeptFree() const {
+  const auto rows = rows_.Last();
+  std::uint64_t promised = 0;
+  for (const Instance* const instance : rows->List({.node = settings_.self})) {
+    if (TakesRoom(*instance) && !IsEnding(instance->state))
+      promised += UnusedRoomOf(*instance, settings_);
+  }
+  return std::max(settings_.reserve_bytes, promised + settings_.reserve_bytes / 2);
+}
+
 Result<std::uint64_t> BlobShelf::Missing(std::uint64_t more) const {
   const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.folder)).free_bytes;
-  const std::uint64_t wanted = settings_.reserve_bytes + more;
+  const std::uint64_t wanted = KeptFree() + more;
   return wanted - std::min(wanted, free);
 }
 
@@ -211,10 +233,10 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
   TRY(MakeRoom(bytes));
   const std::uint64_t missing = TRY(Missing(bytes));
   if (missing == 0) return {};
-  return Fail(
-      Code::kNoCapacity,
-      "node {} has no room: {} more bytes must be free for {}, because {} stay free (DISK_RESERVE)",
-      settings_.self, missing, bytes, settings_.reserve_bytes);
+  return Fail(Code::kNoCapacity,
+              "node {} has no room: {} more bytes must be free for {}, because {} stay free "
+              "(DISK_RESERVE, and the room that was promised to disks)",
+              settings_.self, missing, bytes, KeptFree());
 }
 
 std::uint64_t BlobShelf::Reclaimable() const {

@@ -68,7 +68,10 @@ class BlobShelf {
   /// Decides which blobs to copy, and which files may be deleted now.
   Result<CopyPlan> Plan();
 
-  /// If less than the reserve and `more` bytes are free, deletes images that no instance here uses,
+  /// The bytes that no image, upload or snapshot may take: the reserve, and the room that disks
+  /// were promised and have not used yet.
+  std::uint64_t KeptFree() const;
+  /// If less than KeptFree() and `more` bytes are free, deletes images that no instance here uses,
   /// and then files of which other nodes have enough copies.
   Result<void> MakeRoom(std::uint64_t more = 0);
 

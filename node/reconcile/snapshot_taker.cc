@@ -167,9 +167,10 @@ Result<void> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
   }
   (void)shelf_.MakeRoom(needed);  // An error there is not one here, if there is room.
   const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.instances_folder)).free_bytes;
-  if (free >= needed + reserve_bytes_) return {};
+  const std::uint64_t kept = shelf_.KeptFree();
+  if (free >= needed + kept) return {};
   return Fail(Code::kNoCapacity, "it needs {} bytes, and node {} has {} free, of which it keeps {}",
-              needed, settings_.self, free, reserve_bytes_);
+              needed, settings_.self, free, kept);
 }
 
 Result<void> SnapshotTaker::CopyStopped(const Copy& copy, const std::stop_token& stop) {

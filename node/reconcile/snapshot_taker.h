@@ -33,7 +33,6 @@ class SnapshotTaker {
  public:
   struct Options {
     HostSettings settings;
-    std::uint64_t reserve_bytes = 0;
     BlobShelf& shelf;
     store::Store& store;
     compute::Hypervisor& hypervisor;
@@ -44,7 +43,6 @@ class SnapshotTaker {
 
   explicit SnapshotTaker(Options options)
       : settings_(std::move(options.settings)),
-        reserve_bytes_(options.reserve_bytes),
         shelf_(options.shelf),
         store_(options.store),
         hypervisor_(options.hypervisor),
@@ -81,7 +79,6 @@ class SnapshotTaker {
                     const std::stop_token& stop);
 
   const HostSettings settings_;
-  const std::uint64_t reserve_bytes_;
   BlobShelf& shelf_;
   store::Store& store_;
   compute::Hypervisor& hypervisor_;

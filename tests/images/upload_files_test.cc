@@ -91,7 +91,7 @@ TEST_CASE("UploadFiles: while one request writes to an upload, others are refuse
 }
 
 TEST_CASE("UploadFiles: uploads may not use the disk space that must stay free") {
-  UploadScene scene({.max_bytes = 1000, .reserve_bytes = std::uint64_t{1} << 60});
+  UploadScene scene({.max_bytes = 1000, .kept_free = [] { return std::uint64_t{1} << 60; }});
   CHECK(scene.uploads.Begin("u").error().code == Code::kNoCapacity);
   CHECK(scene.asked_for_room == 1);
   CHECK(scene.uploads.Idle().empty());
