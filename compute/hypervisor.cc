@@ -47,7 +47,7 @@ using TextHandle = std::unique_ptr<char, TextRelease>;
 /// The reason that libvirt stores with the state tells who has switched a domain off.
 DomainState ToState(int state, int reason) {
   switch (state) {
-    case VIR_DOMAIN_PAUSED: return {Power::kPaused, false};
+    case VIR_DOMAIN_PAUSED: return {Power::kPaused, false, reason == VIR_DOMAIN_PAUSED_IOERROR};
     case VIR_DOMAIN_CRASHED: return {Power::kCrashed, false};
     case VIR_DOMAIN_SHUTOFF:
       if (reason == VIR_DOMAIN_SHUTOFF_CRASHED) return {Power::kCrashed, false};

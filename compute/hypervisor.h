@@ -28,6 +28,7 @@ struct DomainState {
   /// that we should start it again. When libvirtd restarts, it forgets why a domain is off, and
   /// this becomes false. So the caller must store it as soon as it is true.
   bool by_guest_or_owner = false;
+  bool is_stalled = false;  ///< QEMU has paused the guest, because it could not write to a disk.
   bool operator==(const DomainState&) const = default;
 };
 

@@ -103,6 +103,7 @@ struct Instance {
   std::string error_message;
   std::optional<InstanceState> lost_from = {};  ///< its state before its node was lost
   bool power_wanted = true;                     ///< false after its owner switched it off
+  bool pause_wanted = false;                    ///< its owner has paused it
   std::string power_state = "initial";          ///< as its node last saw it
   AgentFacts agent = {};
   LoginFacts login = {};

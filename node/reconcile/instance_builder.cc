@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "compute/capacity.h"
 #include "compute/domain_xml.h"
 #include "compute/platform.h"
 #include "compute/tpm.h"
@@ -422,13 +423,38 @@ Result<void> InstanceBuilder::OnFailedRestart(const Instance& instance, bool has
   if (!unmounted && (!whole || !instance.member.group.empty())) {
     return store_.instances.Fail(id, "could not be started again: " + error.message);
   }
-  {
-    const std::lock_guard lock(mutex_);
-    resting_until_[id] = std::chrono::steady_clock::now() + kRestartPause;
-  }
+  Rest(id);
   return store_.instances.RecordObstacle(
       id,
       fmt::format("node {} cannot start it, and keeps trying: {}", settings_.self, error.message));
+}
+
+Result<void> InstanceBuilder::Resume(const InstanceId& id) {
+  constexpr std::uint64_t kEnoughToGoOn = 64 << 20;
+  if (IsResting(id)) return Fail(Code::kNotReady, "instance {} was stalled a moment ago", id);
+  const Instance instance = TRY(store_.instances.Find(id));
+  if (instance.state != InstanceState::kCreated || instance.pause_wanted ||
+      !TRY(hypervisor_.State(id)).is_stalled)
+    return {};
+  Rest(id);
+  TRY(store_.instances.RecordObstacle(
+      id,
+      fmt::format(
+          "it is paused, because the disk of node {} is full; it goes on when there is room",
+          settings_.self),
+      PowerState::kPaused));
+  (void)shelf_.MakeRoom();  // An error there is not one here, if there is room.
+  if (TRY(compute::ReadDiskSpace(FilesOf(id).folder())).free_bytes < kEnoughToGoOn) return {};
+  TRY(hypervisor_.Unpause(id));
+  TRY(RecordPower(id));
+  return store_.events.Add({.object_type = "instance",
+                            .object = id.value,
+                            .message = "instance resumed, because its node has room again"});
+}
+
+void InstanceBuilder::Rest(const InstanceId& id) {
+  const std::lock_guard lock(mutex_);
+  resting_until_[id] = std::chrono::steady_clock::now() + kRestartPause;
 }
 
 bool InstanceBuilder::IsResting(const InstanceId& id) {

@@ -98,6 +98,9 @@ class InstanceBuilder {
   /// Switches off a built instance, if that is still what its row wants.
   Result<void> Stop(const InstanceId& id);
 
+  /// Reports that its guest is stalled. Lets it go on if the host has room, unless its owner has
+  /// paused it meanwhile.
+  Result<void> Resume(const InstanceId& id);
   /// Records the power state of its domain, and whether it was switched off on purpose.
   Result<void> RecordPower(const InstanceId& id);
 
@@ -147,7 +150,8 @@ class InstanceBuilder {
   Result<void> RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps);
   Result<bool> Runs(const InstanceId& id) const;
   Result<void> OnFailedRestart(const Instance& instance, bool has_domain, const Error& error);
-  /// Whether libvirt has refused to start it a short while ago.
+  /// After an attempt to start or resume an instance, the next one waits for a while.
+  void Rest(const InstanceId& id);
   bool IsResting(const InstanceId& id);
   compute::InstanceFiles FilesOf(const InstanceId& id) const {
     return {settings_.instances_folder, id};

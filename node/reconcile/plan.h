@@ -36,6 +36,7 @@ struct ActualDomain {
   bool running = false;     ///< on or paused
   /// Switched off by its guest or owner, and not because QEMU or the host failed.
   bool off_on_purpose = false;
+  bool is_stalled = false;  ///< paused, because the disk of the host is full
 };
 
 /// The present state of this host, read from libvirt and the disk in the present pass.
@@ -87,6 +88,11 @@ struct StopInstance {
   InstanceId id;
   auto operator<=>(const StopInstance&) const = default;
 };
+/// Reports a stalled guest, and lets it go on when there is room again.
+struct ResumeInstance {
+  InstanceId id;
+  auto operator<=>(const ResumeInstance&) const = default;
+};
 /// Records the domain's power state, read when the job runs, because it may have changed since the
 /// plan. If the instance was switched off on purpose, also records that its owner wants it off:
 /// libvirtd forgets the reason when it restarts, and the instance would be started again.
@@ -116,8 +122,8 @@ struct TakeSnapshots {
 };
 
 using Action = std::variant<FetchImage, BuildInstance, StartInstance, PlugInterfaces,
-                            RemoveInstance, RetireInstance, StopInstance, RecordPower,
-                            TakeBackInstance, PutBackDisks, TakeSnapshots>;
+                            RemoveInstance, RetireInstance, StopInstance, ResumeInstance,
+                            RecordPower, TakeBackInstance, PutBackDisks, TakeSnapshots>;
 
 /// The actions that turn `actual` into `desired`. Pure, so it can be tested and simulated as a
 /// whole. Computed anew in every pass, so it cannot drift. Every action is idempotent.

@@ -137,7 +137,7 @@ Result<Actual> Reconciler::Look() const {
   actual.at = images::UnixNow();
   for (const auto& [id, state] : TRY(hypervisor_.List())) {
     actual.domains[id] = {std::string(ToString(state.power)), !IsOff(state),
-                          state.by_guest_or_owner};
+                          state.by_guest_or_owner, state.is_stalled};
   }
   actual.folders = TRY(ReadFolders(settings_.instances_folder));
   actual.set_aside = disposal_.SetAside();
@@ -263,6 +263,10 @@ Reconciler::Job Reconciler::JobFor(const Action& action) {
                         [this](const StopInstance& stop) {
                           return Job{"stop", &removals_, stop.id.value,
                                      [this, id = stop.id] { return builder_.Stop(id); }};
+                        },
+                        [this](const ResumeInstance& resume) {
+                          return Job{"resume", &removals_, resume.id.value,
+                                     [this, id = resume.id] { return builder_.Resume(id); }};
                         },
                         [this](const RecordPower& power) {
                           return Job{"record_power", &removals_, power.id.value,

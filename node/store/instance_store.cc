@@ -296,13 +296,14 @@ Result<void> InstanceStore::Deleted(const InstanceId& id) {
       [&](Session& session) { return EndInstance(session, events_, id, "instance deleted"); });
 }
 
-Result<void> InstanceStore::RecordObstacle(const InstanceId& id, const std::string& message) {
+Result<void> InstanceStore::RecordObstacle(const InstanceId& id, const std::string& message,
+                                           PowerState power) {
   const std::string text = Storable(message);
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const auto changed = TRY(session.Execute(
-        "UPDATE instances SET error_message = ?, power_state = 'off', version = version + 1"
+        "UPDATE instances SET error_message = ?, power_state = ?, version = version + 1"
         " WHERE uuid = ? AND state = 'created' AND error_message = ''",
-        text, id));
+        text, ToString(power), id));
     if (changed == 0) return {};
     return events_.Add(session, {.object_type = "instance", .object = id.value, .message = text});
   });
@@ -313,6 +314,14 @@ Result<void> InstanceStore::WantPower(const InstanceId& id, bool on) {
       "UPDATE instances SET power_wanted = ?, version = version + 1 WHERE uuid = ?"
       " AND state = 'created' AND power_wanted <> ?",
       on ? 1 : 0, id, on ? 1 : 0));
+  return {};
+}
+
+Result<void> InstanceStore::WantPause(const InstanceId& id) {
+  TRY(database_.Execute(
+      "UPDATE instances SET pause_wanted = TRUE, error_message = '', version = version + 1"
+      " WHERE uuid = ? AND state = 'created'",
+      id));
   return {};
 }
 
@@ -331,6 +340,7 @@ Result<void> InstanceStore::RecordPower(const InstanceId& id, const std::string&
   }
   TRY(database_.Execute(
       "UPDATE instances SET power_state = ?, power_wanted = power_wanted AND NOT ?,"
+      " pause_wanted = pause_wanted AND power_state = 'paused',"
       " error_message = '', version = version + 1 WHERE uuid = ? AND state = 'created'"
       " AND (power_state <> ? OR (power_wanted AND ?))",
       power_state, off, id, power_state, off));

@@ -125,8 +125,12 @@ class InstanceStore {
 
   /// error -> created, for an instance that was built. kNoCapacity if its room was given away.
   Result<void> Revive(const Instance& instance);
-  /// Records why its host cannot start it now. It stays created, and its start clears the message.
-  Result<void> RecordObstacle(const InstanceId& id, const std::string& message);
+  /// Records why its host cannot run it now. It stays created, and its next power state clears the
+  /// message.
+  Result<void> RecordObstacle(const InstanceId& id, const std::string& message,
+                              PowerState power = PowerState::kOff);
+  /// Records that its owner has paused it. Any other power state clears that.
+  Result<void> WantPause(const InstanceId& id);
   Result<void> WantPower(const InstanceId& id, bool on);
   /// Records whether the owner of a group's member has asked its guest to power off.
   Result<void> RecordShutdownRequest(const InstanceId& id, bool requested);

@@ -126,6 +126,7 @@ void ListFields(Instance& instance, auto field) {
   field("error_message", instance.error_message);
   field("lost_from", instance.lost_from);
   field("power_wanted", instance.power_wanted);
+  field("pause_wanted", instance.pause_wanted);
   field("power_state", instance.power_state);
   field("agent", instance.agent);
   field("login", instance.login);

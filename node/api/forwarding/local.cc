@@ -61,6 +61,9 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
     if (power.wanted == 1) TRY(prepare_(id));
     TRY((hypervisor_.*power.change)(id));
     const compute::DomainState state = TRY(hypervisor_.State(id));
+    // libvirt does not notice a pause of a guest that is stalled already.
+    if (state.is_stalled && power.change == &compute::Hypervisor::Pause)
+      TRY(store_.instances.WantPause(id));
     // The caller's next read must not show the old boot as complete.
     if (power.boot) {
       const BootState boot = IsOff(state) ? BootState::kUnknown : *power.boot;
