@@ -75,8 +75,9 @@ Result<void> UploadFiles::CheckIsOpen(const std::string& uuid) const {
   return Fail(Code::kConflict, "upload {} is complete: it can only be published or deleted", uuid);
 }
 
-Result<std::uint64_t> UploadFiles::Append(const std::string& uuid, std::optional<std::uint64_t> at,
-                                          const Source& read) {
+Result<std::uint64_t> UploadFiles::Append(
+    const std::string& uuid, std::optional<std::uint64_t> at, const Source& read,
+    const std::function<Result<void>(std::uint64_t)>& may_grow) {
   return Alone<std::uint64_t>(uuid, [&](Running& running) -> Result<std::uint64_t> {
     TRY(CheckIsOpen(uuid));
     running.digests.reset();
@@ -92,6 +93,7 @@ Result<std::uint64_t> UploadFiles::Append(const std::string& uuid, std::optional
     const Result<void> added = read([&](std::string_view piece) -> Result<void> {
       if (size / kRoomBytes != (size + piece.size()) / kRoomBytes) kept_free = limits_.kept_free();
       TRY(CheckRoom(uuid, size, piece.size(), kept_free));
+      if (may_grow) TRY(may_grow(size + piece.size()));
       TRY(file.WriteAt(size, piece));
       BeginWriteOut(file, size, size + piece.size());
       if (running.digested == size) {

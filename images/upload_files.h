@@ -44,9 +44,10 @@ class UploadFiles {
   Result<void> Begin(const std::string& uuid, std::uint64_t expected = 0);
   /// Appends the data from `read`, and returns the new size. With `at`, kConflict if the size
   /// before is different. An error appends nothing: kTooLarge above the limit, kNoCapacity on a
-  /// full disk.
+  /// full disk. `may_grow` is asked with the new size before each piece is written.
   Result<std::uint64_t> Append(const std::string& uuid, std::optional<std::uint64_t> at,
-                               const Source& read);
+                               const Source& read,
+                               const std::function<Result<void>(std::uint64_t)>& may_grow = {});
   /// Truncates it to `bytes`. kInvalid if it has fewer.
   Result<void> Truncate(const std::string& uuid, std::uint64_t bytes);
   /// Makes a blob of it. The upload stays until Remove(), so that this can be repeated, but it

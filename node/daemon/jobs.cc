@@ -171,6 +171,11 @@ void Daemon::ReadUsage() {
 
 void Daemon::TendFiles() {
   log::IfFailed("noting names", files_.disposal.NoteNames(*core_.rows.Last()));
+  log::IfFailed("recording lost disks", files_.disposal.RecordLostDisks());
+  if (!files_.uploads.Idle().empty()) {
+    log::IfFailed("reaping uploads",
+                  reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads));
+  }
   const auto returned = files_.disposal.PutBackBlobs();
   log::IfFailed("putting blobs back", returned);
   if (returned && *returned)

@@ -13,6 +13,8 @@ struct Upload {
   NamespaceId name_space;
   NodeId node;
   double created_at = 0;
+  NamespaceId counts_for = {};     ///< whose quota it uses; empty before its first claim
+  std::int64_t claimed_bytes = 0;  ///< of that quota
 };
 
 }  // namespace sf

@@ -48,6 +48,13 @@ Result<AgentRun::Files> AgentOperationJob::Prepare(const AgentOperation& operati
   }
   files.fetched = blobs_.NewPart();
   files.most_bytes = settings_.most_bytes;
+  const auto gets_file = [](const json& command) {
+    return command.value("command", "") == "get-file";
+  };
+  if (std::ranges::any_of(operation.commands, gets_file)) {
+    if (const auto room = TRY(store_.namespaces.RoomForAgentFiles(operation.name_space, 1)))
+      files.most_bytes = std::min(files.most_bytes, static_cast<std::uint64_t>(*room));
+  }
   files.reserve_bytes = shelf_.KeptFree();
   TestPoint("agent", "preflight");
   return files;

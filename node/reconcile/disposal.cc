@@ -8,6 +8,8 @@
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/number.h"
+#include "node/store/leftovers.h"
 #include "node/store/tombstones.h"
 
 namespace sf::reconcile {
@@ -91,7 +93,7 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
   }
   Announce(TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_)),
            "set aside in lost-found, because " + fate.reason_);
-  return {};
+  return RecordLostDisks();
 }
 
 // All links are made before the first file is removed, because one blob may be the base of another.
@@ -114,6 +116,20 @@ Result<void> Disposal::DisposeOfBlobs() {
   const std::uint64_t freed = TRY(blobs_.Reap(staying, kRowGrace));
   if (freed > 0) log::Info("stored blobs reaped bytes={}", freed);
   lost_found_.PruneNameplates();
+  return {};
+}
+
+// An entry counts in whole GB, so that their number has a bound, too.
+Result<void> Disposal::RecordLostDisks() {
+  const std::lock_guard lock(recording_);
+  std::map<NamespaceId, std::uint64_t> bytes;
+  for (const LostEntry& entry : lost_found_.List()) {
+    const NamespaceId owner(entry.plate.name.substr(0, entry.plate.name.find('/')));
+    if (entry.is_instance) bytes[owner] += (entry.bytes / kGigabyte + 1) * kGigabyte;
+  }
+  if (bytes == recorded_) return {};
+  TRY(store::RecordLostDisks(store_.database, self_, bytes));
+  recorded_ = std::move(bytes);
   return {};
 }
 
@@ -232,9 +248,8 @@ Result<void> ReapUploads(const NodeId& self, store::UploadStore& uploads,
     TRY(files.Remove(upload.uuid.value));
     log::Info("abandoned upload removed upload={} namespace={}", upload.uuid, upload.name_space);
   }
-  for (const auto& [uuid, time] : idle) {
-    if (time > kHalfMade) TRY(files.Remove(uuid));
-  }
+  // A row is made before its file, and was read after it.
+  for (const auto& [uuid, time] : idle) TRY(files.Remove(uuid));
   return {};
 }
 

@@ -78,6 +78,8 @@ class Disposal {
   /// Notes the names of all built instances and stored blobs of this node.
   Result<void> NoteNames(const store::Picture& rows) const;
 
+  /// Tells the database how much each namespace has in lost-found, if that has changed.
+  Result<void> RecordLostDisks();
   Result<void> Age(std::chrono::seconds elapsed) const { return lost_found_.Age(elapsed); }
 
   /// Returns the number of entries in lost-found. Any thread may call it.
@@ -93,7 +95,9 @@ class Disposal {
   images::BlobFiles& blobs_;
   const images::LostFound lost_found_;
   mutable std::mutex naming_;  ///< Several jobs note names, and would share a partial file.
-  Count entries_ = 0;          ///< SetAside() updates this and bytes_.
+  std::mutex recording_;       ///< It guards recorded_.
+  std::optional<std::map<NamespaceId, std::uint64_t>> recorded_;
+  Count entries_ = 0;  ///< SetAside() updates this and bytes_.
   Count bytes_ = 0;
 };
 

@@ -27,6 +27,7 @@ sf_library(sf_store
   instance_store.cc
   interface_ports.cc
   interface_store.cc
+  leftovers.cc
   metadata.cc
   namespace_limits.cc
   namespace_store.cc

@@ -6,6 +6,7 @@
 
 #include "node/base/uuid.h"
 #include "node/store/event_store.h"
+#include "node/store/leftovers.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 
@@ -68,6 +69,13 @@ Result<std::string> EnsureBlob(Session& session, const Blob& blob) {
   const auto made = TRY(session.Query("SELECT uuid FROM blobs WHERE sha256 = ?", blob.sha256));
   if (made.empty()) return Fail(Code::kInternal, "the blob {} was not stored", blob.sha256);
   return made[0].Text(0);
+}
+
+Result<void> CheckMayKeepFile(Session& session, const std::string& artifact, std::int64_t bytes) {
+  const Row owner =
+      TRY(session.Query("SELECT namespace FROM artifacts WHERE uuid = ?", artifact)).at(0);
+  TRY(RoomFor(session, NamespaceId(owner.Text(0)), Leftover::kFetchedFiles, bytes));
+  return {};
 }
 
 // A stored blob with the same digest gets no location, because the cached file has other bytes.
@@ -294,6 +302,14 @@ Result<void> ArtifactStore::RecordFetched(const std::string& url, const Blob& bl
                             " ORDER BY version_index DESC LIMIT 1",
                             uuid));
       const bool changed = newest.empty() || newest[0].Text(0) != blob_uuid;
+      if (changed && blob.virtual_size == 0) {
+        const auto kept = CheckMayKeepFile(session, uuid, blob.size);
+        if (!kept && kept.error().code != Code::kNoCapacity) return kept;
+        if (!kept) {
+          TRY(FailFetch(session, uuid, kept.error().message));
+          continue;
+        }
+      }
       if (changed) TRY(AddVersion(session, uuid, blob_uuid));
       TRY(session.Execute(
           "UPDATE artifacts SET state = 'created', fetched_bytes = ?, total_bytes = ?,"

@@ -11,6 +11,7 @@
 #include "node/store/instance_states.h"
 #include "node/store/instance_store.h"
 #include "node/store/interface_store.h"
+#include "node/store/leftovers.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
@@ -68,6 +69,8 @@ Limits NeedsOf(const Instance& instance) {
                {"disk", DiskTotalGb(instance)},
                {"instances", 1},
                {"addresses", std::ranges::count(spec.interfaces, true, &InterfaceSpec::floating)}};
+  // A successor takes the place of a failed instance, and a group deletes its own.
+  if (spec.replaces.empty() && instance.member.group.empty()) needs[kFailedInstances] = 1;
   std::erase_if(needs, [](const auto& need) { return need.second == 0; });
   return needs;
 }
@@ -223,6 +226,7 @@ Result<int> InstanceStore::NextFreePort(Session& session, const NodeId& node, in
 Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wanted,
                                         const Placement& placement, bool waits) {
   return Create(wanted, placement, [&](Session& session, Instance& made) -> Result<void> {
+    if (made.spec.keeps_old_disks) TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
     const bool stays = made.node == old.node;
     if (waits || (stays && made.spec.keeps_old_disks)) made.waits_for_node = old.node;
     if (stays && made.spec.keeps_old_disks) made.old_disks_gb = DiskTotalGb(old);

@@ -12,6 +12,7 @@
 namespace sf::store {
 namespace {
 
+constexpr std::int64_t kMostFailed = 10;
 constexpr std::string_view kInstances = "instances i WHERE i.namespace = ? AND ";
 
 /// The largest users of a resource, each with what it takes.
@@ -58,6 +59,36 @@ std::string_view NounOf(std::string_view resource) {
                                    : resource;
 }
 
+// A file counts once, however many nodes have a copy. A cached image counts only if it has a name,
+// because then no node may evict it.
+Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
+  static const std::string sql = fmt::format(
+      "SELECT{0}, COUNT(*),"
+      " (SELECT COALESCE(SUM(size), 0) FROM blobs WHERE uuid IN (SELECT b.uuid FROM artifacts a"
+      " JOIN artifact_versions v ON v.artifact_uuid = a.uuid JOIN blobs b ON b.uuid = v.blob_uuid"
+      " WHERE a.namespace = ? AND a.live = 1"
+      " AND (a.source_url LIKE 'sf://%' OR (b.stored AND a.fetched_bytes = 0))))"
+      " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for = ?),"
+      " (SELECT COUNT(*) FROM interfaces f JOIN instances o ON o.uuid = f.instance_uuid"
+      " WHERE o.namespace = ? AND f.live = 1 AND f.floating <> ''),"
+      " (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
+      " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> ''),"
+      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted'),"
+      " COALESCE(SUM(JSON_LENGTH(i.devices)), 0),"
+      " (SELECT COUNT(*) FROM {1}i.state = 'error' AND NOT {2}) FROM {1}{2}",
+      RoomTaken("0"), kInstances, kTakesRoom);
+  const Row row = TRY(session.Query(sql, name, name, name, name, name, name, name)).at(0);
+  const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
+  return Limits{{"cpus", row.Integer(0)},
+                {"memory", row.Integer(1)},
+                {"disk", row.Integer(2) + (row.Integer(4) + gigabyte - 1) / gigabyte},
+                {"instances", row.Integer(3)},
+                {"addresses", row.Integer(5) + row.Integer(6)},
+                {"networks", row.Integer(7)},
+                {"devices", row.Integer(8)},
+                {kFailedInstances, row.Integer(9)}};
+}
+
 }  // namespace
 
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
@@ -74,35 +105,22 @@ Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
   return limits;
 }
 
-// Uploads and snapshots count once, however many nodes have a copy. Cached images do not count.
 Result<Limits> UseOf(Session& session, const NamespaceId& name) {
-  static const std::string sql = fmt::format(
-      "SELECT{}, COUNT(*),"
-      " (SELECT COALESCE(SUM(size), 0) FROM blobs WHERE uuid IN (SELECT v.blob_uuid"
-      " FROM artifact_versions v JOIN artifacts a ON a.uuid = v.artifact_uuid"
-      " WHERE a.namespace = ? AND a.live = 1 AND a.fetched_bytes = 0) AND `stored` = 1),"
-      " (SELECT COUNT(*) FROM interfaces f JOIN instances o ON o.uuid = f.instance_uuid"
-      " WHERE o.namespace = ? AND f.live = 1 AND f.floating <> ''),"
-      " (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
-      " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> ''),"
-      " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted'),"
-      " COALESCE(SUM(JSON_LENGTH(i.devices)), 0) FROM {}{}",
-      RoomTaken("0"), kInstances, kTakesRoom);
-  const Row row = TRY(session.Query(sql, name, name, name, name, name)).at(0);
-  const auto gigabyte = static_cast<std::int64_t>(kGigabyte);
-  return Limits{{"cpus", row.Integer(0)},
-                {"memory", row.Integer(1)},
-                {"disk", row.Integer(2) + (row.Integer(4) + gigabyte - 1) / gigabyte},
-                {"instances", row.Integer(3)},
-                {"addresses", row.Integer(5) + row.Integer(6)},
-                {"networks", row.Integer(7)},
-                {"devices", row.Integer(8)}};
+  Limits use = TRY(UseAndFailuresOf(session, name));
+  use.erase(kFailedInstances);
+  return use;
 }
 
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more) {
   if (limits.empty()) return {};
-  const Limits used = TRY(UseOf(session, name));
+  const Limits used = TRY(UseAndFailuresOf(session, name));
+  if (more.contains(kFailedInstances) && used.at(kFailedInstances) >= kMostFailed) {
+    return Because(Reason::kQuotaExceeded, Fail(Code::kNoCapacity,
+                                                "namespace {} has {} failed instances, and its "
+                                                "limit is {}; delete or rebuild them first",
+                                                name, used.at(kFailedInstances), kMostFailed));
+  }
   for (const auto& [resource, amount] : more) {
     const auto limit = limits.find(resource);
     const std::int64_t then = used.at(resource) + amount;

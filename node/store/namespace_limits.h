@@ -7,6 +7,11 @@
 
 namespace sf::store {
 
+/// Instances that failed before they were built count for no limit, but keep their addresses and
+/// ports. So a namespace with any limit also has a fixed one for them, by this name in
+/// CheckLimits().
+inline constexpr const char* kFailedInstances = "failed";
+
 /// Locks the namespace against its deletion, and returns its limits. If it has any, no other
 /// transaction can take room in it until this one ends. kNotFound.
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name);

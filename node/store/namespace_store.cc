@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 #include "node/store/artifact_store.h"
 #include "node/store/instance_states.h"
+#include "node/store/leftovers.h"
 #include "node/store/namespace_limits.h"
 #include "node/store/select.h"
 
@@ -228,6 +229,12 @@ Result<void> NamespaceStore::CheckHasRoom(const NamespaceId& name, const Limits&
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     return CheckLimits(session, name, TRY(LockNamespace(session, name)), more);
   });
+}
+
+Result<std::optional<std::int64_t>> NamespaceStore::RoomForAgentFiles(const NamespaceId& name,
+                                                                      std::int64_t needed) {
+  return database_.OnOneConnection<std::optional<std::int64_t>>(
+      [&](Session& session) { return RoomFor(session, name, Leftover::kAgentFiles, needed); });
 }
 
 Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey& key) {

@@ -32,6 +32,9 @@ class NamespaceStore {
 
   /// kNoCapacity if a limit leaves no room for `more`.
   Result<void> CheckHasRoom(const NamespaceId& name, const Limits& more);
+  /// See RoomFor() in leftovers.h.
+  Result<std::optional<std::int64_t>> RoomForAgentFiles(const NamespaceId& name,
+                                                        std::int64_t needed);
 
   /// Adds the key, or replaces the one with the same name.
   Result<void> PutKey(const NamespaceId& name, const NamespaceKey& key);

@@ -258,7 +258,7 @@ Result<void> NodeStore::Delete(const NodeId& node) {
                         " error_message = ?, fetch_node = '', version = version + 1,"
                         " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE fetch_node = ? AND live = 1",
                         fmt::format("node {}, which was to fetch it, was deleted", node), node));
-    for (const char* const table : {"uploads", "blob_locations", "blob_copies"}) {
+    for (const char* const table : {"uploads", "blob_locations", "blob_copies", "lost_disks"}) {
       TRY(session.Execute(fmt::format("DELETE FROM {} WHERE node = ?", table), node));
     }
     TRY(RemoveDatabaseHost(session, rows[0].Text(2)));

@@ -291,6 +291,8 @@ void ListFields(Upload& upload, auto field) {
   field("namespace", upload.name_space);
   field("node", upload.node);
   field("created_at", upload.created_at);
+  field("counts_for", upload.counts_for);
+  field("claimed_bytes", upload.claimed_bytes);
 }
 
 void ListFields(Event& event, auto field) {

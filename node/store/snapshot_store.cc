@@ -6,6 +6,7 @@
 #include "node/base/uuid.h"
 #include "node/store/artifact_store.h"
 #include "node/store/event_store.h"
+#include "node/store/leftovers.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 
@@ -45,6 +46,8 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
     if (!busy.empty()) {
       return sf::Fail(Code::kConflict, "a snapshot of instance {} is under way", instance.uuid);
     }
+    // If it fails after the end of the instance, the disks go to lost-found.
+    TRY(RoomFor(session, instance.spec.name_space, Leftover::kLostDisks));
     Snapshots made;
     for (const std::string& device : devices) {
       Snapshot snapshot;

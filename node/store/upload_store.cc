@@ -2,6 +2,7 @@
 #include "node/store/upload_store.h"
 
 #include "node/base/uuid.h"
+#include "node/store/namespace_limits.h"
 #include "node/store/select.h"
 
 namespace sf::store {
@@ -30,6 +31,20 @@ Result<Upload> UploadStore::Create(const NamespaceId& name_space, const NodeId& 
     return {};
   }));
   return Find(id);
+}
+
+Result<void> UploadStore::Claim(Upload& upload, std::int64_t bytes) {
+  if (upload.counts_for.empty()) upload.counts_for = upload.name_space;
+  TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const Limits limits = TRY(LockNamespace(session, upload.counts_for));
+    const auto changed =
+        TRY(session.Execute("UPDATE uploads SET counts_for = ?, claimed_bytes = ? WHERE uuid = ?",
+                            upload.counts_for, bytes, upload.uuid));
+    if (changed == 0) return Fail(Code::kNotFound, "upload {} not found", upload.uuid);
+    return CheckLimits(session, upload.counts_for, limits, {{"disk", 0}});  // It counts already.
+  }));
+  upload.claimed_bytes = bytes;
+  return {};
 }
 
 Result<Upload> UploadStore::Find(const UploadId& id) const {

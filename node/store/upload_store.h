@@ -17,6 +17,8 @@ class UploadStore {
 
   /// A new one on `node`. kNoCapacity if `name_space` already has `most`.
   Result<Upload> Create(const NamespaceId& name_space, const NodeId& node, std::int64_t most);
+  /// Takes room for so many bytes in all, in the quota of `upload.counts_for`. kNoCapacity.
+  Result<void> Claim(Upload& upload, std::int64_t bytes);
   Result<Upload> Find(const UploadId& id) const;  ///< kNotFound
   Result<std::vector<Upload>> On(const NodeId& node) const;
   /// Those of `name_space`, or all; the oldest first.

@@ -90,6 +90,7 @@ Answer Put(Context& api, const Call& call) {
         "blob {} is an image from a URL, which cannot be sent to a guest: upload the file instead",
         blob.uuid);
   }
+  TRY(api.store.namespaces.RoomForAgentFiles(instance.spec.name_space, blob.size));
   json commands = json::array();
   commands.push_back(PutBlobCommand(blob.uuid, path));
   commands.push_back(ChmodCommand(path, mode));
@@ -98,6 +99,7 @@ Answer Put(Context& api, const Call& call) {
 
 Answer Get(Context& api, const Call& call) {
   const Instance instance = TRY(ReadyInstance(api, call));
+  TRY(api.store.namespaces.RoomForAgentFiles(instance.spec.name_space, 1));
   return Ask(api, instance, json::array({GetFileCommand(TRY(Argument(call, "path", kMaxPath)))}));
 }
 

@@ -94,6 +94,11 @@ Answer DeleteAll(Context& api, const Call& call) {
     TRY(api.store.artifacts.Delete(artifact.uuid));
     deleted.push_back(artifact.uuid.value);
   }
+  // Their nodes remove the files when the rows are gone.
+  for (const Upload& upload : TRY(api.store.uploads.List(std::nullopt))) {
+    if (upload.name_space == name_space || upload.counts_for == name_space)
+      TRY(api.store.uploads.Delete(upload.uuid));
+  }
   return Json(deleted);
 }
 

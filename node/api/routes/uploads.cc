@@ -82,10 +82,11 @@ Answer Create(Context& api, const Call& call) {
   constexpr auto kUnit = static_cast<std::int64_t>(kGigabyte);
   TRY(api.store.namespaces.CheckHasRoom(owner,
                                         {{"disk", size / kUnit + (size % kUnit > 0 ? 1 : 0)}}));
-  const Upload upload =
-      TRY(api.store.uploads.Create(call.caller.name_space, api.self, kMostUploads));
-  if (const auto begun = api.uploads.Begin(upload.uuid.value, static_cast<std::uint64_t>(size));
-      !begun) {
+  Upload upload = TRY(api.store.uploads.Create(call.caller.name_space, api.self, kMostUploads));
+  upload.counts_for = owner;
+  auto begun = api.uploads.Begin(upload.uuid.value, static_cast<std::uint64_t>(size));
+  if (begun) begun = api.store.uploads.Claim(upload, size);
+  if (!begun) {
     TRY(api.store.uploads.Delete(upload.uuid));
     return tl::unexpected(begun.error());
   }
@@ -146,14 +147,26 @@ Answer PassOn(Context& api, const Upload& upload, const Call& call, std::optiona
   return *std::move(answer);
 }
 
-Answer AddTo(Context& api, const Upload& upload, const Call& call) {
+/// Claims in large steps, so that few pieces need the database.
+Result<void> ClaimUpTo(Context& api, Upload& upload, std::uint64_t size) {
+  constexpr std::int64_t kStep = 16 << 20;
+  const auto bytes = static_cast<std::int64_t>(size);
+  if (bytes <= upload.claimed_bytes) return {};
+  auto claimed = api.store.uploads.Claim(upload, bytes + kStep);
+  if (claimed || claimed.error().code != Code::kNoCapacity) return claimed;
+  return api.store.uploads.Claim(upload, bytes);
+}
+
+Answer AddTo(Context& api, Upload upload, const Call& call) {
   const auto at = TRY(AskedOffset(call));
   // A piece from another node is complete, because it is signed.
   const images::UploadFiles::Source read = [&call](const http::ByteSink& sink) {
     return call.request.read_body ? call.request.read_body(sink) : sink(call.request.body);
   };
   if (upload.node != api.self) return PassOn(api, upload, call, at, read);
-  return Json(TRY(api.uploads.Append(upload.uuid.value, at, read)));
+  return Json(TRY(api.uploads.Append(upload.uuid.value, at, read, [&](std::uint64_t size) {
+    return ClaimUpTo(api, upload, size);
+  })));
 }
 
 Answer Append(Context& api, const Call& call) {
@@ -225,9 +238,13 @@ Answer Publish(Context& api, const Call& call) {
   const Upload upload = TRY(Find(api, call, *upload_uuid));
   if (upload.node != api.self) return api.forward.To(upload.node, call);
   wanted.blob = TRY(Keep(api, upload));
-  const Artifact artifact = TRY(api.store.artifacts.Publish(wanted, &call.warnings));
+  // Together, so that its bytes count exactly once.
+  const Artifact artifact = TRY(control::Together<Artifact>(
+      api.control, store::Finish::kCommit, [&](control::Context& within) -> Result<Artifact> {
+        TRY(within.store.uploads.Delete(upload.uuid));
+        return within.store.artifacts.Publish(wanted, &call.warnings);
+      }));
   // The file goes last, so that the call can be repeated. Without a row, the node removes it later.
-  TRY(api.store.uploads.Delete(upload.uuid));
   (void)api.uploads.Remove(upload.uuid.value);
   TRY(BeginInspection(api, artifact));
   return artifacts::AnswerWith(api, call, artifact.uuid);
