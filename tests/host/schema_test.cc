@@ -137,6 +137,27 @@ std::vector<std::string> SchemaOf(Database& database) {
   return all;
 }
 
+TEST_CASE("Migrate: of the files of schema 36, only those that were checked in full are disks",
+          "[host]") {
+  Store store(SharedMariaDb().FreshDatabase(), sf::NodeId("n1"), {});
+  REQUIRE(store.database.OnOneConnection<void>(
+      [](Session& session) { return MakeTables(session, 36); }));
+  REQUIRE(store.database.Execute("INSERT INTO schema_version VALUES (?, 0)", kSchemaVersion));
+  REQUIRE(store.database.Execute("INSERT INTO schema_steps (step, applied_at) VALUES (36, 0)"));
+  REQUIRE(store.database.Execute(
+      "INSERT INTO blobs (uuid, sha256, sha512, size, fetched_size, fetched_at, last_used, "
+      "virtual_size,"
+      " source_format, `stored`) VALUES ('1', 'plain', '', 1, 1, 0, 0, 9, 'qcow2', 1),"
+      " ('2', 'fetched', '', 1, 1, 0, 0, 9, 'vmdk', 0), ('3', 'foreign', '', 1, 1, 0, 0, 9, "
+      "'vmdk', 1),"
+      " ('4', 'packed', '', 1, 1, 0, 0, 0, '', 1)"));
+  CHECK(Migrate(store.database).value().from == 36);
+  const auto blobs = store.blobs.List({}).value();
+  std::vector<std::string_view> states;
+  for (const sf::StoredBlob& stored : blobs) states.push_back(ToString(stored.blob.inspection));
+  CHECK(states == std::vector<std::string_view>{"disk", "disk", "pending", "pending"});
+}
+
 // A daemon that was stopped during a migration once left a schema that no later one could use:
 // error 1061.
 TEST_CASE("Migrate: a migration that was interrupted between any two statements is completed",
