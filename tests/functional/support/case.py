@@ -23,12 +23,16 @@ class NodeTest(unittest.TestCase):
         cls.cluster = cluster()
         cls.bed = cls.cluster.bed
         cls.images = cls.cluster.images
-        cls.node = cls.cluster.victim if cls.on_victim else cls.cluster.node
+        cls.node = cls.choose_node()
         cls.admin = cls.node.client()
         cls.clients = []
         cls.addClassCleanup(cls.empty_namespaces)
         cls.client = cls.new_namespace()
         cls.empty = cls.images.offer("/empty.qcow2", disk_images.qcow2())
+
+    @classmethod
+    def choose_node(cls):
+        return cls.cluster.victim if cls.on_victim else cls.cluster.node
 
     @classmethod
     def new_namespace(cls):

@@ -48,6 +48,10 @@ class Answer:
         return json.loads(self.data)
 
     @property
+    def warning(self):
+        return self.headers.get("Warning", "")
+
+    @property
     def error(self):
         """The text of an error. All errors must have the same shape."""
         body = self.json
@@ -185,6 +189,22 @@ class Client:
     def delete(self, uuid, seconds=60):
         self.call("DELETE", f"/instances/{uuid}")
         return self.wait(uuid, "deleted", seconds)
+
+    def wait_snapshot(self, uuid, blob, seconds=60):
+        """Returns the snapshot when it is done or has failed."""
+        began = time.monotonic()
+        while time.monotonic() < began + patience(seconds):
+            for snapshot in self.call("GET", f"/instances/{uuid}/snapshot"):
+                if snapshot["blob_uuid"] == blob and snapshot["state"] != "initial":
+                    return snapshot
+            pause_after(began)
+        raise WrongAnswer(f"the snapshot {blob} does not end\n{self.history(uuid)}\n{self.explain()}")
+
+    def begin_upload(self, data):
+        """Returns the UUID of an upload that has these bytes."""
+        uuid = self.call("POST", "/upload")["uuid"]
+        self.call("POST", f"/upload/{uuid}", data)
+        return uuid
 
     def console(self, uuid, length=-1):
         return self.call("GET", f"/instances/{uuid}/consoledata", {"length": length})

@@ -1,0 +1,328 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Plays seeded calls that make, copy and end disks, and enters into the ledger what each one asks for or announces.
+
+A new verb is a method with @step. It returns False if the history has no object for it.
+"""
+
+import contextlib
+import dataclasses
+import itertools
+import json
+import pathlib
+import random
+import subprocess
+import tempfile
+
+from model import ledger as rules, marks
+from model.ledger import Base, Ledger, Machine, require
+from support.client import DEADLINE
+from support.cluster import wait_for
+from support.held import libvirt_held
+
+# All namespaces use the same names.
+IMAGES, PLAIN, IN_LAB, GROUP, MEMBER = ("img", "data"), ("box", "db"), ("lab1", "lab2"), "pool", "pool-1"
+WEIGHTS = {}
+
+
+def step(weight):
+    def register(method):
+        WEIGHTS[method] = weight
+        return method
+    return register
+
+
+class ByteHistory(contextlib.AbstractContextManager):
+    def __init__(self, nodes, seed, counts, sf):
+        self.nodes, self.counts, self.program = {node.name: node for node in nodes}, counts, sf
+        self.rng = random.Random(seed)
+        self.story = [f"SF_SEED={seed}"]
+        self.admin = nodes[0].client()
+        self.clients = {"system": self.admin}
+        for owner in (f"a{seed}", f"b{seed}"):
+            self.admin.call("POST", "/auth/namespaces", {"namespace": owner, "key_name": "k", "key": "secret"})
+            self.clients[owner] = nodes[0].client(owner, "secret")
+        self.ledger = Ledger(self.clients, self.rng)
+        self.labs = {owner: {} for owner in self.clients}
+        self.sizes = itertools.count(64)
+        self.under_way = []  # snapshots that were accepted
+
+    def __exit__(self, *_):
+        for owner in self.clients:
+            everything = {"confirm": True, "namespace": owner}
+            for instance in self.admin.call("DELETE", "/instances", everything):
+                self.admin.wait(instance, "deleted")
+            self.admin.call("DELETE", "/artifacts", everything)
+
+    def play(self, steps):
+        for owner in self.clients:
+            self.upload(owner, marks.GOOD_KINDS)
+        chosen = (self.rng.choices(list(WEIGHTS), WEIGHTS.values())[0] for _ in range(100 * steps))
+        played = (method for method in chosen if method(self, self.rng.choice(list(self.clients))) is not False)
+        for method in itertools.islice(played, steps):
+            self.finish_snapshots()
+            self.ledger.check()
+            self.counts[method.__name__] += 1
+
+    # ---- calls
+
+    def call(self, actor, method, path, body=None):
+        """Asks again while the answer is "not yet", as clients do."""
+        def final_answer():
+            answer = self.clients[actor].request(method, path, body)
+            return answer.status != 406 and answer
+        answer = wait_for(final_answer, 30, f"{method} {path} has an answer")
+        self.story.append(f"{actor}: {method} {path} {json.dumps(body)}: {answer.status} {answer.warning}"
+                          f"{'' if answer.status == 200 else answer.text}")
+        return answer
+
+    def must(self, *call):
+        answer = self.call(*call)
+        require(answer.status == 200, rules.GOOD_IS_ACCEPTED)
+        return answer
+
+    def sf(self, actor, *words, stdin=""):
+        client = self.clients[actor]
+        done = subprocess.run([self.program, *words], input=stdin, text=True, capture_output=True, timeout=2 * DEADLINE,
+                              env={"SHAKENFIST_API_URL": client.url.geturl(), "SHAKENFIST_NAMESPACE": actor,
+                                   "SHAKENFIST_KEY": client.key, "HOME": "/nonexistent"})
+        self.story.append(f"{actor}: sf {' '.join(words)} {stdin}: {done.returncode} {done.stderr}")
+        return done
+
+    def judge(self, accepted, is_good):
+        require(accepted == is_good, rules.GOOD_IS_ACCEPTED if is_good else rules.BAD_IS_REFUSED)
+        self.counts["(refused)"] += not accepted
+
+    # ---- choices
+
+    def actor_for(self, owner):
+        return self.rng.choice((owner, owner, "system"))
+
+    def any_word(self, owner):
+        return self.rng.choice(("", "", "", f"sf://upload/{owner}/", f"sf://label/{owner}/")) + self.rng.choice(IMAGES)
+
+    def any_machine(self, owner, names):
+        return self.ledger.machines.get((owner, self.rng.choice(names)))
+
+    def any_file(self, kinds=marks.GOOD_KINDS * 2 + marks.BAD_KINDS):
+        kind, mark = self.rng.choice(kinds), marks.new_mark(self.rng)
+        data = marks.make_image(kind, mark)
+        self.story.append(f"a file: {kind}, {mark}")
+        return marks.describe(kind, mark, data), data
+
+    def settings(self, word):
+        """Each request has another size, so each one replaces the machine."""
+        return {"cpus": 1, "memory": next(self.sizes), "disk": [{"base": word, "size": 1}], "configdrive": "none"}
+
+    def base_of_change(self, actor, owner, machine):
+        """In a whole request, the same word means the same bytes."""
+        word = self.any_word(owner)
+        return machine.base if machine and machine.base.word == word else self.ledger.look_up(actor, owner, word)
+
+    # ---- what follows a call
+
+    def welcome(self, owner, instance, base):
+        """Checks a new disk, and gives it a mark of its own."""
+        view = self.clients[owner].wait(instance, ["created", "error"])
+        require(view["state"] == "created", rules.BAD_IS_REFUSED, view["error_message"])
+        machine = Machine(owner, view["name"], instance, self.nodes[view["node"]], base, base.file.mark)
+        found = marks.mark_on_disk(machine.node, instance)
+        require(found == machine.mark, rules.IMAGE_IS_MEANT, base, found)
+        self.ledger.machines[owner, machine.name] = machine
+        self.write(machine)
+
+    def write(self, machine):
+        machine.mark = marks.new_mark(self.rng)
+        marks.write_mark(machine.node, machine.uuid, machine.mark)
+
+    def switch_off(self, machine):
+        """libvirt's test driver cannot copy the disks of a running guest."""
+        self.must(machine.owner, "POST", f"/instances/{machine.uuid}/poweroff")
+
+    def begin_snapshot(self, machine):
+        answer = self.must(machine.owner, "POST", f"/instances/{machine.uuid}/snapshot",
+                           {"thin": self.rng.random() < 0.3})
+        self.under_way.append((dataclasses.replace(machine), answer))
+
+    def finish_snapshots(self):
+        """Returns the blob and the file of the last one."""
+        last = None
+        while self.under_way:
+            machine, answer = self.under_way.pop()
+            client, asked = self.clients[machine.owner], answer.json["vda"]
+            blob = asked["blob_uuid"]
+            ended = client.wait_snapshot(machine.uuid, blob)
+            require(ended["state"] == "created", rules.SNAPSHOT_IS_DONE, ended)
+            data = client.request("GET", f"/blobs/{blob}/data").data
+            require(marks.mark_in(data) == machine.mark, rules.SNAPSHOT_IS_DONE, machine)
+            file = marks.describe("snapshot", machine.mark, data)
+            self.ledger.add_version(machine.owner, asked["source_url"], file, answer.warning)
+            last = blob, file
+        return last
+
+    @contextlib.contextmanager
+    def perhaps_overlapping(self, machine):
+        """In one of three cases, the call in this context overtakes a snapshot of `machine`."""
+        if not machine or self.rng.random() > 1 / 3:
+            yield
+            return
+        self.counts["(overlaps)"] += 1
+        self.switch_off(machine)
+        with libvirt_held(machine.node):
+            self.begin_snapshot(machine)
+            yield
+
+    def call_after_dry_run(self, machine, actor, method, path, body):
+        tried = self.call(actor, method, path, {**body, "dry_run": True})
+        with self.perhaps_overlapping(machine):
+            answer = self.call(actor, method, path, body)
+        require(tried.status == answer.status, rules.DRY_RUN_IS_TRUE)
+        for field in ("verdict", "loses_disks", "reason"):
+            require(answer.json.get(field) in (None, tried.json.get(field)), rules.DRY_RUN_IS_TRUE, tried, answer)
+        return answer
+
+    def replace(self, machine, base, actor, method, path, body):
+        answer = self.call_after_dry_run(machine, actor, method, path, body)
+        self.judge(answer.status == 200, base.fits)
+        if base.fits:
+            self.welcome(machine.owner, answer.json["uuid"], base)
+
+    # ---- steps
+
+    @step(3)
+    def upload(self, owner, *kinds):
+        (file, data), name = self.any_file(*kinds), self.rng.choice(IMAGES)
+        upload = self.clients[owner].begin_upload(data)
+        answer = self.must(owner, "POST", f"/artifacts/upload/{name}", {"upload_uuid": upload})
+        self.ledger.add_version(owner, f"sf://upload/{owner}/{name}", file, answer.warning)
+
+    @step(3)
+    def add_image(self, owner):
+        (file, data), name = self.any_file(), self.rng.choice(IMAGES)
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "disk").write_bytes(data)
+            done = self.sf(owner, "image", "add", name, f"{folder}/disk")
+        self.judge(done.returncode == 0, file.is_disk)
+        if file.is_disk:
+            self.ledger.add_version(owner, f"sf://label/{owner}/{name}", file, done.stderr)
+
+    @step(4)
+    def delete_or_share_image(self, owner):
+        names = [name for name, versions in self.ledger.stored.items() if versions.owner == owner]
+        if not names:
+            return False
+        name = self.rng.choice(names)
+        path = f"/artifacts/{name.replace('/', '%2F')}"
+        if owner == "system" and not name.startswith("sf://instance/") and self.rng.random() < 0.6:
+            self.must(owner, "POST", f"{path}/share")
+            self.ledger.stored[name].shared = True
+        else:
+            self.must(owner, "DELETE", path)
+            del self.ledger.stored[name]
+
+    @step(15)
+    def create(self, owner):
+        actor, name = self.actor_for(owner), self.rng.choice(PLAIN)
+        base = self.ledger.look_up(actor, owner, self.any_word(owner))
+        if (owner, name) in self.ledger.machines or not base.fits:
+            return False
+        made = self.must(actor, "POST", "/instances", {"name": name, "namespace": owner, **self.settings(base.word)})
+        self.welcome(owner, made.json["uuid"], base)
+
+    @step(5)
+    def take_snapshots(self, owner):
+        if not (machine := self.any_machine(owner, (*PLAIN, *IN_LAB, MEMBER))):
+            return False
+        self.switch_off(machine)
+        for _ in range(self.rng.choice((1, 1, 2, 4))):
+            self.begin_snapshot(machine)
+            blob, file = self.finish_snapshots()
+            self.write(machine)
+        if self.rng.random() < 0.6:
+            actor, name = self.actor_for(owner), self.rng.choice(IMAGES)
+            answer = self.must(actor, "POST", f"/label/{name}", {"blob_uuid": blob})
+            self.ledger.add_version(actor, f"sf://label/{actor}/{name}", file, answer.warning)
+
+    @step(9)
+    def rebuild(self, owner):
+        if not (machine := self.any_machine(owner, PLAIN)):
+            return False
+        actor, word = self.actor_for(owner), self.rng.choice((None, self.any_word(owner)))
+        base = self.ledger.look_up(actor, owner, word) if word else dataclasses.replace(
+            machine.base, file=self.ledger.newest(actor, machine.base.full_name) or machine.base.file)
+        self.replace(machine, base, actor, "POST", f"/instances/{machine.uuid}/rebuild", {"image": word})
+
+    @step(3)
+    def change(self, owner):
+        if not (machine := self.any_machine(owner, PLAIN)):
+            return False
+        actor = self.actor_for(owner)
+        base = self.base_of_change(actor, owner, machine)
+        self.replace(machine, base, actor, "PUT", f"/instances/{machine.uuid}",
+                     {"name": machine.name, "replace": True, "placed_on": self.rng.choice((None, *self.nodes)),
+                      **self.settings(base.word)})
+
+    @step(2)
+    def delete(self, owner, names=(*PLAIN, MEMBER)):
+        if not (machine := self.any_machine(owner, names)):
+            return False
+        path = f"/groups/{GROUP}" if machine.name == MEMBER else f"/instances/{machine.name}"
+        with self.perhaps_overlapping(machine) if not self.under_way else contextlib.nullcontext():
+            self.must(owner, "DELETE", path, {"namespace": owner})
+        self.clients[owner].wait(machine.uuid, "deleted")
+        del self.ledger.machines[owner, machine.name]
+
+    @step(3)
+    def make_or_change_group(self, owner):
+        member, word = self.ledger.machines.get((owner, MEMBER)), self.any_word(owner)
+        base = self.ledger.look_up(owner, owner, word)
+        if member and member.base.word == word:
+            base = Base(word, member.base.full_name, self.ledger.newest(owner, member.base.full_name))
+        request = {"name": GROUP, "namespace": owner, "instance": self.settings(word)}
+        if member:
+            answer = self.call_after_dry_run(member, owner, "PUT", f"/groups/{GROUP}", {**request, "replace": True})
+        elif base.fits:
+            answer = self.must(owner, "POST", "/groups", request)
+        else:
+            return False
+        self.judge(answer.status == 200, base.file is not None)
+        if base.file:
+            self.follow_group(owner, answer.json["uuid"], base)
+
+    def follow_group(self, owner, uuid, base):
+        """A group accepts a bad image, but must keep its member. It would go on at any later time, so it is deleted."""
+        def settled():
+            group = self.clients[owner].call("GET", f"/groups/{uuid}")
+            return (group["complete"] or group["problem"]) and group
+        group = wait_for(settled, 60, "the group is complete, or says why not")
+        self.story.append(f"its problem: {group['problem']}")
+        self.judge(group["complete"], base.fits)
+        if base.fits:
+            self.welcome(owner, group["members"][0]["uuid"], base)
+        else:
+            self.ledger.check_disks(owner, self.clients[owner])
+            self.delete(owner, [MEMBER])
+
+    @step(2)
+    def apply_lab_file(self, owner):
+        entries, bases = dict(self.labs[owner]), {}
+        for name in self.rng.sample(IN_LAB, self.rng.choice((1, 1, 2))):
+            machine = self.ledger.machines.get((owner, name))
+            if machine and self.rng.random() < 0.3:
+                self.switch_off(machine)
+                self.begin_snapshot(machine)
+            if machine and self.rng.random() < 0.3:
+                del entries[name]
+            else:
+                bases[name] = self.base_of_change(owner, owner, machine)
+                entries[name] = {"name": name, **self.settings(bases[name].word)}
+        text = json.dumps({"name": "lab", "instances": list(entries.values())})
+        tried, done = (self.sf(owner, "--simple", "apply", "-", flag, stdin=text) for flag in ("--dry-run", "--yes"))
+        self.judge(tried.returncode == 0, all(base.fits for base in bases.values()))
+        require((tried.returncode, tried.stdout) == (done.returncode, done.stdout), rules.DRY_RUN_IS_TRUE)
+        if done.returncode != 0:
+            return
+        for name in self.labs[owner].keys() - entries.keys():
+            del self.ledger.machines[owner, name]
+        for name, base in bases.items():
+            self.welcome(owner, self.must(owner, "GET", f"/instances/{owner}%2F{name}").json["uuid"], base)
+        self.labs[owner] = entries

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Random histories lose no disk, upload or snapshot: see ledger.py for the rules, and byte_history.py for the calls.
+
+SF_STEPS=N runs new seeds until they have made N steps. SF_SEED=N repeats a seed.
+"""
+
+import collections
+import math
+import os
+import pathlib
+import random
+import unittest
+
+from model import ledger
+from model.byte_history import ByteHistory
+from support.cluster import LONG, SF
+from support.three_nodes import ThreeNodes
+
+STEPS = int(os.environ.get("SF_STEPS", 3000 if LONG else 0))
+STEPS_OF_SEED = 100
+
+
+class WithoutGuests(ThreeNodes):
+    """libvirt's test driver runs in libvirtd, so that the history can hold it."""
+
+    hosts = ("h1", "h2")
+    options = {"LIBVIRT_URI": "test+unix:///default", "CPU_OVERCOMMIT_RATIO": str(32 / os.cpu_count())}
+
+    def setUp(self):
+        super().setUp()
+        self.wait_well()
+        self.counts = collections.Counter()
+
+
+class Bytes(WithoutGuests):
+    prefix, port = "bytes", 21300
+
+    def test_histories(self):
+        seeds = random.sample(range(10**9), math.ceil(STEPS / STEPS_OF_SEED)) or [1]
+        for seed in [int(os.environ["SF_SEED"])] if "SF_SEED" in os.environ else seeds:
+            with ByteHistory(self.nodes, seed, self.counts, SF) as history:
+                try:
+                    history.play(STEPS_OF_SEED)
+                except AssertionError as error:
+                    self.fail("\n  ".join((*history.story, f"BROKEN with SF_SEED={seed}: {error}")))
+            print(f"\nseed {seed}: {dict(self.counts)}", end=" ", flush=True)
+        self.assertTrue(self.counts["(refused)"] and self.counts["(overlaps)"], self.counts)
+
+
+@unittest.skipUnless("SF_FAULTY" in os.environ, "a slow variant: SF_FAULTY names the build folder of commit 5172b2d")
+class FaultsOfARelease(WithoutGuests):
+    prefix, port = "faulty", 21320
+    build = pathlib.Path(os.environ.get("SF_FAULTY", ""))
+
+    @classmethod
+    def make(cls, host, name):
+        node = super().make(host, name)
+        node.program = cls.build / "node/sf-node"
+        return node
+
+    def test_the_rules_find_them(self):
+        missing = {ledger.BAD_IS_REFUSED, ledger.SNAPSHOT_IS_DONE, ledger.SNAPSHOT_STAYS, ledger.IMAGE_IS_MEANT}
+        for seed in range(100):
+            with ByteHistory(self.nodes, seed, self.counts, self.build / "node/cli/sf") as history:
+                try:
+                    history.play(STEPS_OF_SEED)
+                except ledger.RuleBroken as broken:
+                    missing.discard(broken.args[0])
+                    print(f"\nseed {seed}: {broken.args[0]}; after {history.story[-1]}", end=" ", flush=True)
+            if not missing:
+                break
+        self.assertEqual(set(), missing)
