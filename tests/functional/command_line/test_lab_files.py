@@ -124,9 +124,9 @@ class LabFiles(LabFileTest):
         self.assertEqual(["change instance job: delete_after",
                           "    delete_after: 2h -> 20s, so its disks are deleted 20s from now",
                           "    loses disk vda of job (1G)",
-                          "delete instance db", "    loses disk vda of db (1G)", "    loses disk vdc of db (2G)",
                           "change group web: instance", "    instance.memory: 64M -> 96M",
-                          "    loses disk vda of web-1 (1G)", "    loses disk vda of web-2 (1G)"],
+                          "    loses disk vda of web-1 (1G)", "    loses disk vda of web-2 (1G)",
+                          "delete instance db", "    loses disk vda of db (1G)", "    loses disk vdc of db (2G)"],
                          self.apply(lab, "--dry-run").splitlines())
 
     def test_a_successor_that_fails_saves_the_other_disks(self):

@@ -56,7 +56,7 @@ class ImageNames(SfTest):
         self.assertIn(f"now means sf://upload/{own}/", self.run_sf("image", "rm", name).stderr)
         self.assertIn("which alone can change it", self.fails(REFUSED, "image", "rm", f"sf://label/system/{name}"))
 
-        self.sf("label", "set", "cirros", name)
+        self.assertIn("cirros means the image of a vendor", self.run_sf("label", "set", "cirros", name).stderr)
         self.assertEqual(("short_name", "label"),
                          tuple(self.listed()[one]["kind"] for one in ("cirros", f"sf://label/{own}/cirros")))
 
@@ -100,7 +100,8 @@ class ImageNames(SfTest):
         self.assertEqual("unchanged", self.client.call("PUT", "/groups/web", request)["verdict"])
         self.assertEqual([["web"], []], [self.listed()[name]["groups"] for name in (full_name, "base")])
 
-        self.sf("group", "set", "web", "-d", "base")
+        done = self.run_sf("group", "set", "web", "-d", "base")
+        self.assertEqual((0, True), (done.returncode, done.stderr.endswith(f"here, and not {full_name}\n")))
         self.sf("image", "add", "base", self.file())
         self.sf("group", "roll", "web")
         self.assertEqual(self.listed()["base"]["blob_uuid"], self.client.show("web-1")["disks"][0]["blob_uuid"])

@@ -226,7 +226,7 @@ class Changes(ThreeNodes):
         broken = {**BOX, "placed_on": node.name, "uefi": True, "nvram_template": "label:ci", "replace": True}
         change = self.put(broken).json
         self.assertTrue(change["keeps_old_disks"])
-        self.client.wait(change["uuid"], "error")
+        self.assertIn("the old disks go to lost-found", self.client.wait(change["uuid"], "error")["error_message"])
         wait_for(lambda: old["uuid"] in (listed := node.tool("lost-found", "--json").stdout) and "successor" in listed,
                  30, "the old disks are in lost-found", lambda: node.tool("lost-found", "--json").stdout)
 

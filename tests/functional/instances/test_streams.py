@@ -177,6 +177,12 @@ class Streams(ThreeNodes):
         wait_for(lambda: any(re.fullmatch(r"its console closed after \d+ s", event["message"])
                              for event in self.client.events(self.uuid)), 10, "the end is noted")
 
+    def test_the_owner_does_not_learn_the_key_or_the_address_of_an_administrator(self):
+        self.open("screen", client=self.asked.client())
+        event, = wait_for(lambda: [one for one in self.client.events(self.uuid) if "by system" in one["message"]],
+                          10, "the visit is noted")
+        self.assertEqual(("its screen opened by system", {"namespace": "system"}), (event["message"], event["by"]))
+
     def test_one_person_uses_a_console_and_the_next_one_can_take_over(self):
         first = self.open("console")
         first.send(b"echo first $((1 + 1))\n")

@@ -17,4 +17,9 @@ TEST_CASE("WithoutTerminalQueries: keeps what draws, and drops what a terminal w
   CHECK(WithoutTerminalQueries("a\033") == "a");
 }
 
+TEST_CASE("WithoutTerminalQueries: what is left out does not join bytes to a control character") {
+  for (const std::string between : {"\005", "\033[6n", "\302\233"})
+    CHECK(WithoutTerminalQueries("\302" + between + "\2336n") == "\uFFFD\uFFFD6n");
+}
+
 }  // namespace sf

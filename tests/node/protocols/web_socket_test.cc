@@ -201,4 +201,17 @@ TEST_CASE("WebSocket: a stream without a close frame was interrupted, and others
   }
 }
 
+TEST_CASE(
+    "WebSocket: a client that reads nothing gets the answers to its first and its last ping") {
+  Peer server(WebSocket::Side::kServer);
+  server.content.room = 0;
+  for (char payload = 'a'; payload <= 'z'; ++payload) {
+    server.content.arrived = std::string("\x89\x81\0\0\0\0", 6) + payload;
+    CHECK(server.Read().empty());
+  }
+  server.content.room = 1000;
+  REQUIRE(server.socket.Write(""));
+  CHECK(server.content.sent == "\212\001a\212\001z");
+}
+
 }  // namespace sf

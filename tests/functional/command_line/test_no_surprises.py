@@ -1,0 +1,253 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A command that would lose something, or may mean something else, says so first. No case needs a guest."""
+
+import base64
+import gzip
+import json
+import os
+import pathlib
+import random
+import tempfile
+
+from model import marks
+from support import disk_images
+from support.cluster import cluster, wait_for
+from support.image_server import Status
+from support.sf_program import REFUSED, SfTest
+
+BLANK = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
+
+
+class NoSurprises(SfTest):
+    @classmethod
+    def choose_node(cls):
+        node = cluster().begin("h1", name="surprises", port=21380, storage="/srv/surprises",
+                               LIBVIRT_URI="test:///default", IMAGE_CHECK_INTERVAL="600",
+                               CPU_OVERCOMMIT_RATIO=str(64 / os.cpu_count()))
+        cls.addClassCleanup(node.kill)
+        return node
+
+    def setUp(self):
+        self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.client = self.new_namespace()
+        self.own = self.client.namespace
+        self.rng = random.Random(self.id())
+        self.addCleanup(self.client.call, "DELETE", "/instances", {"confirm": True})
+
+    def file(self, kind="raw"):
+        """Its name is its mark."""
+        mark = marks.new_mark(self.rng)
+        (self.here / mark.decode()).write_bytes(marks.make_image(kind, mark))
+        return str(self.here / mark.decode())
+
+    def box(self, **fields):
+        made = self.client.call("POST", "/instances", {"name": "box", **BLANK, **fields})
+        self.client.wait(made["uuid"], "created")
+        self.client.call("POST", f"/instances/{made['uuid']}/poweroff")  # The test driver copies no running disk.
+        return made["uuid"]
+
+    def warning(self, *words, **options):
+        done = self.run_sf(*words, **options)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return done.stderr
+
+    def question(self, *words, **options):
+        status, shown = self.typed(*words, keys="n\n", **options)
+        self.assertEqual(REFUSED, status, shown)
+        return shown
+
+    def assert_box_has(self, file, disk=0):
+        found = marks.mark_on_disk(self.node, self.client.show("box")["uuid"], disk)
+        self.assertEqual(os.path.basename(file).encode(), found)
+
+    def limit(self, **limits):
+        self.admin.call("PUT", f"/auth/namespaces/{self.own}/limits", limits)
+
+    def apply(self, *words, **lists):
+        return self.run_sf("--simple", "apply", "-", "--yes", *words, stdin=json.dumps({"name": "lab", **lists}))
+
+    # ---- images
+
+    def test_a_bad_file_ends_no_instance_and_displaces_no_version(self):
+        box = self.box()
+        self.sf("image", "add", "mine", good := self.file("qcow2.gz"))
+        for kind in marks.BAD_KINDS:
+            with self.subTest(kind):
+                cause = "its image needs" if kind.startswith("large") else "is no disk image"
+                self.assertIn(cause, self.fails(REFUSED, "instance", "rebuild", "box", self.file(kind)))
+        (self.here / "cut.gz").write_bytes(gzip.compress(disk_images.qcow2())[:-30])
+        for file in (self.file("cut qcow2.gz"), str(self.here / "cut.gz")):
+            self.assertIn("is no disk image", self.fails(REFUSED, "image", "add", "mine", file))
+        self.assertEqual(box, self.client.show("box")["uuid"])
+        self.sf("instance", "rebuild", "box", "mine")
+        self.assert_box_has(good)
+
+    def test_a_file_that_nobody_has_inspected_makes_a_rebuild_wait(self):
+        self.box()
+        upload = self.client.begin_upload(pathlib.Path(file := self.file("raw.gz")).read_bytes())
+        made = self.client.call("POST", "/artifacts/upload/x", {"upload_uuid": upload, "artifact_type": "other"})
+        request = {"image": f"sf://blob/{made['blob_uuid']}", "dry_run": True}
+        self.assertIn("being inspected", self.client.refused(406, "POST", "/instances/box/rebuild", request))
+        self.sf("instance", "rebuild", "box", request["image"])
+        self.assert_box_has(file)
+
+    def test_an_add_asks_the_source_each_time_and_fails_with_it(self):
+        for file in (self.file(), self.file()):
+            url = self.offer("disk", pathlib.Path(file).read_bytes())
+            self.sf("image", "add", "mine", url)
+        # sf build repeats this call. The interval is ten minutes, so no periodic check answers it.
+        for _ in range(2):
+            path = f"/artifacts/{self.client.call('POST', '/artifacts', {'url': url})['uuid']}"
+            wait_for(lambda: not self.client.call("GET", path)["fetching"], 10, "the source has answered")
+        self.assertEqual([200, 200, 304, 304], self.images.statuses(self.path("disk")))
+        self.offer("disk", Status(404))
+        self.assertIn("404", self.fails(REFUSED, "image", "add", "mine", url))
+        self.box(disk=[{"base": "mine"}])
+        self.assert_box_has(file)
+
+    def test_the_fourth_snapshot_is_announced(self):
+        box = self.box()
+        for _ in range(3):
+            self.assertEqual(0, self.typed("instance", "snapshot", "box")[0])
+        oldest = self.client.call("GET", "/instances/box/snapshot")[0]["blob_uuid"]
+        self.assertIn("deletes the oldest of the 3 snapshots of vda", self.question("instance", "snapshot", "box"))
+        self.assertIn(f"deletes the oldest snapshot of vda, blob {oldest}", self.warning("instance", "snapshot", "box"))
+        wait_for(lambda: "oldest snapshot: version 1 of" in self.client.history(box), 10, "an event records it")
+        answer = self.client.request("POST", "/instances/box/snapshot", {"device": "vdz"})
+        self.assertEqual({}, answer.json)
+        self.assertIn("box has no disk vdz", answer.warning)
+
+    def test_a_terminal_asks_before_images_go_or_old_versions_are_shared(self):
+        self.sf("image", "add", "mine", self.file())
+        self.assertIn(f"also deletes sf://label/{self.own}/mine.",
+                      self.question("namespace", "delete", self.own, client=self.admin))
+        self.sf("image", "add", self.own, secret := self.file(), client=self.admin)
+        self.assertRegex(self.sf("image", "add", self.own, self.file(), client=self.admin), "Versions: +2")
+        self.assertIn(f"version 1 (file {os.path.basename(secret)}",
+                      self.question("image", "share", self.own, client=self.admin))
+        self.assertFalse(self.admin.call("GET", f"/images/{self.own}")["shared"])
+
+    # ---- names
+
+    def test_a_name_that_means_something_else_is_pointed_out(self):
+        self.box()
+        self.assertIn(f"none means a blank disk; to use this label, write sf://label/{self.own}/none",
+                      self.warning("instance", "snapshot", "box", "--label", "none"))
+        self.assertIn(f"none means a blank disk here, and not sf://label/{self.own}/none",
+                      self.question("instance", "rebuild", "box", "none"))
+        self.sf("image", "add", "data", self.file())
+        box = f"{self.own}/box"
+        self.assertIn(f"data means sf://label/{self.own}/data; to use this label, write sf://label/system/data",
+                      self.warning("instance", "snapshot", box, "--label", "data", client=self.admin))
+        for word in ("data", "label:data"):
+            self.assertIn("and not sf://label/system/data",
+                          self.question("instance", "rebuild", box, word, client=self.admin))
+
+    def test_a_snapshot_returns_to_its_disk_and_not_into_the_cd_drive(self):
+        self.sf("image", "add", "cd", cd := self.file())
+        box = self.box(disk=[{"base": "cd", "type": "cdrom"}, {"size": 1}])
+        marks.write_mark(self.node, box, mark := marks.new_mark(self.rng), disk=1)
+        self.sf("instance", "snapshot", "box", "--label", "kept")
+        self.sf("instance", "rebuild", "box", "kept")
+        self.assert_box_has(cd)
+        self.assert_box_has(mark.decode(), disk=1)
+
+    def test_a_word_keeps_its_meaning_and_a_new_word_gets_its_own(self):
+        self.sf("artifact", "upload", self.file(), "img")
+        self.sf("image", "add", "img", labelled := self.file())
+        group = {"name": "web", "keep": 0, "instance": {**BLANK, "disk": [{"base": f"sf://upload/{self.own}/img"}]}}
+        self.apply(groups=[group])
+        group["instance"]["disk"] = [{"base": "img"}]
+        done = self.apply(groups=[group])
+        self.assertEqual(("change group web: instance\n", 1), (done.stdout, done.stderr.count("img means sf://label")))
+        self.box(disk=[{"base": "img"}])
+        self.sf("label", "delete", "img")
+        self.assertEqual("nothing to change\n", self.apply(groups=[group]).stdout)
+        self.assertIn("the same image as before", self.warning("instance", "rebuild", "box"))
+        self.assert_box_has(labelled)
+        box = self.client.show("box")
+        self.assertEqual(("img", f"sf://label/{self.own}/img"), (box["disk_spec"][0]["base"], box["disks"][0]["image"]))
+
+    def test_a_job_of_an_administrator_does_not_run_in_the_group_of_a_tenant(self):
+        def refusal(*words):
+            return self.run_sf("run", *words, "--", "true", client=self.admin, HOME=str(self.here)).stderr
+        group = {"name": "ci", "keep": 0, "instance": BLANK}
+        uuid = self.client.call("POST", "/groups", group)["uuid"]
+        self.assertIn("group ci not found", refusal("--from", "ci"))
+        for words in ((f"{self.own}/ci",), (uuid,), ("ci", "--namespace", self.own)):
+            self.assertIn("it keeps no members", refusal("--from", *words))
+        self.assertIn(f"group ci belongs to the namespace {self.own}",
+                      self.typed("group", "events", "ci", client=self.admin)[1])
+        self.admin.call("POST", "/groups", group)
+        self.assertIn("it keeps no members", refusal("--from", "ci"))
+
+    def test_a_blank_after_a_name_changes_nothing(self):
+        credentials = base64.b64encode(f"{self.own} :secret".encode()).decode()
+        made = self.client.bare("POST", "/instances", {"name": "box", **BLANK, "placed_on": f"{self.node.name} "},
+                                {"Authorization": f"Basic {credentials}"})
+        self.assertEqual(200, made.status, made)
+        self.assertEqual([("box", self.own)],
+                         [(one["name"], one["namespace"]) for one in self.client.call("GET", "/instances")])
+
+    # ---- changes
+
+    def test_a_file_deletes_early_only_what_a_new_object_needs(self):
+        fixed = {**BLANK, "network": [{"network_uuid": "front", "address": "10.49.0.9"}]}
+        networks = [{"name": "front", "netblock": "10.49.0.0/24"}]
+        others = [{"name": name, **BLANK} for name in ("archive", "web-1")]
+        self.apply(networks=networks, instances=[{"name": "olddb", **BLANK}, {"name": "x", **fixed}, *others])
+        done = self.apply(networks=networks, instances=[{"name": "y", **fixed}, *others])
+        self.assertEqual("delete instance x\ncreate instance y\ndelete instance olddb\n", done.stdout, done.stderr)
+        events = [(one["name"], one["message"]) for one in reversed(self.client.call("GET", "/events"))]
+        self.assertLess(events.index(("y", "instance created")), events.index(("olddb", "instance deletion requested")))
+        done = self.apply(networks=networks, instances=[{"name": "y", **fixed}],
+                          groups=[{"name": "web", "instance": BLANK}])
+        self.assertEqual("delete instance web-1\ncreate group web\ndelete instance archive\n", done.stdout, done.stderr)
+
+    def test_a_coming_deletion_is_not_silent(self):
+        self.box()
+        self.sf("instance", "delete-after", "box", "2h")
+        box = {"name": "box", **BLANK}
+        self.assertIn("box will be deleted at", self.apply("--dry-run", instances=[box]).stderr)
+        self.assertEqual("in_place", self.client.call("PUT", "/instances/box", {**box, "delete_after": 0})["verdict"])
+        self.assertIsNone(self.client.show("box")["delete_at"])
+        leased = self.client.request("PUT", "/instances/box", {**box, "lease": True})
+        self.assertTrue(leased.json["loses_disks"])
+        self.assertIn("renewing its lease", leased.warning)
+        self.assertIn("means 8 seconds",
+                      self.apply("--dry-run", instances=[{"name": "x", **BLANK, "delete_after": 8}]).stderr)
+
+    def test_image_changes_only_the_image_and_other_flags_say_what_goes(self):
+        self.sf("image", "add", "golden", self.file())
+        member = {**BLANK, "disk": [{"base": self.empty, "size": 2}, {"size": 3}], "metadata": {"a": "1"}}
+        self.client.call("POST", "/groups", {"name": "web", "keep": 0, "instance": member})
+        self.sf("group", "set", "web", "--image", "golden")
+        member["disk"][0]["base"] = f"sf://label/{self.own}/golden"
+        self.assertEqual(member, self.client.call("GET", "/groups/web")["instance"])
+        self.assertIn("the size of disk vda (2 GB), disk vdc, the metadata a;",
+                      self.warning("group", "set", "web", "-d", "golden", "-m", "c=3"))
+
+    # ---- bounds
+
+    def test_no_file_gets_past_a_quota(self):
+        self.limit(disk=0)
+        self.assertIn("limit for GB of disk", self.fails(REFUSED, "image", "add", "u", self.empty))
+        script = self.client.call("POST", "/artifacts", {"url": self.offer("script", b"echo")})["uuid"]
+        self.assertIn("limit of 0 GB", self.client.wait(script, "error", kind="artifacts")["error_message"])
+        upload = self.client.call("POST", "/upload")["uuid"]
+        self.assertIn("limit for GB of disk", self.client.refused(507, "POST", f"/upload/{upload}", b"bytes"))
+        self.limit(disk=1)
+        self.assertEqual(5, self.client.call("POST", f"/upload/{upload}", b"bytes"))
+        self.client.refused(507, "POST", "/instances", {"name": "box", **BLANK})
+        self.sf("namespace", "clean", "--confirm")
+        self.assertEqual([], self.client.call("GET", "/upload"))
+        wait_for(lambda: not (self.node.storage / "blobs/uploads" / upload).exists(), 20, "its file is gone")
+
+    def test_failed_instances_do_not_pile_up_and_can_still_be_rebuilt(self):
+        self.limit(instances=10)
+        broken = {**BLANK, "disk": [{"base": f"{self.empty}.missing"}]}
+        for made in [self.client.call("POST", "/instances", {"name": f"f{n}", **broken}) for n in range(10)]:
+            self.client.wait(made["uuid"], "error")
+        self.assertIn("has 10 failed instances", self.client.refused(507, "POST", "/instances", {"name": "x", **BLANK}))
+        self.sf("instance", "rebuild", "f0", self.empty)
+        self.box()

@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An instance ends while its snapshot is under way, or finds the disk of its node full. The guests are real QEMUs."""
+
+import os
+import pathlib
+
+from model import marks
+from support import disk_images
+from support.cluster import cluster, wait_for
+from support.held import libvirt_held
+from support.three_nodes import ThreeNodes
+
+MARK = b"m" * marks.LENGTH
+# This boot sector waits for a key (int 16h), writes a sector of the next cylinder (int 13h), and repeats that.
+WRITER = bytes.fromhex("31c9 31c0 cd16 b80103 fec5 b101 ba8000 bb007c cd13 ebeb")
+
+
+class SnapshotsComeFirst(ThreeNodes):
+    prefix, port, hosts = "endings", 21340, ("h1", "h2")
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.make_team()
+        cls.node, cls.absent = cls.nodes
+        cls.image = cluster().images.offer("/endings/marked", disk_images.raw(MARK))
+        cls.here.call("POST", "/networks", {"name": "front", "netblock": "10.48.0.0/24"})
+
+    def setUp(self):
+        self.absent.stop()
+        self.name = f"box{len(self.here.call('GET', '/instances', {'all': True}))}"
+        self.uuid = self.here.create(self.name, self.image, placed_on=self.node.name,
+                                     network=[{"network_uuid": "front"}])["uuid"]
+        self.here.wait(self.uuid, "created")
+        with libvirt_held(self.node):
+            self.blob = self.here.call("POST", f"/instances/{self.uuid}/snapshot")["vda"]["blob_uuid"]
+            self.give_snapshot_to(self.absent)
+
+    def give_snapshot_to(self, node):
+        """The snapshot stays under way for as long as it is the task of a stopped node."""
+        self.bed.sql(self.database, f"UPDATE snapshots SET node = '{node.name}' WHERE blob_uuid = '{self.blob}'")
+        self.here.call("PUT", "/networks/front/metadata/read-the-rows", {"value": node.name})
+
+    def end_and_resume_snapshot(self, method, path):
+        self.assertIn(self.uuid, self.bed.run("h1", "ip", "link"))
+        answer = self.here.call(method, path)
+        wait_for(lambda: "it ends when its snapshot is done" in self.here.history(self.uuid), 30, "the guest waits")
+        self.assertEqual("paused", self.node.virsh("domstate", self.node.domain(self.uuid)).strip())
+        self.assertNotIn(self.uuid, self.bed.run("h1", "ip", "link"))
+        self.give_snapshot_to(self.node)
+        return answer["uuid"], self.here.wait_snapshot(self.uuid, self.blob)
+
+    def assert_only_the_snapshot_is_left(self, snapshot):
+        self.assertEqual("created", snapshot["state"], snapshot)
+        self.assertEqual(MARK, marks.mark_in(self.here.request("GET", f"/blobs/{self.blob}/data").data))
+        wait_for(lambda: not self.node.leftovers(self.uuid), 30, "the old instance is gone")
+        self.assertFalse((self.node.storage / "lost-found" / self.uuid).exists())
+
+    def test_a_rebuild_silences_the_guest_and_waits(self):
+        successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
+        self.here.wait(successor, "created")
+        self.assert_only_the_snapshot_is_left(snapshot)
+
+    def test_a_deletion_silences_the_guest_and_waits(self):
+        self.assert_only_the_snapshot_is_left(self.end_and_resume_snapshot("DELETE", f"/instances/{self.name}")[1])
+
+    def test_if_it_fails_the_disks_go_to_lost_found_and_their_owner_is_told(self):
+        self.admin.call("PUT", "/auth/namespaces/team/limits", {"disk": 0})
+        self.addCleanup(self.admin.call, "PUT", "/auth/namespaces/team/limits", {"disk": None})
+        successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
+        self.assertRegex(snapshot["error_message"], "its limit .*; the disks go to lost-found")
+        wait_for(lambda: "lost-found, because its last snapshot has failed" in self.here.history(self.name), 60,
+                 "the owner has an event", lambda: self.here.history(successor))
+        self.assertTrue((self.node.storage / "lost-found" / self.uuid / "disk0.qcow2").exists())
+
+        # The namespace has no room for more of that.
+        def refusal():
+            answer = self.here.request("POST", f"/instances/{self.name}/rebuild", {"dry_run": True})
+            return answer.status == 507 and answer.error
+        self.assertIn("disks in lost-found", wait_for(refusal, 30, "a further rebuild is refused"))
+
+
+class FullDisk(ThreeNodes):
+    """The node has a tmpfs, whose size the test changes."""
+
+    prefix, port, hosts = "full", 21360, ("h1",)
+    options = {"DISK_RESERVE": "0"}
+    FOLDER, ROOMY = "/srv/full-1", 1100 << 20
+
+    @classmethod
+    def make(cls, host, name):
+        cls.bed.run(host, "mount", "--mkdir", "-t", "tmpfs", "-o", f"size={cls.ROOMY},mode=755", "none", cls.FOLDER)
+        cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", cls.FOLDER)
+        return super().make(host, name)
+
+    def setUp(self):
+        self.node, = self.nodes
+        self.client = self.node.client()
+        self.folder = pathlib.Path(f"{self.bed.proc('h1')}/root{self.FOLDER}")
+        try:
+            os.close(os.open(self.folder / "probe", os.O_CREAT | os.O_DIRECT))
+        except OSError:
+            self.skipTest("a tmpfs has direct I/O only since Linux 6.6")
+        self.wait_well()
+
+    def resize(self, size):
+        self.bed.run("h1", "mount", "-o", f"remount,size={size}", self.FOLDER)
+
+    def stall(self, uuid):
+        def is_paused():
+            if self.node.virsh("domstate", domain).strip() == "paused":
+                return True
+            self.bed.run("h1", "sh", "-c", f"virsh -c qemu:///system send-key {domain} KEY_A; sleep 0.3")
+        domain, room = self.node.domain(uuid), os.statvfs(self.folder)
+        self.resize((room.f_blocks - room.f_bfree) * room.f_frsize + (256 << 10))
+        wait_for(is_paused, 60, "QEMU pauses the guest")
+        self.node.wait_problem("instance system/writer: it is paused, because the disk of node full-1 is full")
+
+    def test_promised_room_stays_and_a_stalled_guest_goes_on_unless_its_owner_has_paused_it(self):
+        image = cluster().images.offer("/endings/writer", WRITER + disk_images.raw()[len(WRITER):])
+        self.client.call("DELETE", f"/upload/{self.client.call('POST', '/upload', {'size': 200 << 20})['uuid']}")
+        uuid = self.client.wait(self.client.create("writer", disk=[{"base": image, "size": 1}])["uuid"],
+                                "created")["uuid"]
+        self.assertIn("not enough disk space", self.client.refused(507, "POST", "/upload", {"size": 200 << 20}))
+
+        self.stall(uuid)
+        self.resize(self.ROOMY)
+        wait_for(lambda: "instance resumed" in self.client.history(uuid), 30, "the guest goes on")
+        self.assertEqual(("on", None), tuple(map(self.client.show(uuid).get, ("power_state", "error_message"))))
+
+        self.stall(uuid)
+        self.client.call("POST", f"/instances/{uuid}/pause")
+        self.resize(self.ROOMY)
+        self.node.stop()  # A new daemon has no attempt to rest from.
+        self.node.start()
+        self.client.wait(self.client.create("later", image)["uuid"], "created")
+        self.assertEqual("paused", self.node.virsh("domstate", self.node.domain(uuid)).strip())
+        self.assertIsNone(self.client.show(uuid)["error_message"])
