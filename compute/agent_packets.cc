@@ -69,7 +69,9 @@ void AgentPacketReader::Feed(std::string_view bytes) {
 }
 
 std::optional<Result<json>> AgentPacketReader::Next() {
-  if (!body_ && !FindHead()) return std::nullopt;
+  do {
+    if (!body_ && !FindHead()) return std::nullopt;
+  } while (SkipBrokenPacket());
   if (*body_ > kMaxPacket) {
     const std::size_t length = *std::exchange(body_, std::nullopt);
     const std::size_t here = std::min(length, held());
@@ -83,6 +85,21 @@ std::optional<Result<json>> AgentPacketReader::Next() {
   PlainFields fields;
   if (!json::sax_parse(body, &fields)) return Fail(Code::kCorrupt, "a packet that is no object");
   return fields.Take();
+}
+
+// An agent may die in the middle of a packet. The first packet of the next one then seems to be a
+// part of it, but begins with a text that valid JSON cannot contain.
+bool AgentPacketReader::SkipBrokenPacket() {
+  constexpr std::string_view kSeam = R"(]{"command")";
+  const std::size_t length = body_.value_or(0);
+  if (length > kMaxPacket) return false;
+  const std::string_view body = Rest().substr(0, length);
+  const std::size_t found = body.find(kSeam, searched_);
+  searched_ = body.size() - std::min(body.size(), kSeam.size());
+  if (found == std::string_view::npos) return false;
+  at_ += found - std::min(found, kHead - 1);
+  body_.reset();
+  return true;
 }
 
 // Skips everything before the next head, and reads that head. Without one, keeps only what may be
@@ -102,6 +119,7 @@ bool AgentPacketReader::FindHead() {
     if (head[kMarker.size()] == '[' && head.back() == ']' && length) {
       at_ += kHead;
       body_ = *length;
+      searched_ = 0;
       return true;
     }
     ++at_;

@@ -27,18 +27,20 @@ class AgentPacketReader {
   /// Call this when Next() has nothing left.
   void Feed(std::string_view bytes);
   /// kTooLarge: a packet above the limit has begun, and is skipped. kCorrupt: a packet is not a
-  /// JSON object. Data between packets is skipped silently.
+  /// JSON object. Data between packets is skipped silently, and so is a packet that breaks off.
   std::optional<Result<nlohmann::json>> Next();
 
   std::size_t held() const { return buffer_.size() - at_; }
 
  private:
   bool FindHead();
+  bool SkipBrokenPacket();
   std::string_view Rest() const { return std::string_view(buffer_).substr(at_); }
 
   std::string buffer_;
   std::size_t at_ = 0;               ///< the start of the data that was not examined yet
   std::optional<std::size_t> body_;  ///< length of the packet whose head was found
+  std::size_t searched_ = 0;         ///< bytes of that packet in which no other one begins
   std::size_t skip_ = 0;             ///< bytes still to come of a packet that is too long
 };
 

@@ -125,6 +125,9 @@ void AgentRun::Hear(const Result<json>& packet) {
   if (!packet && packet.error().code == Code::kTooLarge) return Stop(packet.error().message);
   if (!packet) return;
   const std::string name = TextAt(*packet, "command");
+  // A new agent knows nothing of the request, so no answer will come.
+  if (name == "agent-stop") return Stop("the agent has stopped");
+  if (name == "agent-start") return Stop("the agent has restarted");
   if (IsComplaint(name)) return Stop(Message(*packet));
   if (name != PacketName(Command()) + "-response") return;
   if (TextAt(*packet, "unique") != Unique()) return;

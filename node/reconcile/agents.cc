@@ -184,7 +184,7 @@ void Agents::OnPacket(Session& session, const Result<json>& packet) {
     log::Debug("an agent is ready instance={}", session.id);
     looking_.Begin();
   }
-  if (of_itself || !session.run) return;
+  if (!session.run) return;
   session.run->Hear(packet);
   Continue(session);
 }

@@ -45,6 +45,21 @@ TEST_CASE("AgentPackets: packets may arrive in pieces of any size") {
   }
 }
 
+TEST_CASE("AgentPackets: a packet that breaks off does not hide the next one") {
+  const json start = {{"command", "agent-start"}};
+  const json output = {{"stdout", ToAgentBytes(start) + std::string(500, 'x')}};
+  const std::string bytes =
+      ToAgentBytes(output).substr(0, 200) + ToAgentBytes(start) + ToAgentBytes(output);
+  for (std::size_t size = 1; size <= bytes.size(); size *= 3) {
+    AgentPacketReader reader;
+    json packets = json::array();
+    for (std::size_t at = 0; at < bytes.size(); at += size) {
+      for (json& one : Packets(reader, bytes.substr(at, size))) packets.push_back(one);
+    }
+    REQUIRE(packets == json::array({start, output}));
+  }
+}
+
 TEST_CASE("AgentPackets: data between packets is skipped and not stored") {
   AgentPacketReader reader;
   for (int i = 0; i < 1000; ++i) {

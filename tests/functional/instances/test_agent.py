@@ -183,6 +183,15 @@ class Agent(ThreeNodes):
         self.assertLessEqual({one["uuid"] for one in asked}, {one["uuid"] for one in listed})
         self.assertEqual([], self.third.call("GET", f"/instances/{self.uuid}/agentoperations"))
 
+    def test_a_restart_of_the_agent_fails_its_operation_and_no_other(self):
+        started = self.asked.show(self.uuid)["agent_start_time"]
+        restart = self.ask("execute", command_line="""old=$(pidof agent); port=$(readlink /proc/$old/fd/3)
+            kill -9 $old; setsid sh -c "for attempt in $(seq -s ' ' 60); do agent $port; sleep 1; done" 3>&- &""")
+        self.assertEqual("execute: the agent has restarted", self.ended(restart, ("error",))["error_message"])
+        wait_for(lambda: self.asked.show(self.uuid)["agent_start_time"] > started, 10, "the start is recorded")
+        self.wait_ready()
+        self.assertEqual("next\n", self.execute("echo next")["stdout"])
+
     def test_one_that_is_deleted_is_given_up(self):
         slow = self.ask("execute", command_line="sleep 5")
         waiting = self.ask("execute", command_line="touch /tmp/never")
