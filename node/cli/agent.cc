@@ -17,6 +17,7 @@
 #include "node/cli/progress.h"
 #include "node/cli/terminal.h"
 #include "node/cli/upload.h"
+#include "node/types/login.h"
 
 namespace sf::cli {
 namespace {
@@ -96,7 +97,7 @@ json ModeOf(const Arguments& given) {
 
 /// Prints the password only when the guest has taken it.
 Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style style) {
-  const json made = TRY(client.AskNewerNode(
+  json made = TRY(client.AskNewerNode(
       "POST", PathOf({"POST", "/instances/{instance}/password"}, given), json::object()));
   const json operation =
       TRY(client.Ask("GET", "/agentoperations/" + TextAt(made, "operation_uuid")));
@@ -104,6 +105,11 @@ Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style sty
   if (result.value("return-code", json(0)) != 0)
     return Fail(Code::kConflict, "the guest has not taken the password: {}",
                 TextAt(result, "stderr"));
+  // The command of an older node does not name the user.
+  if (const std::string user(Trimmed(TextAt(result, "stdout"))); IsLoginUser(user)) {
+    Hint("this is the password of the user " + user);
+    made["user"] = user;
+  }
   return Outcome{
       Render(Lines(), style, ToText(style == Style::kJson ? made : made.at("password")))};
 }

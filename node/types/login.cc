@@ -65,8 +65,9 @@ if command -v restorecon >/dev/null; then restorecon -R "$folder"; fi)sh";
 }
 
 std::string CommandToSetPassword(std::string_view hash) {
-  return fmt::format(R"sh({}printf '%s:%s\n' "${{entry%%:*}}" {} | chpasswd -e)sh", kFindUser,
-                     ShellQuoted(hash));
+  return fmt::format(R"sh({}printf '%s:%s\n' "${{entry%%:*}}" {} | chpasswd -e
+echo "${{entry%%:*}}")sh",
+                     kFindUser, ShellQuoted(hash));
 }
 
 }  // namespace sf
