@@ -24,14 +24,20 @@ CHUNK_BYTES = 48 << 10
 POLL_SECONDS = 0.2
 # An installed agent has this long to open the port, once the boot is complete.
 GIVE_WAY_SECONDS = 30
+WATCH_SECONDS = 20
 
 PORTS = "/sys/class/virtio-ports"
 CLOUD_INIT = "/run/cloud-init"
 # This file has the hash of the instance's password, but only at its first boot.
 FIRST_PASSWORD = "/run/sf-first-password"
+# cloud-init has such a folder for each instance, so an instance from a snapshot chooses its own user.
+LOGIN_USER = "/var/lib/cloud/instance/sf-login-user"
 HOST_KEYS = "/etc/ssh/ssh_host_*_key.pub"
 INSTALLED_AGENTS = ("/etc/systemd/system/*.wants/sf-agent*.service", "/etc/runlevels/*/sf-agent*")
 COMMAND_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+# The result of cloud-init and the login user, once the boot has ended. A full disk cannot keep them.
+settled = {}
 
 
 def read_text(path: str) -> str:
@@ -51,9 +57,42 @@ def read_cloud_init(name: str) -> dict:
         return {}
 
 
+def boot_result() -> dict:
+    """Returns nothing until the boot has ended. The result stays if `cloud-init clean` deletes its file."""
+    result = read_cloud_init("result.json")
+    if result:
+        settled["result"] = result
+    return settled.get("result", {})
+
+
+def has_last_stage_ended() -> bool:
+    with os.popen(f"PATH={COMMAND_PATH} systemctl is-active cloud-final.service") as state:
+        return state.read().strip() in ("active", "failed")
+
+
+def watch_cloud_init() -> None:
+    """cloud-init writes no result if it dies, as it does of a full disk."""
+    while not boot_result():
+        time.sleep(WATCH_SECONDS)
+        if not boot_result() and has_last_stage_ended():
+            settled.setdefault("result", {"errors": ["cloud-init has ended without a result"]})
+
+
+def remember_user(user: str) -> None:
+    settled["user"] = user
+    if read_text(LOGIN_USER) != user:
+        try:
+            with open(LOGIN_USER, "w") as file:
+                file.write(user)
+        except OSError:
+            pass  # Then the next boot chooses again.
+
+
 def login_user() -> str:
-    """Returns the account that has the config drive's key, or else any key. cloud-init's own data names the image's
-    default user also if the user data has replaced it. A key with a forced command only refuses a login as root."""
+    """Returns the account that has the config drive's key, or else the one that was chosen before, or else one with any
+    key. cloud-init's own data names the image's default user also if the user data has replaced it. A key with a forced
+    command only refuses a login as root."""
+    chosen = settled.get("user") or read_text(LOGIN_USER)
     wanted = read_cloud_init("instance-data.json").get("public_ssh_keys") or []
     words = {word for key in wanted for word in key.split() if word.startswith("AAAA")}
 
@@ -61,7 +100,8 @@ def login_user() -> str:
         lines = read_text(os.path.join(account.pw_dir, ".ssh/authorized_keys")).splitlines()
         keys = [line for line in lines if "AAAA" in line and "command=" not in line and not line.startswith("#")]
         is_person = 1000 <= account.pw_uid < 60000
-        return any(words.intersection(key.split()) for key in keys), bool(keys), is_person, -account.pw_uid
+        has_our_key = any(words.intersection(key.split()) for key in keys)
+        return has_our_key, account.pw_name == chosen, bool(keys), is_person, -account.pw_uid
 
     accounts = [one for one in pwd.getpwall() if not one.pw_shell.endswith(("nologin", "false"))]
     return max(accounts, key=rank).pw_name if accounts else "root"
@@ -84,17 +124,16 @@ def boot_time() -> int:
 def report() -> dict:
     """Returns the state of this boot. Until cloud-init's network stage has ended, the users and the host keys may still
     be those of the instance that the disk was copied from."""
-    result = read_cloud_init("result.json")
+    result = boot_result()
     message = "starting" if not result else "degraded" if result.get("errors") else "running"
     facts = {"config_drive_agent": True, "result": message == "running", "message": message}
     if result or (read_cloud_init("status.json").get("init") or {}).get("finished"):
         facts["login_user"] = login_user()
         facts["host_keys"] = "\n".join(read_text(path).strip() for path in sorted(glob.glob(HOST_KEYS)))
+    # A boot that has failed may not have made the real user.
+    if result and (facts["result"] or facts["login_user"] != "root"):
+        remember_user(facts["login_user"])
     return facts
-
-
-def is_boot_complete() -> bool:
-    return os.path.exists(os.path.join(CLOUD_INIT, "result.json"))
 
 
 def is_other_agent_installed() -> bool:
@@ -160,7 +199,7 @@ class Agent:
         self.send("agent-start", {}, config_drive_agent=True, message="config drive", system_boot_time=boot_time())
         while not (gives_way and not self.upload and is_other_agent_installed()):
             while self.reported.get("message", "starting") == "starting" and not self.is_readable(POLL_SECONDS):
-                if is_boot_complete():
+                if boot_result():
                     self.is_system_running({})
             data = os.read(self.port, 1 << 16)
             if not data:  # The node is away, and will not send the rest of a packet.
@@ -318,10 +357,12 @@ def serve(gives_way: bool) -> None:
 
 
 def main() -> None:
+    if os.path.isdir("/run/systemd/system"):
+        threading.Thread(target=watch_cloud_init, daemon=True).start()
     if not is_other_agent_installed():
         serve(gives_way=True)
     # Only one program can open the port. An installed agent that speaks only vsock leaves it free.
-    while not is_boot_complete():
+    while not boot_result():
         time.sleep(1)
     time.sleep(GIVE_WAY_SECONDS)
     serve(gives_way=False)

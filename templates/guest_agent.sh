@@ -10,11 +10,17 @@ cat >"$agent" <<'END_OF_AGENT'
 @guest_agent.py@
 END_OF_AGENT
 
-if [ -d /run/systemd/system ]; then
-  # This stage of cloud-init precedes sysinit.target, so a unit with the default dependencies would wait for it.
+# This stage of cloud-init precedes sysinit.target, so a unit with the default dependencies would wait for it.
+start_unit() {
   systemd-run --quiet --no-block --unit=sf-guest-agent --description='Agent of Shaken Fist' \
     -p DefaultDependencies=no -p Conflicts=shutdown.target -p Before=shutdown.target \
-    -p Restart=on-failure -p RestartSec=1 -p KillMode=process -p IgnoreOnIsolate=yes "$python" -BIS "$agent"
+    -p Restart=on-failure -p RestartSec=1 -p KillMode=process -p IgnoreOnIsolate=yes "$@" "$python" -BIS "$agent"
+}
+
+if [ -d /run/systemd/system ]; then
+  # Neither needrestart nor a command that runs out of memory may end the agent. An older systemd lacks these settings.
+  start_unit -p RefuseManualStop=yes -p OOMPolicy=continue 2>/dev/null ||
+    start_unit -p RefuseManualStop=yes 2>/dev/null || start_unit
 else
   setsid "$python" -BIS "$agent" </dev/null >/dev/null 2>&1 &
 fi

@@ -2,6 +2,7 @@
 """A Debian with its own cloud-init, in a network that reaches nothing: the config drive, our agent on it, and the ways
 in. It boots once, as the member of a group, which a runner with an empty home then takes by the manual's recipe."""
 
+import json
 import os
 import re
 import shlex
@@ -72,7 +73,14 @@ class Debian13(DebianTest):
     def test_the_agent_runs_commands_and_copies_files(self):
         self.check_agent("box")
 
+    def test_the_agent_outlives_a_lack_of_memory_and_refuses_a_restart(self):
+        self.assertEqual("137\nactive\n", self.shell("""sf instance execute box 'exec 2>/dev/null
+            systemctl set-property --runtime sf-guest-agent MemoryMax=80M; tail /dev/zero; echo $?
+            systemctl set-property --runtime sf-guest-agent MemoryMax=infinity
+            systemctl restart sf-guest-agent || systemctl is-active sf-guest-agent'"""))
+
     def test_a_new_password_is_that_of_the_user_and_is_stored_nowhere(self):
+        self.assertEqual("alice", json.loads(self.shell("sf --json instance password box"))["user"])
         password = self.shell("sf instance password box").strip()
         hashed = self.shell("sf instance execute box getent shadow alice").split(":")[1]
         self.assertEqual(hashed + "\n", self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))

@@ -40,6 +40,7 @@ class GuestAgent(unittest.TestCase):
         self.module = importlib.util.module_from_spec(specification)
         specification.loader.exec_module(self.module)
         self.module.CLOUD_INIT = str(self.folder)
+        self.module.LOGIN_USER = str(self.folder / "login-user")
         self.module.HOST_KEYS = str(self.folder / "host_*.pub")
         self.module.INSTALLED_AGENTS = (str(self.installed),)
         self.module.pwd = Accounts()
@@ -108,6 +109,34 @@ class GuestAgent(unittest.TestCase):
         for name, uid, keys in (("first", 1000, None), ("alice", 1002, "ssh-rsa AAAAhers"), ("debian", 1003, KEY)):
             self.account(name, uid, keys)
             self.assertEqual(name, self.module.login_user())
+
+    def test_without_a_key_the_user_of_the_first_boot_stays(self):
+        self.account("debian", 1000)
+        self.cloud_init_writes("result.json", errors=[])
+        self.assertEqual("debian", self.module.report()["login_user"])
+        self.account("git", 1001, "ssh-rsa AAAAother")
+        self.assertEqual("debian", self.module.report()["login_user"])
+        self.module.settled.clear()  # as after a reboot
+        self.assertEqual("debian", self.module.report()["login_user"])
+        del self.module.pwd.all[0]
+        self.assertEqual("git", self.module.report()["login_user"])
+
+    def test_the_boot_stays_complete_when_cloud_init_is_cleaned(self):
+        self.cloud_init_writes("result.json", errors=[])
+        before = self.module.report()
+        (self.folder / "result.json").unlink()
+        self.assertEqual(before, self.module.report())
+
+    def test_a_boot_has_failed_if_cloud_init_ends_without_a_result(self):
+        self.account("debian", 1000)
+        (self.folder / "systemctl").write_text("#!/bin/sh\necho failed\n")
+        (self.folder / "systemctl").chmod(0o755)
+        self.module.COMMAND_PATH, self.module.WATCH_SECONDS = str(self.folder), 0.01
+        self.start()
+        self.assertEqual("starting", self.ask("is-system-running")["message"])
+        threading.Thread(target=self.module.watch_cloud_init, daemon=True).start()
+        answer = self.receive()
+        self.assertEqual(("degraded", "debian"), (answer["message"], answer["login_user"]))
 
     def test_commands_end_with_their_shell_whatever_they_leave_or_print(self):
         self.start()
