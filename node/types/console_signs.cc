@@ -45,6 +45,8 @@ void ConsoleSigns::ReadLine(std::string_view line) {
     if (Mentions(line, "running 'init-local'")) has_keys_ = has_user_ = has_finished_ = false;
     has_cloud_init_ = true;
     has_finished_ = has_finished_ || Mentions(line, " finished at ");
+  } else if (Mentions(line, "OSError: [Errno 28]") && !has_finished_ && !has_keys_) {
+    has_cloud_init_ = false;  // It has died of a full disk, unless it reports again.
   } else if (Mentions(line, "-----BEGIN SSH HOST KEY KEYS-----")) {
     is_in_keys_ = true;
     key_lines_.clear();

@@ -78,6 +78,14 @@ TEST_CASE("BootWatch: host keys and then silence count as a complete boot") {
   CHECK(watch.facts() == LoginFacts{kComplete, "", Key('A')});
 }
 
+TEST_CASE("BootWatch: a boot ends at the prompt if cloud-init has died of a full disk") {
+  BootWatch watch({}, kNow);
+  watch.ReadConsole("Cloud-init v. 25.1 running 'init' at noon\nbox login: \n", kNow);
+  CHECK(watch.facts().boot == kConfiguring);
+  watch.ReadConsole("cloud-init[402]: OSError: [Errno 28] No space left on device\n", kNow);
+  CHECK(watch.facts().boot == kComplete);
+}
+
 TEST_CASE("BootWatch: another agent tells only that the boot is complete") {
   BootWatch watch({}, kNow);
   watch.Hear({{"command", "is-system-running-response"}, {"result", false}}, kNow);
