@@ -78,6 +78,19 @@ std::string StateInWords(const Guest& guest) {
   }
 }
 
+/// Returns why a boot that has ended has failed, or an empty text.
+std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
+  constexpr int kSearchedBytes = 32 << 10;
+  if (guest.login.boot != BootState::kComplete) return "";
+  const std::string name = TextAt(guest.instance, "name");
+  if (guest.login.host_keys.empty() &&
+      ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
+    return fmt::format("the boot of {} has failed, because its disk is full", name);
+  if (guest.login.from_agent && TextAt(guest.instance, "agent_state") == "ready (degraded)")
+    return fmt::format("cloud-init has failed in {0}; see sf instance consoledata {0}", name);
+  return "";
+}
+
 }  // namespace
 
 LoginView LoginOf(ApiClient& client, const json& instance) {
@@ -113,7 +126,12 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
       guest.login = LoginOf(client, guest.instance);
       const bool has_keys =
           guest.login.boot == BootState::kComplete && !guest.login.host_keys.empty();
-      if (awaited == Awaited::kHostKeys ? has_keys : TRY(server.IsReady(client, guest))) return {};
+      const std::string failure = WhyBootFailed(client, guest);
+      if (awaited == Awaited::kHostKeys ? has_keys : TRY(server.IsReady(client, guest))) {
+        if (!failure.empty()) Hint(failure);
+        return {};
+      }
+      if (!failure.empty() && !has_keys) return Fail(Code::kNotReady, "{}", failure);
     } else {
       changed = waiting.elapsed();
     }

@@ -32,7 +32,7 @@ enum class Awaited : std::uint8_t {
 };
 
 /// Waits for `guest`, and updates it. Returns kNotReady if its console has been silent for
-/// `silence`, and kConflict if it is off or has failed.
+/// `silence` or its boot has failed, and kConflict if it is off or in error.
 Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
                         std::chrono::seconds silence);
 
