@@ -41,11 +41,18 @@ Result<void> Add(Variables& variables, std::string_view entry, const std::string
   return {};
 }
 
-bool HasQuotedValue(std::string_view entry) {
+/// Other readers of such files remove quotes, and let them enclose several lines.
+void WarnOfQuotes(std::string_view entry, const std::string& where) {
   const std::size_t equals = entry.find('=');
   const std::string_view value = equals == std::string_view::npos ? "" : entry.substr(equals + 1);
-  return value.size() >= 2 && value.front() == value.back() &&
-         (value.front() == '"' || value.front() == '\'');
+  if (!value.starts_with('"') && !value.starts_with('\'')) return;
+  if (value.find(value.front(), 1) != std::string_view::npos) {
+    Warn(where + ": the quotes are part of the value, as with docker run");
+  } else {
+    Warn(where +
+         ": the quote is not closed, but the value ends with the line, as with docker run; use -e "
+         "NAME for a value of several lines");
+  }
 }
 
 Result<void> AddFile(Variables& variables, const std::string& file) {
@@ -60,8 +67,7 @@ Result<void> AddFile(Variables& variables, const std::string& file) {
     if (entry.starts_with(kExport)) entry.remove_prefix(kExport.size());
     const std::string where = fmt::format("line {} of {}", number, file);
     TRY(Add(variables, entry, where));
-    if (HasQuotedValue(entry))
-      Warn(where + ": the quotes are part of the value, as with docker run");
+    WarnOfQuotes(entry, where);
   }
   return {};
 }
