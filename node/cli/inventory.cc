@@ -63,11 +63,18 @@ Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
   }
 }
 
+/// ssh replaces tokens such as %h in a ProxyCommand, before a shell reads it.
+std::string ProxyWord(const std::string& text) {
+  std::string word;
+  for (const char c : ShellQuoted(text)) word.append(c == '%' ? 2 : 1, c);
+  return word;
+}
+
 /// The arguments of ssh contain no key of the API: the sf that ssh starts finds its own.
 json HostVariables(ApiClient& client, const std::string& uuid, const LoginView& facts) {
   std::string words =
       "-o " + ShellQuoted(fmt::format("ProxyCommand={} --namespace {} instance forward %h 22 -",
-                                      ShellQuoted(OwnPath()), ShellQuoted(client.name_space())));
+                                      ProxyWord(OwnPath()), ProxyWord(client.name_space())));
   const auto key = std::ranges::max_element(
       facts.host_keys, {}, [](const std::string& one) { return one.starts_with("ssh-ed25519"); });
   if (key != facts.host_keys.end()) {

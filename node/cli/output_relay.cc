@@ -20,6 +20,7 @@ Result<bool> OutputRelay::Copy(int input, const std::function<Result<void>()>& c
     if (::poll(&readable, 1, kCheckMs) <= 0) continue;
     const ssize_t count = ::read(input, piece.data(), piece.size());
     if (count <= 0) return true;
+    has_read_ = true;
     if (Pass({piece.data(), static_cast<std::size_t>(count)})) continue;
     if (errno == EPIPE) return false;
     return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
@@ -32,7 +33,10 @@ bool OutputRelay::Pass(std::string_view bytes) {
   if (greeting_.size() < kLongestGreeting) greeting_ += bytes;
   const std::size_t at = greeting_.find(marker_);
   has_begun_ = at != std::string::npos;
-  return !has_begun_ || WriteAll(output_, std::string_view(greeting_).substr(at + marker_.size()));
+  if (!has_begun_) return true;
+  const std::string rest = greeting_.substr(at + marker_.size());
+  greeting_.resize(at);
+  return WriteAll(output_, rest);
 }
 
 }  // namespace sf::cli

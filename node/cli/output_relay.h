@@ -25,6 +25,7 @@ class OutputRelay {
   /// reader any more.
   Result<bool> Copy(int input, const std::function<Result<void>()>& check);
 
+  bool has_read() const { return has_read_; }
   bool has_begun() const { return has_begun_; }
   /// The text that the guest wrote before the marker.
   const std::string& greeting() const { return greeting_; }
@@ -35,6 +36,7 @@ class OutputRelay {
   const int output_;
   const std::string_view marker_;
   bool has_begun_;
+  bool has_read_ = false;
   std::string greeting_;
 };
 

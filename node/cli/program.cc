@@ -50,6 +50,14 @@ void AwaitEndOf(pid_t process) {
     continue;
 }
 
+/// Returns a signal that ends a program of `group`. Under nohup, programs ignore SIGHUP.
+int EndSignalFor(Program::Group group) {
+  if (group != Program::Group::kShielded) return SIGTERM;
+  struct sigaction action = {};
+  ::sigaction(SIGHUP, nullptr, &action);
+  return action.sa_handler == SIG_IGN ? SIGKILL : SIGHUP;
+}
+
 }  // namespace
 
 std::unique_lock<std::mutex> HoldProgramStarts() {
@@ -91,7 +99,12 @@ Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& 
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   ::posix_spawnattr_setsigdefault(&attributes, &signals);
-  const int flags = POSIX_SPAWN_SETSIGDEF | (group == Group::kApart ? POSIX_SPAWN_SETPGROUP : 0);
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SIGTERM);
+  ::posix_spawnattr_setsigmask(&attributes, &signals);
+  const int flags = POSIX_SPAWN_SETSIGDEF | (group == Group::kApart ? POSIX_SPAWN_SETPGROUP : 0) |
+                    (group == Group::kShielded ? POSIX_SPAWN_SETSIGMASK : 0);
   ::posix_spawnattr_setflags(&attributes, static_cast<short>(flags));
   posix_spawn_file_actions_t streams;
   ::posix_spawn_file_actions_init(&streams);
@@ -106,12 +119,12 @@ Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& 
   if (error != 0) {
     return Fail(Code::kInternal, "cannot start {}: {}", words.front(), std::strerror(error));
   }
-  return std::make_unique<Program>(process);
+  return std::make_unique<Program>(process, EndSignalFor(group));
 }
 
 Program::~Program() {
   if (process_ == 0) return;
-  ::kill(process_, SIGTERM);
+  ::kill(process_, end_signal_);
   ::waitpid(process_, nullptr, 0);
 }
 

@@ -34,14 +34,16 @@ bool WriteAll(int descriptor, std::string_view bytes);
 /// Runs a program of the PATH. It is ended with this object.
 class Program {
  public:
-  /// A program that is kApart gets no signal that is sent to the process group of sf.
-  enum class Group { kOfSf, kApart };
+  /// A program that is kApart gets no signal that is sent to the process group of sf. One
+  /// that is kShielded is in that group, so it can read the terminal, but blocks SIGINT and
+  /// SIGTERM.
+  enum class Group { kOfSf, kApart, kShielded };
 
   /// It has the standard streams of sf, unless `input` or `output` are descriptors.
   static Result<std::unique_ptr<Program>> Start(const std::vector<std::string>& words,
                                                 int input = -1, int output = -1,
                                                 Group group = Group::kOfSf);
-  explicit Program(pid_t process) : process_(process) {}
+  Program(pid_t process, int end_signal) : process_(process), end_signal_(end_signal) {}
   ~Program();
   Program(const Program&) = delete;
   Program& operator=(const Program&) = delete;
@@ -52,6 +54,7 @@ class Program {
 
  private:
   pid_t process_;
+  const int end_signal_;
   std::future<void> ended_;
 };
 

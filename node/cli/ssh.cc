@@ -4,10 +4,13 @@
 #include <fcntl.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <optional>
 #include <sstream>
 #include <utility>
 
 #include "node/base/file.h"
+#include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/cli/output_relay.h"
 #include "node/cli/progress.h"
@@ -15,10 +18,12 @@
 namespace sf::cli {
 namespace {
 
-/// A script prints this first. Without it, the exit status is that of something else, such as a
-/// forced command that refuses root.
+/// A script first prints its process ID and this. Without it, the exit status is that of something
+/// else, such as a forced command that refuses root.
 constexpr std::string_view kBegun = "sf:begun;";
 constexpr std::size_t kLongestLog = 16 << 20;
+constexpr std::chrono::seconds kSignalLoginTime{30};
+constexpr std::chrono::seconds kTimeAfterSignal{10};
 
 bool Mentions(const std::string& log, std::string_view text) {
   return log.find(text) != std::string::npos;
@@ -53,6 +58,20 @@ std::string ForAnyShell(std::string_view script) {
   return fmt::format(R"sh(exec sh -c 'eval "$(printf "{}")"')sh", escaped);
 }
 
+// ssh expands % and ${} in the name, and has no escape for the latter. So it gets links, which end
+// with the folder of the secret files.
+Result<std::string> IdentityOption(const std::string& file) {
+  if (file.find_first_of("%$") == std::string::npos || !Exists(file)) return "-i" + file;
+  const std::string link = TRY(SecretFile::Make()).path() + "-key";
+  std::error_code ignored;
+  const std::string target = std::filesystem::absolute(file, ignored);
+  for (const char* const ending : {"", ".pub", "-cert.pub"}) {
+    if (::symlink((target + ending).c_str(), (link + ending).c_str()) != 0)
+      return FailErrno("make a link to", file);
+  }
+  return "-i" + link;
+}
+
 int NoInput() {
   static const FileDescriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   return nothing.get();
@@ -77,7 +96,7 @@ Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& g
   return session;
 }
 
-std::vector<std::string> SshSession::Words(const SecretFile& log, bool terminal) const {
+Result<std::vector<std::string>> SshSession::Words(const SecretFile& log, bool terminal) const {
   std::vector<std::string> words = {
       "ssh", "-F/dev/null", "-enone", "-E" + log.path(),
       // At a higher level, ssh tells a terminal that its connection to 127.0.0.1 is closed.
@@ -88,7 +107,7 @@ std::vector<std::string> SshSession::Words(const SecretFile& log, bool terminal)
       "-oPreferredAuthentications=publickey", "-oIdentitiesOnly=yes", "-oConnectTimeout=120",
       "-oServerAliveInterval=15", "-oServerAliveCountMax=8", "-l" + options_.user,
       terminal ? "-t" : "-T"};
-  for (const std::string& file : options_.identities) words.push_back("-i" + file);
+  for (const std::string& file : options_.identities) words.push_back(TRY(IdentityOption(file)));
   words.emplace_back("127.0.0.1");
   return words;
 }
@@ -103,18 +122,28 @@ Result<int> SshSession::Run(const std::string& script, const Streams& streams) {
 }
 
 Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
+  OutputRelay relay(streams.output, kBegun);
+  std::optional<HeldInterruption::Grace> grace;
+  auto deadline = std::chrono::steady_clock::time_point::max();
   const auto check = [&]() -> Result<void> {
     if (streams.check) TRY(streams.check());
-    return options_.check();
+    if (std::chrono::steady_clock::now() > deadline) return Fail(Code::kConflict, "interrupted");
+    auto running = options_.check();
+    if (running || HeldInterruption::Check() || !streams.gets_signals || !relay.has_begun())
+      return running;
+    grace.emplace();
+    if (!PassSignal(relay.greeting())) return running;
+    deadline = std::chrono::steady_clock::now() + kTimeAfterSignal;
+    return {};
   };
   const SecretFile log_file = TRY(SecretFile::Make());
-  std::vector<std::string> words = Words(log_file, streams.terminal);
-  words.push_back(ForAnyShell(fmt::format("printf '{}'\n{}", kBegun, script)));
+  std::vector<std::string> words = TRY(Words(log_file, streams.terminal));
+  words.push_back(ForAnyShell(fmt::format("printf ' %s{}' $$\n{}", kBegun, script)));
   broken_.Take();
   Pipe pipe = TRY(MakePipe());
-  const auto ssh = TRY(Program::Start(words, streams.input, pipe.to.get()));
+  const auto group = streams.gets_signals ? Program::Group::kShielded : Program::Group::kOfSf;
+  const auto ssh = TRY(Program::Start(words, streams.input, pipe.to.get(), group));
   pipe.to = FileDescriptor();
-  OutputRelay relay(streams.output, kBegun);
   if (!TRY(relay.Copy(pipe.from.get(), check))) return kBrokenPipe;
   const int status = TRY(ssh->Wait(check));
   TRY(options_.check());
@@ -134,6 +163,20 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
                              : Mentions(log, fmt::format("debug1: Exit status {}", status));
   if (has_ended) return status;
   return Fail(Code::kUnavailable, "the connection broke: {}", why.empty() ? LastError(log) : why);
+}
+
+// The client of OpenSSH cannot send a signal, so this takes a second login.
+bool SshSession::PassSignal(const std::string& greeting) {
+  const auto leader = ToNumber<int>(std::string_view(greeting).substr(greeting.rfind(' ') + 1));
+  if (!leader) return false;
+  const Backoff waiting;
+  const auto in_time = [&waiting]() -> Result<void> {
+    if (waiting.elapsed() < kSignalLoginTime) return {};
+    return Fail(Code::kUnavailable, "the guest does not answer");
+  };
+  // POSIX fixes the numbers of the signals that sf holds.
+  return Try(fmt::format("kill -{} -{} 2>/dev/null", HeldInterruption::Signal(), *leader),
+             {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
 }
 
 tl::unexpected<Error> SshSession::WhyNoLogin(const std::string& log) {

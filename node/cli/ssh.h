@@ -24,6 +24,9 @@ inline constexpr int kSshFailed = 255;
 /// is the user's login shell.
 std::string ForAnyShell(std::string_view script);
 
+/// Returns the option with which ssh uses the key in `file`, whatever letters its name has.
+Result<std::string> IdentityOption(const std::string& file);
+
 /// Runs scripts in an instance with ssh, through the API. It uses none of the user's settings for
 /// ssh, because the guest is not trusted. It leaves no file, even if sf is killed.
 ///
@@ -46,6 +49,9 @@ class SshSession {
     int input = STDIN_FILENO;
     int output = STDOUT_FILENO;
     bool terminal = false;
+    /// A signal that sf holds goes to the process group that the script leads, which then has some
+    /// seconds to end.
+    bool gets_signals = false;
     Check check = {};  ///< It applies only to this script.
   };
   /// Returns the exit status of `script`, which runs once at most. If nobody reads its output any
@@ -62,9 +68,11 @@ class SshSession {
  private:
   SshSession(std::string uuid, SecretFile known_hosts, bool trusts_first, Options options);
 
-  std::vector<std::string> Words(const SecretFile& log, bool terminal) const;
+  Result<std::vector<std::string>> Words(const SecretFile& log, bool terminal) const;
   /// kNotReady: the script has not begun, and may be tried again.
   Result<int> Try(const std::string& script, const Streams& streams);
+  /// Sends the held signal to the script that has printed `greeting`. Returns whether it arrived.
+  bool PassSignal(const std::string& greeting);
   tl::unexpected<Error> WhyNoLogin(const std::string& log);
 
   const std::string uuid_;

@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <ctime>
 #include <iostream>
 #include <limits>
 
@@ -27,7 +28,8 @@ void RestoreTerminal(int signal) {
   ::raise(signal);
 }
 
-volatile std::sig_atomic_t interruption = 0;
+std::atomic<int> interruption = 0;
+std::atomic<std::time_t> interrupted_at = 0;
 std::atomic<bool> is_in_grace = false;
 const char* volatile doing = "";
 
@@ -36,11 +38,19 @@ void Write(const char* text) {
 }
 
 void OnInterruption(int signal) {
+  if (interruption == SIGTERM && signal == SIGTERM) {
+    // timeout(1) sends its one signal to the process, and again to the process group.
+    if (std::time(nullptr) - interrupted_at <= 1) return;
+    std::signal(signal, SIG_DFL);
+    ::raise(signal);
+    return;
+  }
+  interrupted_at = std::time(nullptr);
   interruption = signal;
   Write("\nInterrupted: ");
   Write(doing);
   Write(".\n");
-  std::signal(signal, SIG_DFL);
+  if (signal != SIGTERM) std::signal(signal, SIG_DFL);
 }
 
 }  // namespace
@@ -123,6 +133,9 @@ Result<void> HeldInterruption::Check() {
   if (interruption == 0 || is_in_grace) return {};
   return Fail(Code::kConflict, "interrupted");
 }
+
+int HeldInterruption::Signal() { return interruption; }
+void HeldInterruption::Dismiss() { interruption = 0; }
 
 HeldInterruption::Grace::Grace() { is_in_grace = true; }
 HeldInterruption::Grace::~Grace() { is_in_grace = false; }

@@ -54,6 +54,10 @@ class HeldInterruption {
 
   /// kConflict after a signal. To be asked between two steps.
   static Result<void> Check();
+  /// Returns the signal that is held, or 0.
+  static int Signal();
+  /// Forgets that signal, because another program has handled it.
+  static void Dismiss();
 
   /// While this object exists, Check() ignores a signal, so that results can be saved after it.
   class Grace {
