@@ -64,10 +64,10 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   if (user.empty()) user = guest.login.user.value_or("");
   if (!user.empty()) words.push_back("-l" + user);
   for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
-    words.push_back("-i" + file);
+    words.push_back(TRY(IdentityOption(file)));
   if (Has(given, "tty")) words.emplace_back("-tt");
   words.insert(words.end(), {"--", TextAt(instance, "name")});
-  if (Has(given, "command")) words.push_back(Text(given, "command"));
+  for (const std::string& word : All(given, "command")) words.push_back(word);
 
   const int status = TRY(RunSsh(words));
   if (status == kSshFailed && has_server && !has_identity) {
@@ -90,10 +90,11 @@ Verb SshCommand() {
   Verb verb = MakeVerb(
       "ssh", "POST", "/instances/{instance}/ticket",
       "Log in to an instance with ssh, without an address or route. It waits for a guest that "
-      "boots, and knows its user and its host keys.",
+      "boots, and knows its user and its host keys. A command after the instance runs instead of a "
+      "shell, and gets all words that follow it.",
       "ssh web1 uptime", Nothing(),
       {{"instance", "its name or UUID, or USER@NAME"},
-       {"[command]", "to run instead of a shell"},
+       {"[command]", "", {}, Type::kCommand},
        {"-l,--login", "user (default: the one that the instance shows)"},
        {"-i,--identity", "file with a private key (default: yours that the instance has)"},
        {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});

@@ -22,15 +22,46 @@ bool IsOneOf(const auto& list, std::string_view word) {
   return std::ranges::find(list, word) != std::end(list);
 }
 
-/// Flags with values that `instance ssh` takes before the command, as ssh does.
-constexpr std::string_view kSshFlags[] = {"-l", "--login", "-i", "--identity"};
+bool IsFlagWord(const std::string& word) { return word.size() > 1 && word.starts_with('-'); }
+
+const Parameter* FindFlag(const Verb& verb, std::string_view name) {
+  const auto found = std::ranges::find_if(
+      verb.parameters, [name](const Parameter& one) { return one.IsFlag() && one.HasName(name); });
+  return found == verb.parameters.end() ? nullptr : &*found;
+}
+
+/// Verbs that take Docker's --rm also take its words for a terminal. Our -i alone takes a file.
+bool IsDockersTerminal(const Verb& verb, const std::string& word) {
+  return (word == "-it" || word == "-ti") && FindFlag(verb, "--rm") != nullptr;
+}
+
+/// Whether `word` ends with a flag of `verb`, or of every command, whose value is the next word.
+bool TakesNextWord(const Verb* verb, const std::string& word) {
+  if (IsOneOf(kValueFlags, word)) return true;
+  if (verb == nullptr || !IsFlagWord(word) || IsDockersTerminal(*verb, word)) return false;
+  const auto has_value = [verb](const std::string& name) {
+    const Parameter* const flag = FindFlag(*verb, name);
+    return flag != nullptr && flag->type != Type::kSwitch;
+  };
+  if (word.starts_with("--")) return has_value(word);
+  for (std::size_t i = 1; i < word.size(); ++i) {
+    if (has_value({'-', word[i]})) return i + 1 == word.size();
+  }
+  return false;
+}
+
+const Verb* VerbAt(const Words& words, const std::vector<std::size_t>& places) {
+  if (places.empty()) return nullptr;
+  const Noun* const noun = FindNoun(words[places[0]]);
+  if (noun == nullptr) return FindCommand(words[places[0]]);
+  return places.size() < 2 ? nullptr : FindVerb(*noun, words[places[1]]);
+}
 
 /// The positions of the noun, the verb and its objects in `words`, without flags and their values.
 std::vector<std::size_t> PlacesIn(const Words& words) {
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < words.size(); ++i) {
-    const bool ssh = !places.empty() && places.size() <= 2 && words[places.back()] == "ssh";
-    if (IsOneOf(kValueFlags, words[i]) || (ssh && IsOneOf(kSshFlags, words[i]))) {
+    if (TakesNextWord(VerbAt(words, places), words[i])) {
       ++i;
     } else if (!words[i].starts_with('-')) {
       places.push_back(i);
@@ -95,32 +126,6 @@ std::string InOtherOrder(std::string_view first, std::string_view second) {
   return fmt::format("sf {} {}", second, VerbMeantBy(first));
 }
 
-/// Whether `word` is a flag of `verb`, or of every command, whose value is the next word.
-bool TakesNextWord(const Verb& verb, const std::string& word) {
-  return IsOneOf(kValueFlags, word) ||
-         std::ranges::any_of(verb.parameters, [&word](const Parameter& one) {
-           return one.IsFlag() && one.type != Type::kSwitch && one.HasName(word);
-         });
-}
-
-/// The position at which the command for `verb` begins in `words`: at "--", or at the first word
-/// that is neither a flag nor an object of the verb. A group takes the place of the image.
-std::size_t CommandBegin(const Verb& verb, const Words& words) {
-  auto objects = std::ranges::count_if(verb.parameters, [](const Parameter& one) {
-    return !one.IsFlag() && one.type != Type::kCommand;
-  });
-  std::size_t i = PlacesIn(words).front() + 1;
-  for (bool has_group = false; i < words.size() && words[i] != "--"; ++i) {
-    has_group = has_group || words[i] == "--from" || words[i].starts_with("--from=");
-    if (TakesNextWord(verb, words[i])) {
-      ++i;
-    } else if (!words[i].starts_with('-') && objects-- <= (has_group ? 1 : 0)) {
-      break;
-    }
-  }
-  return std::min(i, words.size());
-}
-
 }  // namespace
 
 std::string_view VerbMeantBy(std::string_view word) {
@@ -130,25 +135,33 @@ std::string_view VerbMeantBy(std::string_view word) {
   return word;
 }
 
-const Verb* VerbIn(const Words& words) {
-  const std::vector<std::size_t> places = PlacesIn(words);
-  if (places.empty()) return nullptr;
-  const Noun* const noun = FindNoun(words[places[0]]);
-  if (noun == nullptr) return FindCommand(words[places[0]]);
-  return places.size() < 2 ? nullptr : FindVerb(*noun, words[places[1]]);
-}
+const Verb* VerbIn(const Words& words) { return VerbAt(words, PlacesIn(words)); }
 
 Words SplitOffCommand(Words& words) {
   const Verb* const verb = VerbIn(words);
   if (verb == nullptr ||
       std::ranges::count(verb->parameters, Type::kCommand, &Parameter::type) == 0)
     return {};
-  const auto begin = words.begin() + static_cast<std::ptrdiff_t>(CommandBegin(*verb, words));
-  Words command(begin != words.end() && *begin == "--" ? begin + 1 : begin, words.end());
-  words.erase(begin, words.end());
-  // These are Docker's words for a terminal. Our -i alone takes a file.
-  std::ranges::replace_if(
-      words, [](const std::string& word) { return word == "-it" || word == "-ti"; }, "-t");
+  const auto required = std::ranges::count_if(verb->parameters, &Parameter::IsRequired);
+  auto most = std::ranges::count_if(verb->parameters, [](const Parameter& one) {
+    return !one.IsFlag() && one.type != Type::kCommand;
+  });
+  const std::size_t at_verb = PlacesIn(words)[FindCommand(verb->name) == verb ? 0 : 1];
+  auto word = words.begin() + static_cast<std::ptrdiff_t>(at_verb) + 1;
+  for (std::ptrdiff_t objects = 0; word != words.end(); ++word) {
+    if (*word == "--") {
+      word = words.erase(word);
+      word += std::clamp<std::ptrdiff_t>(required - objects, 0, words.end() - word);
+      break;
+    }
+    // A group takes the place of the image.
+    if (*word == "--from" || word->starts_with("--from=")) most = required;
+    if (IsDockersTerminal(*verb, *word)) *word = "-t";
+    if (!IsFlagWord(*word) && objects++ >= most) break;
+    if (TakesNextWord(verb, *word) && word + 1 != words.end()) ++word;
+  }
+  Words command(word, words.end());
+  words.erase(word, words.end());
   return command;
 }
 
@@ -162,19 +175,11 @@ std::vector<std::string> ToTableWords(const Words& words) {
     places = PlacesIn(result);
     break;
   }
-  if (places.size() < 2) return result;
-  const bool has_noun = FindNoun(result[places[0]]) != nullptr;
-  const std::size_t at_verb = has_noun ? 1 : 0;
-  std::string& verb = result[places[at_verb]];
-  if (has_noun) verb = VerbMeantBy(verb);
-  const bool has_command = verb == "ssh" || (verb == "execute" && result[places[0]] == "instance");
-  if (!has_command || places.size() < at_verb + 3) return result;
-  std::size_t begin = places[at_verb + 1] + 1;
-  while (verb == "ssh" && begin + 1 < result.size()) {
-    if (result[begin] != "-t" && !IsOneOf(kSshFlags, result[begin])) break;
-    begin += result[begin] == "-t" ? 1U : 2U;
-  }
-  return WithOneCommand(result, begin);
+  if (places.size() < 2 || FindNoun(result[places[0]]) == nullptr) return result;
+  std::string& verb = result[places[1]];
+  verb = VerbMeantBy(verb);
+  if (result[places[0]] != "instance" || verb != "execute" || places.size() < 4) return result;
+  return WithOneCommand(result, places[2] + 1);
 }
 
 std::string DidYouMean(const Words& words, const std::string& unknown) {

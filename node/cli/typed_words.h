@@ -16,13 +16,13 @@ struct Verb;
 /// The verb that `words` name; null if there is none.
 const Verb* VerbIn(const std::vector<std::string>& words);
 
-/// Removes the command from `words` and returns it, if the verb takes one. It follows "--", or the
-/// objects of the verb.
+/// Removes the command from `words` and returns it, if the verb takes one. It follows "--", or
+/// begins at the first word that is neither a flag nor an object of the verb.
 std::vector<std::string> SplitOffCommand(std::vector<std::string>& words);
 
 /// Converts `words`, which follow `sf`. Replaces other names of verbs, and `help` by --help. Joins
-/// the words after `instance execute NAME` and `ssh NAME` to one command, except for flags
-/// of sf. All words after a "--" belong to the command.
+/// the words after `instance execute NAME` to one command, except for flags of sf.
+/// All words after a "--" belong to the command.
 std::vector<std::string> ToTableWords(const std::vector<std::string>& words);
 
 /// The end of an error message about `unknown`, a word that is not in the table: a suggestion, or

@@ -35,14 +35,20 @@ TEST_CASE("ToTableWords: a command for a guest becomes one text with its own fla
   CHECK(command({"uname", "--json"}) == with({"--json", "--", "uname"}));
   CHECK(command({"--", "uname", "--json"}) == with({"--", "uname --json"}));
   CHECK(command({}) == begin);
-  CHECK(ToTableWords({"instance", "ssh", "web1", "uname", "-a"}) ==
-        Words{"instance", "ssh", "web1", "--", "uname -a"});
-  CHECK(ToTableWords({"instance", "ssh", "web1", "-l", "me"}) ==
-        Words{"instance", "ssh", "web1", "-l", "me"});
-  CHECK(ToTableWords({"instance", "ssh", "web1", "-i", "key", "-l", "me", "ls", "-l"}) ==
-        Words{"instance", "ssh", "web1", "-i", "key", "-l", "me", "--", "ls -l"});
-  CHECK(ToTableWords({"instance", "ssh", "-l", "me", "web1", "uname", "-l"}) ==
-        Words{"instance", "ssh", "-l", "me", "web1", "--", "uname -l"});
+}
+
+TEST_CASE(
+    "SplitOffCommand: all words from the first one of the command of sf ssh are the guest's") {
+  const Words ours =
+      GENERATE(Words{"instance", "ssh", "web1"}, Words{"instance", "ssh", "-l", "me", "web1"},
+               Words{"ssh", "web1", "-i", "key", "--login", "me", "--json"},
+               Words{"ssh", "-l", "me", "box", "-t"});
+  const Words command = GENERATE(Words{}, Words{"ls", "-l"}, Words{"lsblk", "--json"},
+                                 Words{"kubectl", "--namespace", "ci", "--", ""});
+  Words words = ours;
+  words.insert(words.end(), command.begin(), command.end());
+  CHECK(SplitOffCommand(words) == command);
+  CHECK(ToTableWords(words) == ours);
 }
 
 TEST_CASE("SplitOffCommand: the command of sf run needs no dashes") {
@@ -60,8 +66,6 @@ TEST_CASE("SplitOffCommand: the command of sf run needs no dashes") {
         std::pair(Words{"run", "--from", "ci"}, Words{"id"}));
   CHECK(split({"run", "-d", "8@img", "--", "id"}).second == Words{"id"});
   CHECK(split({"run", "img", "--memory"}).second.empty());
-  CHECK(ToTableWords({"ssh", "-l", "me", "box", "-t", "top", "-d", "1"}) ==
-        Words{"ssh", "-l", "me", "box", "-t", "--", "top -d 1"});
 }
 
 TEST_CASE("DidYouMean: suggests the most similar word for that place") {
