@@ -8,9 +8,12 @@ sf_library(sf_cli
   artifact.cc
   blob.cc
   build.cc
+  build_input.cc
   build_recipe.cc
   completion.cc
   copy.cc
+  copy_rules.cc
+  copy_to_guest.cc
   document.cc
   download.cc
   environment.cc
@@ -18,7 +21,9 @@ sf_library(sf_cli
   file_tree.cc
   fresh_machine.cc
   group.cc
+  guest_files.cc
   guest_login.cc
+  guest_shell.cc
   image.cc
   instance.cc
   instance_request.cc
@@ -47,6 +52,8 @@ sf_library(sf_cli
   older_nodes.cc
   output.cc
   output_relay.cc
+  pack.cc
+  pending_file.cc
   perform.cc
   ports.cc
   program.cc
@@ -64,6 +71,7 @@ sf_library(sf_cli
   terminal.cc
   terminal_views.cc
   transfer.cc
+  tree_writer.cc
   typed_words.cc
   unpack.cc
   upload.cc

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/base/text.h"
+#include "node/cli/build_input.h"
 #include "node/cli/build_recipe.h"
 #include "node/cli/fresh_machine.h"
 #include "node/cli/progress.h"
@@ -28,13 +29,17 @@ constexpr std::chrono::minutes kShutdownPatience{5};
 
 /// Root runs this. $1 is the working folder, and the other arguments are the keys of the builder.
 /// Only cloud-init is sure to make new host keys, so other images keep those of OpenSSH.
+/// `cloud-init clean` would also delete the scripts that the build has installed for later boots.
 constexpr std::string_view kCleanScript = R"sh(set -e
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 rm -rf "$1"
 shift
 if command -v cloud-init >/dev/null && test -d /run/cloud-init; then
   test -e /run/cloud-init/result.json || cloud-init status --wait >/dev/null || true
+  scripts=/var/lib/cloud/scripts aside=/var/lib/cloud-scripts.$$
+  if test -d $scripts; then mv $scripts $aside; fi
   cloud-init clean --logs
+  if test -d $aside; then rm -rf $scripts; mv $aside $scripts; fi
   rm -f /etc/ssh/ssh_host_*
 fi
 for home in $(cut -d: -f6 /etc/passwd | sort -u); do
@@ -148,13 +153,16 @@ std::string OriginOf(const Job& job, const json& instance) {
 
 Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   const std::string& name = Text(given, "result");
-  const Job job = TRY(ReadJob(given, "build"));
+  Job job = TRY(ReadJob(given, "build"));
+  job.digests_all = true;
+  BuildInput input;
   if (!Has(given, "command") && ::isatty(STDIN_FILENO) != 1)
     return Fail(Code::kInvalid, "name a command; a shell in its place needs a terminal");
   TRY(CheckImageName(client, name));
   BuildRecipe recipe = TRY(BuildRecipe::Read(client, job));
   // Nothing can tell whether a person would type the same into a shell again.
   if (Has(given, "command") && !Has(given, "fresh")) {
+    recipe.UseInput(input.Expected());
     if (const auto repeat = TRY(FindRepeat(client, name, recipe))) {
       if (!job.out.empty()) Warn("--out gets nothing, because no command has run");
       return Announce(*repeat, style,
@@ -165,10 +173,16 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
 
   const HeldInterruption held(job.keep ? "keeping the machine" : "deleting the machine");
   const auto machine = TRY(FreshMachine::Start(client, job));
-  if (const int status = TRY(machine->RunJob()); status != 0) {
-    fmt::print(stderr, "sf: the command has ended with {}, so {} stays as it was\n", status, name);
-    return Outcome{.text = {}, .status = status};
+  const int descriptor = TRY(input.Open());
+  const JobEnd end = TRY(machine->RunJob(descriptor));
+  TRY(HeldInterruption::Check());
+  if (end.status != 0) {
+    fmt::print(stderr, "sf: the command has ended with {}, so {} stays as it was\n", end.status,
+               name);
+    return Outcome{.text = {}, .status = end.status};
   }
+  recipe.UseInput(input.Close());
+  if (Has(given, "in")) recipe.UseFiles(end.sent);
   TRY(CleanGuest(*machine));
   const json instance = TRY(ShutDown(client, machine->lease()));
   recipe.UseBasesOf(instance);

@@ -26,9 +26,7 @@ void AddText(ContentDigest& digest, const std::string& text) {
 }
 
 /// Only the execute bit of a mode counts, because the other bits follow the umask of a checkout.
-Result<std::string> DigestOfFolder(const std::string& folder) {
-  FileTree tree;
-  TRY(ReadFileTree(folder, ".", tree));
+std::string DigestOfTree(const FileTree& tree) {
   ContentDigest digest;
   for (const auto& [path, facts] : tree) {
     AddText(digest, path.string());
@@ -95,7 +93,11 @@ Result<BuildRecipe> BuildRecipe::Read(ApiClient& client, const Job& job) {
   for (const char* const flag : {"command", "login", "reach"})
     recipe.parts_[flag] =
         EncodeBase64(fmt::to_string(fmt::join(All(job.given, flag), std::string(1, '\0'))));
-  if (Has(job.given, "in")) recipe.parts_["files"] = TRY(DigestOfFolder(Text(job.given, "in")));
+  if (Has(job.given, "in")) {
+    FileTree files;
+    TRY(ReadFileTree(Text(job.given, "in"), ".", files));
+    recipe.UseFiles(files);
+  }
   recipe.parts_["variables"] = TRY(KeyedDigestOf(job.variables, client.settings()));
   return recipe;
 }
@@ -103,6 +105,14 @@ Result<BuildRecipe> BuildRecipe::Read(ApiClient& client, const Job& job) {
 void BuildRecipe::UseBasesOf(const json& instance) {
   bases_.clear();
   for (const json& disk : instance.at("disks")) bases_.push_back(TextAt(disk, "blob_uuid"));
+}
+
+void BuildRecipe::UseFiles(const FileTree& sent) { parts_["files"] = DigestOfTree(sent); }
+
+// A build without input has no such part, so it has the digest that earlier releases gave it.
+void BuildRecipe::UseInput(const std::optional<std::string>& digest) {
+  parts_.erase("input");
+  if (digest != "") parts_["input"] = digest.value_or(RandomHex(crypto_generichash_BYTES));
 }
 
 std::string BuildRecipe::Digest() const {

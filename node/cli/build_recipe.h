@@ -2,6 +2,7 @@
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,10 @@ class BuildRecipe {
   /// Records the images that `instance` really got, which may be newer than those that Read()
   /// found.
   void UseBasesOf(const nlohmann::json& instance);
+  /// Records the files of --in that the guest really got.
+  void UseFiles(const FileTree& sent);
+  /// Records the digest of standard input. Without one, no other build is a repeat of this one.
+  void UseInput(const std::optional<std::string>& digest);
 
   /// The digest may be stored where others can read it, because it reveals nothing about the
   /// variables.

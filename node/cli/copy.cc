@@ -2,6 +2,7 @@
 // sf cp copies files and folders to and from an instance.
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -9,6 +10,8 @@
 
 #include "node/base/file.h"
 #include "node/base/text.h"
+#include "node/cli/copy_to_guest.h"
+#include "node/cli/perform.h"
 #include "node/cli/transfer.h"
 
 namespace sf::cli {
@@ -49,26 +52,17 @@ Result<void> Upload(SshSession& ssh, const fs::path& source, const fs::path& des
   const std::string choose = fmt::format(
       R"(to={}; {}if test -d "$to"; then to=$to/{}; fi)", Quoted(destination),
       into_folder ? R"(mkdir -p "$to" || exit; )" : "", ShellQuoted(NameOf(source).string()));
-  std::error_code error;
-  if (fs::is_directory(source, error))
-    return SendFolder(ssh, source, choose + R"(; mkdir -p "$to" && cd "$to")");
-
-  // The script gives a new file the source's mode, less the umask. It changes no other mode.
-  const File file = TRY(File::OpenForReading(fs::weakly_canonical(source, error)));
-  const auto mode = static_cast<unsigned>(fs::status(source, error).permissions());
-  const std::string script = fmt::format(R"sh({}
-if test -e "$to"; then cat >"$to"; exit; fi
-(umask 077; cat >"$to") && chmod "$(printf %o $((0{:o} & ~0$(umask))))" "$to")sh",
-                                         choose, mode & 0777);
-  if (TRY(ssh.Run(script, {.input = file.descriptor(), .output = STDERR_FILENO})) == 0) return {};
-  return Fail(Code::kConflict, "{} could not write it to {}", ssh.user(), destination.string());
+  if (!Exists(source)) return Fail(Code::kInvalid, "it does not exist");
+  return CopyToGuest(ssh, source, choose);
 }
 
 // A link in the path that the user has named is followed on both sides. Links below it are not.
-Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& destination) {
+Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& destination,
+                      bool into_folder) {
   const fs::path name = NameOf(source);
   std::error_code error;
-  const bool into_folder = fs::is_directory(destination, error);
+  if (into_folder) fs::create_directories(destination, error);
+  into_folder = into_folder || fs::is_directory(destination, error);
   const fs::path before = fs::current_path(error);
   const fs::path folder = into_folder ? destination : ("." / destination).parent_path();
   fs::current_path(folder, error);
@@ -79,16 +73,21 @@ Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& d
                                                   : source.parent_path().parent_path();
   // Files of the kernel do not have the size that they claim, so tar gets a copy.
   const std::string pack = fmt::format(R"sh(test -e {0} || exit 0
-cd {1} || exit 2
-if test -d {2}; then exec tar -cf - {2}/.; fi
-case $PWD/ in /proc/* | /sys/*)
+cd -P {1} || exit 2
+if test -d {2}/.; then pack {2}/.; exit; fi
+real=$PWD/
+if test -h {2}; then real=$(readlink -f {2}); fi
+case $real in /proc/* | /sys/*)
   copy=$(mktemp -d) && cat {2} >"$copy"/{2} && cd "$copy" || exit 2
   trap 'rm -rf "$copy"' EXIT
 esac
-tar -chf - {2})sh",
+pack -h {2})sh",
                                        Quoted(source), Quoted(parent), Quoted(name));
-  const Arrival arrival{name, into_folder ? name : destination.filename()};
-  auto done = CheckDestination(arrival.destination);
+  const Arrival arrival{name, into_folder ? name : destination.filename(), {.is_from_job = false}};
+  const HeldInterruption held("deleting the part that was copied");
+  // A folder that is not writable may have entries that are.
+  const bool is_merged = fs::is_directory(fs::symlink_status(arrival.destination, error));
+  auto done = is_merged ? Result<void>() : CheckDestination(arrival.destination);
   if (done) done = Receive(ssh, pack, arrival);
   fs::current_path(before, error);
   return done;
@@ -100,11 +99,43 @@ Result<std::string> GuestOf(const std::vector<Location>& sources, const Location
   const auto is_there = [&from](const Location& one) { return one.guest == from; };
   if (from.has_value() == destination.guest.has_value() || !std::ranges::all_of(sources, is_there))
     return Fail(Code::kInvalid, "name an instance on one side, as in sf cp notes.txt web1:/tmp");
-  for (const Location& source : sources) {
-    if (!from && !Exists(source.path))
-      return Fail(Code::kInvalid, "{} does not exist", source.path);
-  }
+  if (!from && std::ranges::none_of(sources, &Exists, &Location::path))
+    return Fail(Code::kInvalid, "{} does not exist", sources.front().path);
   return from.value_or(destination.guest.value_or(""));
+}
+
+/// Reports each source that fails, and goes on with the next one while the guest can be reached.
+/// Returns the exit status of the first failure. The only error is a key that the guest refuses.
+Result<int> CopyEach(SshSession& ssh, const std::vector<Location>& sources,
+                     const Location& destination) {
+  const bool into_folder = sources.size() > 1 || destination.path.ends_with('/');
+  std::error_code ignored;
+  std::map<fs::path, fs::path> copied_files;  // The keys are their names.
+  const auto copy = [&](const fs::path& source) -> Result<void> {
+    const fs::path name = NameOf(source);
+    if (const auto earlier = copied_files.find(name); earlier != copied_files.end()) {
+      if (earlier->second == source.lexically_normal()) return {};
+      return Fail(Code::kConflict, "it would replace the copy of {}", earlier->second.string());
+    }
+    TRY(destination.guest ? Upload(ssh, source, destination.path, into_folder)
+                          : Download(ssh, source, destination.path, into_folder));
+    if (!fs::is_directory(destination.guest ? source : destination.path / name, ignored))
+      copied_files[name] = source.lexically_normal();
+    return {};
+  };
+  int status = 0;
+  for (const Location& source : sources) {
+    auto done = copy(source.path);
+    if (done) continue;
+    Error& error = done.error();
+    if (error.code == Code::kUnauthorized) return tl::unexpected(error);
+    if (error.code == Code::kNotFound && source.path.find_first_of("*?") != std::string::npos)
+      error.message += "; patterns are not expanded in the guest, so copy the folder";
+    fmt::print(stderr, "sf: {}: {}\n", Printable(source.path), Printable(error.message));
+    if (status == 0) status = ExitCodeOf(error.code);
+    if (error.code == Code::kUnavailable || error.code == Code::kNotReady) break;
+  }
+  return status;
 }
 
 Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/) {
@@ -123,22 +154,11 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
                               .identities = All(given, "identity")};
   if (options.identities.empty()) options.identities = IdentitiesFor(guest);
   const auto ssh = TRY(SshSession::Open(client, guest, options));
-  const bool into_folder = sources.size() > 1 || destination.path.ends_with('/');
-  if (std::error_code ignored; into_folder && !destination.guest)
-    fs::create_directories(destination.path, ignored);
-  for (const Location& source : sources) {
-    auto done = destination.guest ? Upload(*ssh, source.path, destination.path, into_folder)
-                                  : Download(*ssh, source.path, destination.path);
-    if (done) continue;
-    Error& error = done.error();
-    if (error.code == Code::kNotFound && source.path.find_first_of("*?") != std::string::npos)
-      error.message += "; patterns are not expanded in the guest, so copy the folder";
-    if (error.code != Code::kUnauthorized)
-      return Fail(error.code, "{}: {}", source.path, error.message);
-    const std::string why = Has(given, "identity") ? "" : WhyNoKeyFits(guest);
-    return Fail(error.code, "{}{}{}", error.message, why.empty() ? "" : ": ", why);
-  }
-  return Outcome{};
+  const auto status = CopyEach(*ssh, sources, destination);
+  if (status) return Outcome{.text = {}, .status = *status};
+  const Error& error = status.error();
+  const std::string why = Has(given, "identity") ? "" : WhyNoKeyFits(guest);
+  return Fail(error.code, "{}{}{}", error.message, why.empty() ? "" : ": ", why);
 }
 
 }  // namespace

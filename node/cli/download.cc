@@ -4,8 +4,8 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 
+#include "node/cli/pending_file.h"
 #include "node/cli/progress.h"
 #include "node/cli/terminal.h"
 
@@ -41,6 +41,13 @@ Result<Wanted> WantedIn(const json& answer) {
   return wanted;
 }
 
+/// A destination that cannot be written counts as a wrong argument.
+template <class Value>
+Result<Value> AsInvalid(Result<Value> written) {
+  if (!written) written.error().code = Code::kInvalid;
+  return written;
+}
+
 }  // namespace
 
 Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::string& path,
@@ -52,29 +59,25 @@ Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::st
       return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
     });
   }
-  std::error_code ignored;
-  if (std::filesystem::exists(path, ignored)) {
+  const auto check_free = [&path]() -> Result<void> {
+    std::error_code ignored;
+    if (!std::filesystem::exists(std::filesystem::symlink_status(path, ignored))) return {};
     return Fail(Code::kInvalid, "{} already exists", path);
-  }
-  const auto failure = [&path] {
-    return Fail(Code::kInvalid, "cannot write {}: {}", path, std::strerror(errno));
   };
-  std::ofstream file(path, std::ios::binary);
-  if (!file) return failure();
+  TRY(check_free());
   Progress progress(client);
   const HeldInterruption held("deleting the part that was downloaded");
+  PendingFile file = TRY(AsInvalid(PendingFile::Create(path, 0666)));
   std::uint64_t done = 0;
-  auto written = client.Fetch(data, [&](std::string_view bytes) -> Result<void> {
+  const auto append = [&](std::string_view bytes) -> Result<void> {
     TRY(HeldInterruption::Check());
-    if (!file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()))) return failure();
     done += bytes.size();
     progress.ShowBytes("downloading " + path, done, total);
-    return {};
-  });
-  file.close();
-  if (written && !file) written = failure();
-  if (!written) std::filesystem::remove(path, ignored);
-  return written;
+    return AsInvalid(file.Append(bytes));
+  };
+  TRY(client.Fetch(data, append));
+  TRY(check_free());
+  return AsInvalid(file.Commit());
 }
 
 Result<void> DownloadBlob(ApiClient& client, const Arguments& given, const std::string& answer) {

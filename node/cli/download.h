@@ -10,7 +10,7 @@
 namespace sf::cli {
 
 /// Writes a blob to a file that must not exist yet, and shows the progress of `total` bytes (0:
-/// unknown). An incomplete file is removed. "-" is standard output.
+/// unknown). The file appears only when it is whole. "-" is standard output.
 Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::string& path,
                        std::uint64_t total = 0);
 

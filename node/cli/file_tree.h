@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -13,6 +14,13 @@
 struct crypto_generichash_blake2b_state;
 
 namespace sf::cli {
+
+using ByteSink = std::function<Result<void>(std::string_view)>;
+/// Passes its bytes to a sink, in pieces. It may be called only once.
+using ByteSource = std::function<Result<void>(const ByteSink&)>;
+
+/// Returns the rest of an open file, but not more than `most` bytes. `name` is for errors.
+ByteSource BytesOf(int file, std::string name, std::uintmax_t most = UINTMAX_MAX);
 
 /// Computes a BLAKE2b digest of bytes that come in pieces.
 class ContentDigest {
@@ -41,6 +49,12 @@ struct FileFacts {
 
   bool operator==(const FileFacts&) const = default;
 };
+
+/// Converts the field st_mode.
+std::filesystem::file_type TypeOfMode(unsigned mode);
+
+/// Follows no link. The facts have no type if `path` does not exist.
+Result<FileFacts> ReadFileFacts(const std::filesystem::path& path);
 
 /// The keys are normalized, relative paths. The folder itself is ".".
 using FileTree = std::map<std::filesystem::path, FileFacts>;

@@ -164,14 +164,14 @@ Result<void> FreshMachine::AddKeysByAgent() {
   return {};
 }
 
-Result<int> FreshMachine::RunJob() {
-  auto status = cli::RunJob(*ssh_, job_);
-  if (!status && status.error().code == Code::kUnauthorized && guest_.login.from_agent &&
+Result<JobEnd> FreshMachine::RunJob(int input) {
+  auto end = cli::RunJob(*ssh_, job_, input);
+  if (!end && end.error().code == Code::kUnauthorized && guest_.login.from_agent &&
       AddKeysByAgent()) {
-    status = cli::RunJob(*ssh_, job_);
+    end = cli::RunJob(*ssh_, job_, input);
   }
-  if (status && *status != 0 && !network_.empty()) TellRefusedNames(client_, network_);
-  return status;
+  if (end && end->status != 0 && !network_.empty()) TellRefusedNames(client_, network_);
+  return end;
 }
 
 }  // namespace sf::cli

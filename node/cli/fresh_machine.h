@@ -24,8 +24,7 @@ class FreshMachine {
   /// Returns when the boot of the machine is complete.
   static Result<std::unique_ptr<FreshMachine>> Start(ApiClient& client, Job job);
 
-  /// Returns the exit status of the job's command.
-  Result<int> RunJob();
+  Result<JobEnd> RunJob(int input);
 
   SshSession& ssh() { return *ssh_; }
   const Guest& guest() const { return guest_; }

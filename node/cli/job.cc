@@ -34,21 +34,42 @@ Result<fs::path> ReadOutPath(const std::string& typed) {
   return path;
 }
 
-/// Reads the local files that the job both gets and returns.
-Result<FileTree> ReadSentFiles(const Job& job) {
-  FileTree sent;
+/// Returns whether the results come back into the folder that was sent.
+bool IsRoundTrip(const Job& job) {
   std::error_code ignored;
-  if (!Has(job.given, "in") || !fs::equivalent(Text(job.given, "in"), ".", ignored)) return sent;
-  for (const fs::path& path : job.out) TRY(ReadFileTree(".", path, sent));
-  return sent;
+  return Has(job.given, "in") && fs::equivalent(Text(job.given, "in"), ".", ignored);
 }
 
-/// The shell stays, to report a signal as a status.
-std::string CommandScript(const Job& job) {
-  std::string script = fmt::format("{} &&", kEnterWork);
-  for (const std::string& word : All(job.given, "command")) script += " " + ShellQuoted(word);
-  if (!Has(job.given, "command")) script += R"( "${SHELL:-sh}" -l)";
-  return script + "; exit $?";
+/// A program has precedence over the shell's own echo or test, which read their words differently.
+std::string_view StartCommand(const std::vector<std::string>& words) {
+  constexpr std::string_view kOnlyInShells[] = {".",    ":",      "cd",     "command", "eval",
+                                                "exec", "exit",   "export", "set",     "source",
+                                                "type", "ulimit", "umask"};
+  if (words.empty()) return R"(exec "${SHELL:-sh}" -l)";
+  const bool is_program = std::ranges::count(kOnlyInShells, words.front()) == 0;
+  return is_program && !words.front().starts_with('-') ? R"(exec "$@")" : R"("$@")";
+}
+
+/// The script `receive` sets $sf_exports, which applies only to the command. The shell stays, to
+/// report a signal as a status. It outlives the command's signals, and prints nothing about them.
+/// It also leads a process group, which Dropbear does not arrange.
+std::string CommandScript(const Job& job, const std::string& receive = "sf_exports=") {
+  const std::string wrapper =
+      fmt::format(R"sh({0} && {1} || exit {2}
+trap : HUP INT QUIT TERM
+exec 3>&2 2>/dev/null
+(exec 2>&3 3>&-; eval "$sf_exports" || exit {2}; {3})
+exit $?)sh",
+                  receive, kEnterWork, kJobFailed, StartCommand(All(job.given, "command")));
+  std::string words;
+  for (const std::string& word : All(job.given, "command")) words += " " + ShellQuoted(word);
+  return fmt::format(R"sh(set --{}
+sf_wrapper={}
+if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then
+  exec setsid sh -c "$sf_wrapper" sh "$@"
+fi
+eval "$sf_wrapper")sh",
+                     words, ShellQuoted(wrapper));
 }
 
 /// Offers a text of any size as the input of a program, without a file.
@@ -93,27 +114,38 @@ Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Stream
   streams.check = [&sent] {
     return sent.wait_for(0s) == std::future_status::ready ? sent.get() : Result<void>();
   };
-  auto status = ssh.Run(fmt::format(R"sh({0} && eval "$(cat {1}; rm {1})" || exit {2}
-{3})sh",
-                                    make, fifo, kJobFailed, CommandScript(job)),
-                        streams);
+  const std::string receive = fmt::format("{0} && sf_exports=$(cat {1} && rm {1})", make, fifo);
+  auto status = ssh.Run(CommandScript(job, receive), streams);
   has_ended = true;
   sent.wait();
   return status;
 }
 
-Result<int> RunCommandOf(SshSession& ssh, const Job& job) {
-  const bool terminal =
-      ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
-  return job.variables.empty() ? ssh.Run(CommandScript(job), {.terminal = terminal})
-                               : RunWithVariables(ssh, job, {.terminal = terminal});
+Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input) {
+  const SshSession::Streams streams{.input = input,
+                                    .terminal = ::isatty(input) == 1 &&
+                                                ::isatty(STDOUT_FILENO) == 1 &&
+                                                ::isatty(STDERR_FILENO) == 1,
+                                    .gets_signals = Has(job.given, "command")};
+  return job.variables.empty() ? ssh.Run(CommandScript(job), streams)
+                               : RunWithVariables(ssh, job, streams);
 }
 
-Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree& sent) {
+Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
+  if (!Has(job.given, "in")) return FileTree();
+  std::vector<fs::path> digested;
+  if (IsRoundTrip(job)) digested = job.out;
+  if (job.digests_all) digested.emplace_back(".");
+  auto sent = SendFolder(ssh, Text(job.given, "in"), std::string(kEnterWork), digested);
+  if (sent || sent.error().code != Code::kConflict) return sent;
+  return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), sent.error().message);
+}
+
+Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree* sent) {
   return Receive(ssh,
-                 fmt::format("cd work && if test -e {0} || test -h {0}; then tar -cf - {0}; fi",
+                 fmt::format("cd work && if test -e {0} || test -h {0}; then pack {0}; fi",
                              ShellQuoted("./" + path.string())),
-                 {path, path, &sent});
+                 {path, path, {.sent = sent}});
 }
 
 }  // namespace
@@ -161,33 +193,30 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
   return job;
 }
 
-Result<int> RunJob(SshSession& ssh, const Job& job) {
-  const FileTree sent = TRY(ReadSentFiles(job));
-  if (Has(job.given, "in")) {
-    const auto copied = SendFolder(ssh, Text(job.given, "in"), std::string(kEnterWork));
-    if (!copied && copied.error().code != Code::kConflict) return tl::unexpected(copied.error());
-    if (!copied)
-      return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), copied.error().message);
-  }
-  Result<int> status = RunCommandOf(ssh, job);
+Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
+  FileTree sent = TRY(CopyIn(ssh, job));
+  Result<int> status = RunCommandOf(ssh, job, input);
+  const int signal = HeldInterruption::Signal();
   const Code failure = status ? Code::kUnavailable : status.error().code;
   const bool has_begun =
       failure == Code::kUnavailable || failure == Code::kInternal || !HeldInterruption::Check();
-  if (!has_begun) return status;
+  if (!has_begun) return tl::unexpected(status.error());
 
   const HeldInterruption::Grace grace;
   ssh.SetPatience(kCopyOutPatience);
   for (const fs::path& path : job.out) {
-    const auto copied = CopyOut(ssh, path, sent);
+    const auto copied = CopyOut(ssh, path, IsRoundTrip(job) ? &sent : nullptr);
     if (copied) continue;
     const std::string why = fmt::format("--out {}: {}", path.string(), copied.error().message);
-    if (status == 0) {
+    if (status == 0 && signal == 0) {
       status = Fail(Code::kConflict, "{}", why);
     } else {
       Warn(why);
+      if (status == 0) status = kJobFailed;
     }
   }
-  return status;
+  if (!status) return tl::unexpected(status.error());
+  return JobEnd{*status, signal != 0 && *status != 128 + signal, std::move(sent)};
 }
 
 }  // namespace sf::cli

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/cli/environment.h"
+#include "node/cli/file_tree.h"
 #include "node/cli/ssh.h"
 #include "node/cli/verb.h"
 
@@ -23,6 +24,13 @@ struct Job {
   std::chrono::seconds silence = std::chrono::minutes(10);
   std::vector<std::filesystem::path> out = {};
   Variables variables = {};
+  bool digests_all = false;  ///< JobEnd::sent has the digest of every file.
+};
+
+struct JobEnd {
+  int status = 0;            ///< This is the exit status of the command.
+  bool took_signal = false;  ///< The command got the signal of sf, and chose another status.
+  FileTree sent = {};        ///< These are the files of --in, as the guest got them.
 };
 
 /// The image, the command and the flags of a job. None of them has a field.
@@ -33,7 +41,7 @@ std::vector<Parameter> JobParameters();
 Result<Job> ReadJob(const Arguments& given, const std::string& prefix);
 
 /// Copies the files in, runs the command, and copies the results out, also after a failure or a
-/// signal. Returns the command's exit status. After kUnauthorized nothing has happened.
-Result<int> RunJob(SshSession& ssh, const Job& job);
+/// signal. The command reads `input`. After kUnauthorized nothing has happened.
+Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input);
 
 }  // namespace sf::cli

@@ -11,8 +11,9 @@ Result<Outcome> RunOnFreshMachine(ApiClient& client, const Arguments& given, Sty
   Job job = TRY(ReadJob(given, "run"));
   const HeldInterruption held(job.keep ? "keeping the machine" : "deleting the machine");
   const auto machine = TRY(FreshMachine::Start(client, std::move(job)));
-  const int status = TRY(machine->RunJob());
-  return Outcome{.text = {}, .status = status};
+  const JobEnd end = TRY(machine->RunJob(STDIN_FILENO));
+  if (end.took_signal) HeldInterruption::Dismiss();
+  return Outcome{.text = {}, .status = end.status};
 }
 
 }  // namespace

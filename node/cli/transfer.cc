@@ -3,17 +3,60 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <future>
 #include <utility>
 
+#include "node/cli/pack.h"
+
 namespace sf::cli {
 namespace {
 
+namespace fs = std::filesystem;
+
 constexpr int kNoTar = 127;
 
+/// BusyBox's tar obeys -p only for root.
+///
+/// The status 1 is an error of BusyBox's tar. GNU's also has it for a folder that is in use, so the
+/// messages decide. Without the option, GNU's tar reads a backslash in a name as an escape.
+constexpr std::string_view kTarFunctions = R"sh(unpack() { umask 0; exec tar -xpof -; }
+pack() {
+  { said=$(LC_ALL= LC_MESSAGES=C TAR_OPTIONS=--no-unquote tar -cf - "$@" 2>&1 >&3); } 3>&1
+  status=$?
+  test -z "$said" || printf '%s\n' "$said" >&2
+  test $status = 1 || return $status
+  printf '%s\n' "$said" |
+    grep -qvE ': (file changed as we read it|File removed before we read it|socket ignored)$'
+  test $? = 1
+}
+)sh";
+
+Result<FileTree> PackFolder(const std::string& folder, const std::vector<fs::path>& digested,
+                            const ByteSink& send) {
+  Omissions unreadable;
+  const std::vector<SourceFile> files = ListSourceFiles(folder, unreadable);
+  TRY(unreadable.Summary());
+  FileTree sent;
+  Packer packer(send, Packer::HardLinks::kKept);
+  for (const SourceFile& file : files) {
+    const std::string path = file.path == "." ? "." : file.path.substr(2);
+    const bool with_digest = std::ranges::any_of(digested, [&path](const fs::path& top) {
+      return top == "." || (path + "/").starts_with(top.string() + "/");
+    });
+    const FileFacts facts =
+        TRY(packer.Add(fs::path(folder) / path, file.path, file.mode, with_digest));
+    if (facts.type != fs::file_type::none) sent[path] = facts;
+  }
+  TRY(packer.Finish());
+  return sent;
+}
+
+}  // namespace
+
 std::string WithTar(const std::string& script) {
-  return fmt::format("command -v tar >/dev/null || exit {}\n{}", kNoTar, script);
+  return fmt::format("command -v tar >/dev/null || exit {}\n{}{}", kNoTar, kTarFunctions, script);
 }
 
 Result<void> CheckHasTar(int status) {
@@ -21,23 +64,28 @@ Result<void> CheckHasTar(int status) {
   return Fail(Code::kConflict, "the guest has no program tar; install it in the image");
 }
 
-}  // namespace
-
-Result<void> SendFolder(SshSession& ssh, const std::filesystem::path& folder,
-                        const std::string& enter) {
+Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& enter,
+                            const std::vector<fs::path>& digested) {
+  constexpr char kNotCopied[] = "it could not be copied";
   Pipe pipe = TRY(MakePipe());
-  const auto tar = TRY(Program::Start({"tar", "-C", folder, "-cf", "-", "."}, -1, pipe.to.get()));
-  pipe.to = FileDescriptor();
-  const int unpacked = TRY(ssh.Run(WithTar(enter + " && tar -xpof -"),
-                                   {.input = pipe.from.get(), .output = STDERR_FILENO}));
+  auto packed = std::async(std::launch::async, [&, to = std::move(pipe.to)]() mutable {
+    const FileDescriptor archive = std::move(to);
+    return PackFolder(folder, digested, [&](std::string_view bytes) -> Result<void> {
+      if (WriteAll(archive.get(), bytes)) return {};
+      return Fail(Code::kConflict, "{}", kNotCopied);
+    });
+  });
+  const auto unpacked =
+      ssh.Run(WithTar(enter + " && unpack"), {.input = pipe.from.get(), .output = STDERR_FILENO});
   pipe.from = FileDescriptor();
-  TRY(CheckHasTar(unpacked));
-  // tar exits with 1 if a file changed while it was read.
-  if (unpacked == 0 && TRY(tar->Wait()) <= 1) return {};
-  return Fail(Code::kConflict, "it could not be copied");
+  auto sent = packed.get();
+  if (!unpacked) return tl::unexpected(unpacked.error());
+  TRY(CheckHasTar(*unpacked));
+  if (sent && *unpacked == 0) return sent;
+  return Fail(Code::kConflict, "{}", sent ? kNotCopied : sent.error().message);
 }
 
-Result<void> Receive(SshSession& ssh, const std::string& pack, const Arrival& arrival) {
+Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival) {
   Pipe pipe = TRY(MakePipe());
   auto unpacked = std::async(std::launch::async, [&arrival, from = std::move(pipe.from)]() mutable {
     const FileDescriptor archive = std::move(from);  // Closing it stops ssh after a failure.
@@ -47,12 +95,12 @@ Result<void> Receive(SshSession& ssh, const std::string& pack, const Arrival& ar
       --left;
     return done;
   });
-  const auto packed = ssh.Run(WithTar(pack), {.input = NoInput(), .output = pipe.to.get()});
+  const auto packed = ssh.Run(WithTar(script), {.input = NoInput(), .output = pipe.to.get()});
   pipe.to = FileDescriptor();
   auto done = unpacked.get();
   if (!packed) return tl::unexpected(packed.error());
   TRY(CheckHasTar(*packed));
-  const bool is_incomplete = *packed > 1 && (done || done.error().code == Code::kNotFound);
+  const bool is_incomplete = *packed != 0 && (done || done.error().code == Code::kNotFound);
   return is_incomplete ? Fail(Code::kConflict, "the guest could not read all of it") : done;
 }
 

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "node/cli/ssh.h"
 #include "node/cli/unpack.h"
@@ -10,11 +11,17 @@
 // Folders travel to and from a guest as tar archives.
 namespace sf::cli {
 
-/// Copies the content of `folder` into the guest's folder that the script `enter` changes to.
-Result<void> SendFolder(SshSession& ssh, const std::filesystem::path& folder,
-                        const std::string& enter);
+/// Returns a script that runs `script` if the guest has tar. CheckHasTar() takes its exit status.
+/// It has the functions `pack FILE...`, and `unpack`, which keeps modes and ends its shell.
+std::string WithTar(const std::string& script);
+Result<void> CheckHasTar(int status);
 
-/// Unpacks the archive that the script `pack` writes. Returns kNotFound if it writes nothing.
-Result<void> Receive(SshSession& ssh, const std::string& pack, const Arrival& arrival);
+/// Copies the content of `folder` with its exact modes into the new folder that the script `enter`
+/// changes to. Returns what was sent. Only the files at or below `digested` have digests there.
+Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& enter,
+                            const std::vector<std::filesystem::path>& digested);
+
+/// Unpacks the archive that `script` writes with `pack`. Returns kNotFound if it writes nothing.
+Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival);
 
 }  // namespace sf::cli

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "node/base/result.h"
-#include "node/cli/file_tree.h"
+#include "node/cli/tree_writer.h"
 
 namespace sf::cli {
 
@@ -12,9 +12,7 @@ namespace sf::cli {
 struct Arrival {
   std::filesystem::path packed;       ///< This is its path in the archive.
   std::filesystem::path destination;  ///< This is its path below the working folder.
-  /// sf sent these files to the guest. Unpack() skips entries that still match them, so that they
-  /// do not overwrite newer changes.
-  const FileTree* sent = nullptr;
+  TreeWriter::Options options = {};
 };
 
 /// Returns kInvalid if Unpack() could not write `destination`, or would have to follow or replace a
@@ -26,10 +24,10 @@ bool IsPacked(const std::filesystem::path& file);
 
 /// Unpacks an untrusted tar archive.
 ///
-/// Files, folders and links arrive with their times, and with their modes less the umask. Owners
-/// and setuid bits are dropped, and folders stay writable. No link is followed. Devices, entries
-/// and links that leave the path, and folders in the place of a local file are left out; the error
-/// names the first of them. Returns kNotFound if the archive is empty.
+/// New files, folders and links arrive with their times, and with their modes less the umask.
+/// Owners and setuid bits are dropped, and folders stay writable. No link is followed. Devices,
+/// entries and links that leave the path, and what cp would refuse are left out; the error names
+/// the first of them. Returns kNotFound if the archive is empty.
 Result<void> Unpack(int archive, const Arrival& arrival);
 
 }  // namespace sf::cli

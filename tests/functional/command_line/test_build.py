@@ -2,6 +2,7 @@
 """Tests sf build with the tiny guest, of which only /boot is on the disk. The slow case runs the manual's commands with
 Debian."""
 import json
+import os
 import signal
 import subprocess
 
@@ -13,12 +14,17 @@ from support.debian_case import DebianTest
 from support.run_case import FAILED, RunTest
 
 BUILD = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "-e", "TOKEN", "sh", "install.sh")
+# The command `clean` of this cloud-init deletes what that of the real one does.
+WITH_BOOT_SCRIPT = """mkdir -p /run/cloud-init /var/lib /boot/cloud/scripts/per-boot /boot/cloud/instances
+ln -s /boot/cloud /var/lib/cloud; touch /run/cloud-init/result.json /var/lib/cloud/scripts/per-boot/mine
+echo 'rm -rf /var/lib/cloud/*' >/bin/cloud-init; chmod +x /bin/cloud-init
+"""
 
 
-class Build(RunTest):
-    def build(self, *words, token="secret-1"):
+class BuildTest(RunTest):
+    def build(self, *words, token="secret-1", stdin=subprocess.DEVNULL):
         process = subprocess.Popen([SF, *words], env=self.environment(TOKEN=token), cwd=self.here, text=True,
-                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                                   stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
         return process
@@ -27,6 +33,13 @@ class Build(RunTest):
         process = self.build(*words, **options)
         said = process.communicate(timeout=600)[0]
         return process.returncode, said
+
+    def piped(self, text):
+        output, writer = os.pipe()
+        self.addCleanup(os.close, output)
+        with open(writer, "w") as file:
+            file.write(text)
+        return output
 
     def image(self):
         return json.loads(self.sf("--json", "image", "show", "ci"))
@@ -41,23 +54,29 @@ class Build(RunTest):
         self.wait_gone("probe")
         return has_started
 
+
+class Build(BuildTest):
     def test_a_build_its_repeats_and_its_failures(self):
         (self.here / "disk.qcow2").write_bytes(guest("tiny"))
         self.sf("image", "add", "mine", str(self.here / "disk.qcow2"))
         (self.here / "setup").mkdir()
         script = self.here / "setup/install.sh"
-        script.write_text("echo ${#TOKEN} >/boot/installed")
+        script.write_text(WITH_BOOT_SCRIPT + "echo ${#TOKEN} >/boot/installed")
         status, said = self.outcome(*BUILD)
         self.assertRegex(f"{status} {said}", r"\A0 ci is built; it has \d+ MiB\n\Z")
         built = self.image()
         self.assertEqual("built from mine", built["origin"])
-        self.assertEqual((0, b"8\n", ""), self.job("ci", "--memory", "128", "cat", "/boot/installed"))
+        self.assertEqual((0, b"8\nscripts scripts/per-boot/mine\n", ""), self.job(
+            "ci", "--memory", "128", "sh", "-c", "cat /boot/installed; cd /boot/cloud; echo * */*/*"))
         self.sf("image", "download", "ci", str(self.here / "result"))
         self.assertNotIn(b"secret-1", (self.here / "result").read_bytes())
 
         script.touch()
         self.assertRegex(self.outcome(*BUILD)[1], r"\Aci is unchanged; it was built \d+ \w+ ago")
         self.assertFalse(self.starts_a_machine())
+        self.assertFalse(self.starts_a_machine(stdin=subprocess.PIPE))
+        self.assertTrue(self.starts_a_machine(stdin=self.piped("true")))
+        self.assertTrue(self.starts_a_machine(stdin=self.enterContext(script.open())))
         self.assertTrue(self.starts_a_machine(token="secret-2"))
         self.assertTrue(self.starts_a_machine(*BUILD, "more"))
         self.assertTrue(self.starts_a_machine("build", "--fresh", *BUILD[1:]))
@@ -75,6 +94,31 @@ class Build(RunTest):
                                          if one["namespace"] == self.client.namespace])
         self.assertEqual(FAILED, self.outcome("build", "cirros", "mine", "true")[0])
         self.assertIn("name a command", self.outcome("build", "ci", "mine")[1])
+
+
+class WhatWasSent(BuildTest):
+    def test_a_file_as_input_and_a_file_that_changes_during_the_boot(self):
+        words = ("build", "ci", "mine", "--memory", "128", "--in", "setup", "sh")
+        self.sf("image", "add", "mine", self.tiny)
+        (self.here / "setup").mkdir()
+        data, script = self.here / "setup/data", self.here / "script"
+        data.write_text("early")
+        script.write_text("cat data")
+        build = self.build(*words, stdin=self.enterContext(script.open()))
+        wait_for(lambda: self.client.call("GET", "/instances"), 60, "the machine exists")
+        data.write_text("late")
+        self.assertRegex(build.communicate(timeout=600)[0], "^lateci is built")
+        for text, line, is_new in (("late", "cat data", False), ("early", "cat data", True), ("late", "true", True)):
+            data.write_text(text)
+            script.write_text(line)
+            self.assertEqual(is_new, self.starts_a_machine(*words, stdin=self.enterContext(script.open())))
+
+    @slow
+    def test_piped_input_has_no_repeat(self):
+        words = ("build", "ci", "mine", "--memory", "128", "sh")
+        self.sf("image", "add", "mine", self.tiny)
+        self.assertRegex(self.outcome(*words, stdin=self.piped("echo ran"))[1], "^ran\nci is built")
+        self.assertTrue(self.starts_a_machine(*words, stdin=subprocess.PIPE))
 
 
 @slow

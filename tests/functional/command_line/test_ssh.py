@@ -35,7 +35,7 @@ class LikeCirros(ShellTest):
     def setUpClass(cls):
         super().setUpClass()
         cls.cirros = cls.images.offer("/run/like-cirros.qcow2", guest("like-cirros"))
-        make_key(cls.home / ".ssh/work")
+        make_key(cls.home / ".ssh/work%2 ${x}")
         make_key(cls.home / ".ssh/colleague")
         (cls.home / ".ssh/colleague").unlink()
 
@@ -45,7 +45,7 @@ class LikeCirros(ShellTest):
     def test_a_box_from_its_first_boot_to_its_second(self):
         self.assertEqual((0, "cirros\n"), self.shell(
             f"sf instance create box {self.cirros} --memory 128 >/dev/null; sf ssh box id -un"))
-        self.assertEqual((self.home / ".ssh/work.pub").read_text().strip(), self.client.show("box")["ssh_key"])
+        self.assertEqual((self.home / ".ssh/work%2 ${x}.pub").read_text().strip(), self.client.show("box")["ssh_key"])
         login = self.client.show("box")["login"]
         self.assertEqual(("cirros", "complete", False, 1),
                          (login["user"], login["boot"], login["from_agent"], len(login["host_keys"])))
@@ -80,7 +80,12 @@ class LikeCirros(ShellTest):
             ln -s tool alias; sf cp alias box:; sf cp box:/proc/version box:alias back; grep -q ^Linux back/version
             cmp tool back/alias"""))
         self.assertEqual((3, "sf: none: it does not exist\n"), self.shell("sf cp box:none ."))
-        self.assertRegex(self.shell("sf cp tool box:/etc/tool")[1], "Permission denied\n.*cirros could not write")
+        self.assertEqual((1, "sf: tool: /etc/tool may not be written, and was left out\n"),
+                         self.shell("sf cp tool box:/etc/tool"))
+        self.assertEqual((0, "755 --json\n"), self.shell("""chmod 775 site; sf cp site/. box:
+            sf ssh box 'chmod 0 many/tool; echo $(stat -c %a .)' --json"""))
+        status, said = self.shell("sf cp box:many .")
+        self.assertRegex(f"{status} {said}", r"(?s)\A1 .*tool.*could not read all of it")
         self.assertEqual([2, 2], [self.shell(f"sf cp {words}")[0] for words in ("tool other", "box:alias -")])
         self.assertEqual((1, "sf: site: guarded/bad is a link that leaves the path, and was left out\n"),
                          self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded"))
@@ -137,6 +142,18 @@ class AsALocalCommand(ShellTest):
         for place in (*lines, (self.here / "frozen/lines").read_bytes(), instance, self.node.log.read_text(),
                       self.client.history(instance["uuid"])):
             self.assertNotRegex(str(place), r"secret-\d")
+
+    def test_a_command_that_traps_ctrl_c_chooses_the_status(self):
+        script = """trap 'echo trapped; exit 0' INT; sh -c 'printf "ready [y/n] "; exec sleep 600'"""
+        words = ("run", self.tiny, "--memory", "128", "sh", "-c", script)
+        status, shown = self.typed(*words, keys="\x03")
+        self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*trapped")
+        # If the output goes to a pipe, the local terminal sends the signal, to sf and to ssh.
+        job = self.start(*words[1:])
+        self.assertEqual(b"ready [y/n] ", job.stdout.read(12))
+        for pid in (*children(job.pid), job.pid):
+            os.kill(int(pid), signal.SIGINT)
+        self.assertEqual((b"trapped\n", 0), (job.communicate(timeout=600)[0], job.returncode))
 
     def test_a_closed_pipe_ends_the_command_and_a_full_disk_fails(self):
         self.assertEqual((0, "y\n141\n"), self.shell(f"{self.run_on_tiny()} yes | head -1; echo ${{PIPESTATUS[0]}}"))
