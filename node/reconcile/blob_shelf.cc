@@ -43,6 +43,17 @@ std::uint64_t UnusedRoomOf(const Instance& instance, const ShelfSettings& settin
   return room;
 }
 
+/// Returns the room of the instances that wait for their images, and whose predecessors may be gone
+/// for good. They must not fail because their own room stays free.
+std::uint64_t RoomOfSuccessors(const store::Picture& rows, const ShelfSettings& settings) {
+  std::uint64_t room = 0;
+  for (const Instance* const instance : rows.List({.node = settings.self})) {
+    const bool replaces = !instance->spec.replaces.empty() || !instance->member.group.empty();
+    if (replaces && IsUnderConstruction(instance->state)) room += UnusedRoomOf(*instance, settings);
+  }
+  return room;
+}
+
 /// The digests of the images that disks on this host are based on. A row can name another one, if
 /// the node died before it had recorded the right one.
 Result<std::set<std::string>> ImagesBelowDisks(const ShelfSettings& settings) {
@@ -233,6 +244,8 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
   TRY(MakeRoom(bytes));
   const std::uint64_t missing = TRY(Missing(bytes));
   if (missing == 0) return {};
+  const std::uint64_t beyond_reserve = KeptFree() - settings_.reserve_bytes;
+  if (missing <= std::min(RoomOfSuccessors(*rows_.Last(), settings_), beyond_reserve)) return {};
   return Fail(Code::kNoCapacity,
               "node {} has no room: {} more bytes must be free for {}, because {} stay free "
               "(DISK_RESERVE, and the room that was promised to disks)",

@@ -116,6 +116,16 @@ class FullDisk(ThreeNodes):
         wait_for(is_paused, 60, "QEMU pauses the guest")
         self.node.wait_problem("instance system/writer: it is paused, because the disk of node full-1 is full")
 
+    def test_a_successor_does_not_fail_for_its_own_room(self):
+        upload = self.client.begin_upload(disk_images.raw(MARK) + b"x" * (45 << 20))
+        big = self.client.call("POST", "/artifacts/upload/big", {"upload_uuid": upload})
+        self.client.wait(self.client.create("box", disk=[{"size": 1}])["uuid"], "created")
+        answer = self.client.request("POST", "/instances/box/rebuild", {"image": big["source_url"]})
+        self.assertIn("no room for both", answer.warning)
+        self.client.wait(answer.json["uuid"], "created")
+        self.client.call("DELETE", "/instances/box")
+        self.client.wait(answer.json["uuid"], "deleted")
+
     def test_promised_room_stays_and_a_stalled_guest_goes_on_unless_its_owner_has_paused_it(self):
         image = cluster().images.offer("/endings/writer", WRITER + disk_images.raw()[len(WRITER):])
         self.client.call("DELETE", f"/upload/{self.client.call('POST', '/upload', {'size': 200 << 20})['uuid']}")
