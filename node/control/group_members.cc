@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "node/control/disk_bases.h"
 #include "node/control/instance_create.h"
 #include "node/control/instance_request.h"
 #include "node/control/successor.h"
@@ -21,6 +22,17 @@ json HiddenPartsOf(const Instance& parsed, const json& request) {
   json floats = json::array();
   for (const InterfaceSpec& nic : parsed.spec.interfaces) floats.push_back(nic.floating);
   return json::array({floats, parsed.spec.delete_after_s, request.value(kRevision, json())});
+}
+
+std::vector<Artifact> ImagesFetchedBefore(Context& context, const Instance& member) {
+  const NamespaceId& owner = member.spec.name_space;
+  std::vector<Artifact> images;
+  for (const InstanceDisk& disk : member.disks) {
+    if (disk.url.empty() || !disk.blob.empty()) continue;
+    auto image = FindArtifact(context.store.artifacts, {owner}, owner, "image", disk.url);
+    if (image && !image->versions.empty()) images.push_back(*std::move(image));
+  }
+  return images;
 }
 
 }  // namespace
@@ -61,10 +73,24 @@ Result<void> MakeMember(Context& context, const Group& group, std::int64_t numbe
   return {};
 }
 
+Result<void> RefreshImages(Context& context, const Instance& member) {
+  if (context.store.database.rehearses()) return {};
+  for (const Artifact& image : ImagesFetchedBefore(context, member))
+    TRY(context.fetch_image(image.name_space, image.source_url));
+  return {};
+}
+
 Result<void> RehearseMember(Context& context, const Group& group, const Instance& member,
                             const Tenure& tenure) {
   const auto number = MemberNumber(group, member.spec.name);
-  TRY(Successor::Admit(context, TRY(DescribeMember(context, group, number))));
+  const Instance wanted = TRY(DescribeMember(context, group, number));
+  for (const Artifact& image : ImagesFetchedBefore(context, wanted)) {
+    if (!image.is_fetching) continue;
+    // The node that was asked may be gone.
+    TRY(context.fetch_image(image.name_space, image.source_url));
+    return Fail(Code::kNotReady, "its image is being fetched");
+  }
+  TRY(Successor::Admit(context, wanted));
   return Together(context, store::Finish::kRollBack, [&](Context& within) -> Result<void> {
     if (IsEnding(TRY(within.store.instances.Find(member.uuid)).state))
       return Fail(Code::kNotReady, "it is being deleted");

@@ -23,6 +23,10 @@ Result<Instance> DescribeMember(Context& context, const Group& group, std::int64
 Result<void> MakeMember(Context& context, const Group& group, std::int64_t number,
                         const Tenure& tenure);
 
+/// Call this when a group gets a new request. Its URLs may have other files by now, so this node
+/// looks at them again, and RehearseMember() waits for that.
+Result<void> RefreshImages(Context& context, const Instance& member);
+
 /// Returns the error that MakeMember() or the build would have if `member` were deleted first, as
 /// far as it can be known. Has this node fetch new images, and returns kNotReady until they are
 /// fetched.

@@ -17,6 +17,7 @@
 #include "node/control/instance_request.h"
 #include "node/control/metadata.h"
 #include "node/control/networks.h"
+#include "node/control/successor.h"
 #include "node/control/upgrade_check.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
@@ -98,6 +99,20 @@ Result<void> AdmitMember(Context& context, const Request& request,
       return nodes.CheckAllKnow(store::kShortNameSchema);
     }
   }
+  return {};
+}
+
+/// Does the same for a group that exists, and whose members may end for this request.
+Result<void> AdmitNewRequest(Context& context, const Request& request,
+                             const Result<Instance>& described) {
+  TRY(AdmitMember(context, request, described));
+  const auto is_from_url = [](const InstanceDisk& disk) {
+    return !disk.url.empty() && disk.blob.empty();
+  };
+  if (std::ranges::any_of(described->disks, is_from_url)) return RefreshImages(context, *described);
+  const auto usable = Successor::Admit(context, *described);
+  if (!usable && usable.error().code == Code::kInvalid)
+    request.warnings.push_back("the group cannot make members: " + usable.error().message);
   return {};
 }
 
@@ -314,7 +329,7 @@ Result<ChangeView> ChangeGroupTo(Context& context, const Request& request, const
     return {};
   };
   if (has_new_request)
-    TRY(AdmitMember(context, request, row.described.emplace(DescribeMember(context, wanted))));
+    TRY(AdmitNewRequest(context, request, row.described.emplace(DescribeMember(context, wanted))));
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     for (const PublishedPort& port : is.published) {
       if (std::ranges::count(wanted.published, port) == 0)
@@ -386,7 +401,7 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
       sets_request ? TRY(ParseMember(preview, preview.wanted)).spec : InstanceSpec();
   TRY(WithDefaultNetwork(context, request.caller, named, [&](Context& within) -> Result<void> {
     row.described.emplace(DescribeMember(within, preview));
-    if (edit != GroupEdit::kUndo) TRY(AdmitMember(within, request, *row.described));
+    if (edit != GroupEdit::kUndo) TRY(AdmitNewRequest(within, request, *row.described));
     changed = TRY(StoreChange(within, group.uuid, row));
     return within.store.groups.RecordNamedInFull(group, in_full);
   }));

@@ -105,6 +105,22 @@ class NoSurprises(SfTest):
         self.box(disk=[{"base": "mine"}])
         self.assert_box_has(file)
 
+    def test_a_roll_checks_the_file_that_its_url_has_now(self):
+        self.node.stop()
+        self.node.start({"IMAGE_CHECK_INTERVAL": "0"})
+        self.addCleanup(self.node.start)
+        self.addCleanup(self.node.stop)
+        member = {**BLANK, "disk": [{"base": self.offer("disk", disk_images.raw()), "size": 1}]}
+        self.assertEqual(0, self.apply(groups=[{"name": "web", "instance": member}]).returncode)
+        self.addCleanup(self.client.call, "DELETE", "/groups/web")
+        before = self.client.show("web-1")["uuid"]
+        self.offer("disk", pathlib.Path(self.file("large qcow2")).read_bytes())
+        self.assertIn("its image needs", self.fails(REFUSED, "group", "roll", "web"))
+        self.assertEqual("created", self.client.show(before)["state"])
+        self.sf("image", "add", "large", self.file("large qcow2"))
+        self.assertIn("the group cannot make members: disk vda has 1 GB",
+                      self.warning("--async", "continue", "group", "set", "web", "--image", "large"))
+
     def test_the_fourth_snapshot_is_announced(self):
         box = self.box()
         for _ in range(3):
