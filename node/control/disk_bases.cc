@@ -189,12 +189,24 @@ Result<FoundImage> FindImageAgain(Context& context, const Request& request,
   return found;
 }
 
+/// Until a snapshot is done, the name of its artifact means the one before it.
+Result<void> CheckSnapshotIsDone(Context& context, const Instance& instance,
+                                 const std::string& word) {
+  if (!word.starts_with("sf://")) return {};
+  for (const Snapshot& snapshot : TRY(context.store.snapshots.UnderWayOf(instance.uuid))) {
+    if (word.ends_with(snapshot.artifact.value) || word.ends_with(snapshot.blob.value))
+      return Fail(Code::kNotReady, "its image is a snapshot that is under way");
+  }
+  return {};
+}
+
 Result<FoundImage> FindSuccessorsImage(Context& context, const Request& request,
                                        const Succession& succession, const InstanceSpec& spec,
                                        std::size_t position) {
   if (const auto former = FindFormerDisk(succession, position, spec.disks[position]))
     return FindImageAgain(context, request, succession, *former);
   const std::string word = spec.disks[position].base.value_or("");
+  TRY(CheckSnapshotIsDone(context, succession.predecessor, word));
   const auto find = succession.is_rebuild ? FindOwnersImage : FindImage;
   FoundImage found = TRY(find(context, request.caller, spec.name_space, word));
   TRY(WarnOfShadowed(context, request, spec.name_space, word, found.full_name));

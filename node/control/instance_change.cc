@@ -19,7 +19,9 @@
 #include "node/control/metadata.h"
 #include "node/control/networks.h"
 #include "node/control/successor.h"
+#include "node/store/leftovers.h"
 #include "node/store/schema.h"
+#include "node/store/tombstones.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -153,8 +155,13 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   }
   const Placement placement = TRY(PlaceSuccessor(context, old, wanted, all_nodes_know));
 
+  bool lacks_snapshot = false;
   const auto record = [&](Context& within) -> Result<Instance> {
     TRY(within.store.instances.Lock(old));
+    // It may have failed so quickly that its owner still relies on it.
+    const auto snapshots = TRY(within.store.snapshots.List(old));
+    if (!snapshots.empty())
+      lacks_snapshot = TRY(store::KeepDisksFor(within.store.database, snapshots.back().blob));
     TRY(within.store.instances.Replace(old, wanted, placement,
                                        /*waits=*/all_nodes_know && MayRun(old)));
     TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
@@ -169,7 +176,10 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   if (!made) return made;
 
   if (old.was_built()) change.keeps_old_disks = wanted.spec.keeps_old_disks;
-  if (change.keeps_old_disks == false) {
+  if (lacks_snapshot) {
+    request.warnings.push_back(fmt::format("the last snapshot of {} has failed; the old disks {}",
+                                           old.spec.name, store::kGoToLostFound));
+  } else if (change.keeps_old_disks == false) {
     request.warnings.push_back(fmt::format(
         "the old disks of {} are deleted before the new instance starts, because {}", old.spec.name,
         all_nodes_know ? "there is no room for both" : "some nodes have an older release"));

@@ -52,6 +52,13 @@ Result<std::optional<std::int64_t>> RoomFor(Session& session, const NamespaceId&
            rule.noun, name, rows[0].Integer(0), rule.remedy));
 }
 
+Result<bool> KeepDisksFor(Database& database, const BlobId& snapshot) {
+  return TRY(database.Execute(
+             "UPDATE snapshots SET keeps_disks = TRUE WHERE blob_uuid = ? AND state = 'error'"
+             " AND created_at > UNIX_TIMESTAMP(NOW(6) - INTERVAL 1 HOUR)",
+             snapshot)) > 0;
+}
+
 Result<void> RecordLostDisks(Database& database, const NodeId& node,
                              const std::map<NamespaceId, std::uint64_t>& bytes) {
   return database.Transaction<void>([&](Session& session) -> Result<void> {

@@ -23,6 +23,10 @@ enum class Leftover : std::uint8_t {
 Result<std::optional<std::int64_t>> RoomFor(Session& session, const NamespaceId& name,
                                             Leftover kind, std::int64_t needed = 0);
 
+/// If the failed `snapshot` was requested within the last hour, the disks of its instance go to
+/// lost-found when that ends. Returns whether they will.
+Result<bool> KeepDisksFor(Database& database, const BlobId& snapshot);
+
 /// Records the bytes that each namespace has in the lost-found of `node`.
 Result<void> RecordLostDisks(Database& database, const NodeId& node,
                              const std::map<NamespaceId, std::uint64_t>& bytes);

@@ -121,6 +121,14 @@ class NoSurprises(SfTest):
         self.assertIn("the group cannot make members: disk vda has 1 GB",
                       self.warning("--async", "continue", "group", "set", "web", "--image", "large"))
 
+    def test_a_rebuild_keeps_the_disks_whose_snapshot_has_just_failed(self):
+        self.limit(disk=1)
+        box = self.box()
+        blob = self.client.call("POST", "/instances/box/snapshot")["vda"]["blob_uuid"]
+        self.assertEqual("error", self.client.wait_snapshot(box, blob)["state"])
+        self.assertIn("the last snapshot of box has failed", self.warning("instance", "rebuild", "box"))
+        wait_for((self.node.storage / "lost-found" / box / "disk0.qcow2").exists, 30, "the disks are set aside")
+
     def test_the_fourth_snapshot_is_announced(self):
         box = self.box()
         for _ in range(3):

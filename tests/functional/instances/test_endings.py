@@ -57,6 +57,9 @@ class SnapshotsComeFirst(ThreeNodes):
         self.assertFalse((self.node.storage / "lost-found" / self.uuid).exists())
 
     def test_a_rebuild_silences_the_guest_and_waits(self):
+        artifact = self.here.call("GET", f"/instances/{self.uuid}/snapshot")[0]["artifact_uuid"]
+        self.assertIn("under way", self.here.refused(406, "POST", f"/instances/{self.uuid}/rebuild",
+                                                     {"image": f"sf://snapshot/{artifact}"}))
         successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
         self.here.wait(successor, "created")
         self.assert_only_the_snapshot_is_left(snapshot)
