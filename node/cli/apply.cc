@@ -49,7 +49,7 @@ Result<Prepared> PrepareFor(ApiClient& client, const Document& file, const LabWi
   prepared.warnings = steps.warnings;
   // The warning of a real call would come too late, or never.
   for (const LabStep& step : trial.steps) {
-    if (step.change.loses_disks || step.change.verdict == ChangeVerdict::kUnchanged)
+    if (step.change.verdict != ChangeVerdict::kCreate)
       std::ranges::copy(step.change.warnings, std::back_inserter(prepared.warnings));
   }
   if (!trial.is_whole && !std::ranges::all_of(prepared.plan.steps, &LabStep::deletes)) {

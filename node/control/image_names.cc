@@ -209,13 +209,16 @@ std::optional<std::string> FormerMeaning(const Group& group, const std::string& 
   return std::nullopt;
 }
 
-/// Returns the full name of the stored image that `word` means as a bare name, or an empty text.
+/// Returns the full name of the stored image that `word` means, if another image could take that
+/// word away. Otherwise, returns an empty text.
 Result<std::string> FullNameOf(Context& context, const NamespaceId& owner,
                                const std::string& word) {
-  if (!IsBareName(word) || context.short_names.contains(Lowered(word))) return "";
+  const bool is_label = word.starts_with(kLabelPrefix);
+  if (!is_label && (!IsBareName(word) || context.short_names.contains(Lowered(word)))) return "";
   const auto image = FindImageByName(context, owner, word);
   if (!image && image.error().code != Code::kNotFound) return tl::unexpected(image.error());
-  return image ? image->url : "";
+  if (!image || (is_label && image->name_space == owner.value)) return "";
+  return image->url;
 }
 
 /// Describes what `word` means if that is no stored image. Otherwise, returns an empty text.

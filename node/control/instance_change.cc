@@ -50,17 +50,27 @@ bool HasNewLifetime(const std::vector<Difference>& differences) {
   return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
 }
 
+/// Returns the seconds from the creation of the first instance that had this deadline until then,
+/// because a successor inherits it. Returns nothing if the row of that instance is gone.
+std::optional<double> GrantedLifetime(Context& context, Instance instance) {
+  while (!instance.spec.replaces.empty()) {
+    auto predecessor = context.store.instances.Find(instance.spec.replaces);
+    if (!predecessor) return std::nullopt;
+    if (std::abs(predecessor->delete_at - instance.delete_at) >= 1) break;
+    instance = *std::move(predecessor);
+  }
+  return instance.delete_at - instance.created_at;
+}
+
 /// A deadline that was set by a call of its own outlives a request that does not mention it, but
 /// not one that says "never".
-void CompareDeadline(const Request& request, const Instance& is,
+void CompareDeadline(Context& context, const Request& request, const Instance& is,
                      std::vector<Difference>& differences) {
   if (is.delete_at == 0 || HasNewLifetime(differences)) return;
   const auto end = static_cast<std::time_t>(is.delete_at);
   const std::int64_t lifetime = LifetimeOf(is);
-  // A successor has the deadline of its predecessor, so its age tells nothing.
-  const bool is_shortened =
-      is.spec.replaces.empty() &&
-      is.delete_at - is.created_at < static_cast<double>(lifetime - kShortestNoticeS);
+  const auto granted = GrantedLifetime(context, is);
+  const bool is_shortened = granted && *granted < static_cast<double>(lifetime - kShortestNoticeS);
   if (lifetime == 0 && Fields(request.body).Any("delete_after") != nullptr) {
     differences.push_back({"delete_after",
                            std::max<std::int64_t>(1, std::llround(is.delete_at - is.created_at)), 0,
@@ -69,6 +79,18 @@ void CompareDeadline(const Request& request, const Instance& is,
     request.warnings.push_back(
         fmt::format("{} will be deleted at {:%Y-%m-%d %H:%M:%S} UTC, because of delete-after",
                     is.spec.name, fmt::gmtime(end)));
+  }
+}
+
+/// Another name of the same file is no difference, but the two names may part later.
+void WarnOfKeptNames(const Request& request, const InstanceSpec& is, const InstanceSpec& wanted) {
+  for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
+    const std::string kept = is.ImageNameOf(i);
+    const std::string named = wanted.ImageNameOf(i);
+    if (kept.empty() || named.empty() || kept == named) continue;
+    request.warnings.push_back(fmt::format(
+        "{} has the file of {} already; a rebuild still uses {}, unless it names an image", is.name,
+        named, kept));
   }
 }
 
@@ -227,8 +249,15 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   if (is.state == InstanceState::kError)
     differences.push_back({"state", ToString(is.state), ToString(InstanceState::kCreated), false});
 
-  CompareDeadline(request, is, differences);
+  CompareDeadline(context, request, is, differences);
+  const bool gets_lease = wanted.leased && !instance.leased;
+  if (gets_lease) {
+    request.warnings.push_back(
+        fmt::format("{} will be deleted unless a client keeps renewing its lease", is.spec.name));
+  }
   ChangeView change = VerdictOn(instance.uuid.value, std::move(differences));
+  if (change.verdict != ChangeVerdict::kReplace)
+    WarnOfKeptNames(request, instance.spec, wanted.spec);
   if (change.verdict == ChangeVerdict::kInPlace) {
     const std::int64_t lifetime = wanted.spec.delete_after_s;
     change.loses_disks =
@@ -241,11 +270,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
               Fail(Code::kConflict,
                    "delete_after is less than a minute; send replace to allow the loss of disks")));
     }
-    if (wanted.leased && !instance.leased) {
-      change.loses_disks = true;
-      request.warnings.push_back(
-          fmt::format("{} will be deleted unless a client keeps renewing its lease", is.spec.name));
-    }
+    if (gets_lease) change.loses_disks = true;
     TRY(Together(context, store::Finish::kCommit, [&](Context& within) {
       return ChangeInPlace(within, instance, wanted, change.differences);
     }));

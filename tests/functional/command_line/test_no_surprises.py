@@ -192,6 +192,20 @@ class NoSurprises(SfTest):
         box = self.client.show("box")
         self.assertEqual(("img", f"sf://label/{self.own}/img"), (box["disk_spec"][0]["base"], box["disks"][0]["image"]))
 
+    def test_two_names_that_may_part_are_told_apart(self):
+        self.sf("image", "add", "test", file := self.file())
+        self.sf("image", "add", "prod", file)
+        self.box(disk=[{"base": "test"}])
+        answer = self.client.request("PUT", "/instances/box", {"name": "box", **BLANK, "disk": [{"base": "prod"}]})
+        self.assertIn(f"a rebuild still uses sf://label/{self.own}/test", answer.warning)
+
+        self.sf("image", "add", self.own, file, client=self.admin)
+        self.sf("image", "share", self.own, client=self.admin)
+        group = {"name": "web", "keep": 0, "instance": {**BLANK, "disk": [{"base": f"label:{self.own}"}]}}
+        self.assertEqual([{"base": f"sf://label/system/{self.own}"}],
+                         self.client.call("POST", "/groups", group)["instance"]["disk"])
+        self.assertEqual("unchanged", self.client.call("PUT", "/groups/web", group)["verdict"])
+
     def test_a_job_of_an_administrator_does_not_run_in_the_group_of_a_tenant(self):
         def refusal(*words):
             return self.run_sf("run", *words, "--", "true", client=self.admin, HOME=str(self.here)).stderr
@@ -240,6 +254,15 @@ class NoSurprises(SfTest):
         self.assertIn("renewing its lease", leased.warning)
         self.assertIn("means 8 seconds",
                       self.apply("--dry-run", instances=[{"name": "x", **BLANK, "delete_after": 8}]).stderr)
+
+    def test_a_coming_deletion_is_not_silent_beside_another_change(self):
+        self.box(delete_after=86400)
+        self.sf("instance", "delete-after", "box", "10m")
+        self.sf("instance", "rebuild", "box")
+        box = {"name": "box", **BLANK, "delete_after": 86400, "metadata": {"a": "1"}}
+        self.assertIn("box will be deleted at", self.apply("--dry-run", instances=[box]).stderr)
+        replaced = self.client.request("PUT", "/instances/box", {**box, "lease": True, "memory": 96, "replace": True})
+        self.assertIn("renewing its lease", replaced.warning)
 
     def test_image_changes_only_the_image_and_other_flags_say_what_goes(self):
         self.sf("image", "add", "golden", self.file())
