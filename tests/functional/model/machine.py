@@ -49,6 +49,11 @@ def step(*routes, **arguments):
     return decorate
 
 
+def is_kept_for_snapshot(folder):
+    record = folder / "lost.json"
+    return record.exists() and json.loads(record.read_text())["reason"] == "its last snapshot has failed"
+
+
 class Machine(RuleBasedStateMachine):
     """Collects the steps that Hypothesis chooses, and then plays them, with two new namespaces."""
 
@@ -253,7 +258,7 @@ class Machine(RuleBasedStateMachine):
         left = bed.sql(self.nodes[0].database, " UNION ".join(f'SELECT "{rows}" FROM {rows}' for rows in live))
         for node in self.nodes:
             left += [path for folder in ("instances", "blobs/uploads", "lost-found")
-                     for path in (node.storage / folder).glob("*-*")]
+                     for path in (node.storage / folder).glob("*-*") if not is_kept_for_snapshot(path)]
             ours = node.cluster_id[:8]
             left = left or bed.run(node.host, "sh", "-c", f"""
                 virsh -c {node.options['LIBVIRT_URI']} list --all --name | grep {ours}; ip -o link | grep {ours}
