@@ -87,6 +87,10 @@ Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& g
                                                      Options options) {
   const std::string uuid = TextAt(guest.instance, "uuid");
   if (options.user.empty()) options.user = guest.login.user.value_or("root");
+  // A copy changes the working folder. Other names are left to ssh, which knows the tilde.
+  for (std::string& file : options.identities) {
+    if (std::error_code ignored; Exists(file)) file = std::filesystem::absolute(file, ignored);
+  }
   SecretFile known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
   std::unique_ptr<SshSession> session(new SshSession(
       uuid, std::move(known_hosts), guest.login.host_keys.empty(), std::move(options)));
