@@ -94,7 +94,7 @@ Verb SshCommand() {
       "shell, and gets all words that follow it.",
       "ssh web1 uptime", Nothing(),
       {{"instance", "its name or UUID, or USER@NAME"},
-       {"[command]", "", {}, Type::kCommand},
+       {"[command]", "to run instead of a shell", {}, Type::kCommand},
        {"-l,--login", "user (default: the one that the instance shows)"},
        {"-i,--identity", "file with a private key (default: yours that the instance has)"},
        {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});
