@@ -16,7 +16,7 @@ class Model:
     """Runs cp -r. Each difference that the manual lists is a generator here, which changes the files before cp, yields,
     and then changes what is expected."""
 
-    DIFFERENCES = ("Missing folders", "Named links", "Renaming", "Distrust", "Limits of tar")
+    DIFFERENCES = ("Missing folders", "Named links", "Renaming", "Sticky folders", "Distrust", "Limits of tar")
 
     def __init__(self, case, run, ours):
         self.case, self.run, self.ours, self.top = case, run, ours, case.top
@@ -82,6 +82,17 @@ class Model:
             is_single = stat.S_ISREG(facts[0]) and facts[3][0] == 1
             if self.case.user != 0 and is_single and self.ours.get(name, ())[1:3] == [NOBODY, NOBODY]:
                 facts[1:3] = NOBODY, NOBODY
+
+    def sticky_folders(self):
+        for source, target, _ in self.pairs() if self.case.is_upload else []:
+            if source.is_symlink() or not source.is_file() or target.is_dir() or not target.exists():
+                continue
+            old, folder = target.stat(), target.resolve().parent.stat()
+            is_renamed = target.is_file() and old.st_nlink == 1 and self.case.user in (0, old.st_uid, folder.st_uid)
+            if folder.st_mode & stat.S_ISVTX and not is_renamed and self.run("sh", "-c", ': >>"$0"', target)[0] != 0:
+                source.unlink()
+                self.fails = True
+        yield
 
     def distrust(self):
         pairs = [] if self.case.is_upload else self.pairs()
@@ -162,6 +173,19 @@ class BesideCp(FolderGuestTest):
             self.empty(self.here)
             status, _ = self.shell(f"mkdir a b to; echo a >a/x; echo b >b/x; {words}", GUEST=self.here)
             self.assertEqual((1, "a\n"), (status, (self.here / "to/x").read_text()))
+
+    def test_an_unreadable_file_is_the_only_failure(self):
+        """In most generated cases, another failure would hide a wrong exit status."""
+        for guest in self.guests:
+            for words in ("cp -r from to", "sf cp from box:to", "sf cp box:from to"):
+                self.empty(self.here)
+                self.here.chmod(0o777)
+                status, said = self.shell(f"mkdir from; touch from/a from/b from/c; chmod 0 from/b; {words}",
+                                          user=NOBODY, guest=guest, GUEST=self.here)
+                self.assertEqual((1, ["a", "c"]), (status, sorted(os.listdir(self.here / "to"))), (guest, words, said))
+
+    def test_a_key_is_found_whatever_folder_gets_the_copy(self):
+        self.assertEqual((0, ""), self.shell("touch key $GUEST/a; sf cp -i key box:a inner/"))
 
     def test_files_without_a_size_arrive_whole(self):
         self.assertEqual((0, "piped\n"), self.shell("""echo piped | sf cp /dev/stdin box:a; cat $GUEST/a
