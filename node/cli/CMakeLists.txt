@@ -58,6 +58,7 @@ sf_library(sf_cli
   ports.cc
   program.cc
   progress.cc
+  replaced_files.cc
   run.cc
   secret_file.cc
   settings.cc

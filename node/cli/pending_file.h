@@ -21,6 +21,8 @@ class PendingFile {
 
   int descriptor() const { return file_.get(); }
   Result<void> Append(std::string_view bytes);
+  /// Chooses another name in the same folder.
+  void SetPath(std::filesystem::path path) { path_ = std::move(path); }
   /// Gives the file its name, and so replaces a file that has it.
   Result<void> Commit();
   /// Writes the content into the file that has the name.

@@ -16,6 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int kNoTar = 127;
+constexpr int kPadded = 99;  ///< `pack` returns this if tar has filled a file with zeros.
 
 /// BusyBox's tar obeys -p only for root.
 ///
@@ -26,6 +27,7 @@ pack() {
   { said=$(LC_ALL= LC_MESSAGES=C TAR_OPTIONS=--no-unquote tar -cf - "$@" 2>&1 >&3); } 3>&1
   status=$?
   test -z "$said" || printf '%s\n' "$said" >&2
+  case $said in *'padding with zeros'* | *'Read error at byte'*) return 99 ;; esac
   test $status = 1 || return $status
   printf '%s\n' "$said" |
     grep -qvE ': (file changed as we read it|File removed before we read it|socket ignored)$'
@@ -87,9 +89,12 @@ Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const st
 
 Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival) {
   Pipe pipe = TRY(MakePipe());
-  auto unpacked = std::async(std::launch::async, [&arrival, from = std::move(pipe.from)]() mutable {
+  ReplacedFiles replaced;
+  Arrival watched = arrival;
+  watched.options.replaced = &replaced;
+  auto unpacked = std::async(std::launch::async, [&watched, from = std::move(pipe.from)]() mutable {
     const FileDescriptor archive = std::move(from);  // Closing it stops ssh after a failure.
-    auto done = Unpack(archive.get(), arrival);
+    auto done = Unpack(archive.get(), watched);
     std::array<char, 4096> padding{};
     for (int left = 256; left > 0 && ::read(archive.get(), padding.data(), padding.size()) > 0;)
       --left;
@@ -100,6 +105,7 @@ Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& 
   auto done = unpacked.get();
   if (!packed) return tl::unexpected(packed.error());
   TRY(CheckHasTar(*packed));
+  if (*packed == kPadded) replaced.PutBack();
   const bool is_incomplete = *packed != 0 && (done || done.error().code == Code::kNotFound);
   return is_incomplete ? Fail(Code::kConflict, "the guest could not read all of it") : done;
 }

@@ -56,16 +56,19 @@ void InheritRights(int file, const Occupant& old) {
   ::fchmod(file, static_cast<mode_t>(old.mode & 0777));
 }
 
-Result<void> WriteEntry(const TreeWriter::Entry& entry, const fs::path& path, const Occupant& old,
-                        CopyAction action) {
-  const bool is_new = old.type != file_type::regular;
-  if (is_new && !entry.same_file.empty() && ::link(entry.same_file.c_str(), path.c_str()) == 0)
-    return {};
-  PendingFile file = TRY(PendingFile::Create(path, is_new ? entry.facts.mode & 0777 : 0600));
-  TRY(entry.content([&file](std::string_view bytes) { return file.Append(bytes); }));
-  if (action == CopyAction::kOverwrite) return file.CommitInPlace();
-  if (!is_new) InheritRights(file.descriptor(), old);
-  return file.Commit();
+/// The result differs after somebody has made, written or deleted the file.
+std::pair<fs::file_time_type, std::uintmax_t> StampOf(const fs::path& path) {
+  std::error_code missing;
+  return {fs::last_write_time(path, missing), fs::file_size(path, missing)};
+}
+
+fs::path FreeNameBeside(const fs::path& local) {
+  constexpr std::size_t kLongestStem = 235;
+  const std::string stem = local.parent_path() / local.filename().string().substr(0, kLongestStem);
+  fs::path path = stem + ".from-guest";
+  for (int number = 2; OccupantOf(path).type != file_type::not_found; ++number)
+    path = fmt::format("{}.from-guest-{}", stem, number);
+  return path;
 }
 
 Result<void> WriteLink(const std::string& target, const fs::path& path) {
@@ -174,8 +177,12 @@ Result<void> TreeWriter::Put(const Entry& entry) {
     return PutBeside(entry, path, folder.occupant);
 
   const bool is_old_link = options_.is_from_job && old.type == file_type::symlink;
-  if ((is_compared || is_old_link) && !is_missing && is_folder != was_folder) {
-    if (std::remove(path.c_str()) != 0) return FailErrno("replace", path);
+  const bool gives_way = is_compared || is_old_link || (options_.is_from_job && was_folder);
+  if (gives_way && !is_missing && is_folder != was_folder) {
+    if (std::remove(path.c_str()) != 0) {
+      if (is_compared) return PutBeside(entry, path, folder.occupant);
+      return FailErrno("replace", path);
+    }
     // A link may take the place of the folder, and the file system may have other names for it.
     std::erase_if(folders_, [](const auto& one) {
       return !one.first.empty() && OccupantOf(one.second.path).type != file_type::directory;
@@ -193,18 +200,46 @@ Result<void> TreeWriter::Put(const Entry& entry) {
 
 Result<void> TreeWriter::PutBeside(const Entry& entry, const fs::path& local,
                                    const Occupant& folder) {
-  fs::path path = local.string() + ".from-guest";
-  for (int number = 2; OccupantOf(path).type != file_type::not_found; ++number)
-    path = fmt::format("{}.from-guest-{}", local.string(), number);
+  const fs::path path = FreeNameBeside(local);
   TRY(PutAt(entry, {path, {}}, folder));
   if (const auto facts = ReadFileFacts(path); facts && HasContent(local, *facts)) {
     if (facts->type == file_type::regular) files_[entry.path] = local;
     return RemoveAll(path);
   }
+  NoteConflict(local, path);
+  return {};
+}
+
+void TreeWriter::NoteConflict(const fs::path& local, const fs::path& from_guest) {
   has_conflicts_ = true;
   Warn(fmt::format("{} has changed here and in the guest; the guest's version is {}",
-                   local.string(), path.string()));
-  return {};
+                   local.string(), from_guest.string()));
+}
+
+Result<fs::path> TreeWriter::WriteFile(const Entry& entry, const Place& target, CopyAction action) {
+  const auto& [path, old] = target;
+  const bool is_new = old.type != file_type::regular;
+  if (is_new && !entry.same_file.empty() && ::link(entry.same_file.c_str(), path.c_str()) == 0)
+    return path;
+  const auto stamp = options_.sent != nullptr ? std::optional(StampOf(path)) : std::nullopt;
+  PendingFile file = TRY(PendingFile::Create(path, is_new ? entry.facts.mode & 0777 : 0600));
+  bool ends_with_zero = false;
+  TRY(entry.content([&](std::string_view bytes) {
+    ends_with_zero = bytes.ends_with('\0');
+    return file.Append(bytes);
+  }));
+  if (!is_new && action != CopyAction::kOverwrite) InheritRights(file.descriptor(), old);
+  if (stamp && *stamp != StampOf(path)) {
+    fs::path beside = FreeNameBeside(path);
+    file.SetPath(beside);
+    TRY(file.Commit());
+    NoteConflict(path, beside);
+    return beside;
+  }
+  if (action == CopyAction::kReplace && ends_with_zero && options_.replaced != nullptr)
+    options_.replaced->Keep(path);
+  TRY(action == CopyAction::kOverwrite ? file.CommitInPlace() : file.Commit());
+  return path;
 }
 
 Result<void> TreeWriter::PutAt(const Entry& entry, const Place& target, const Occupant& folder) {
@@ -221,16 +256,18 @@ Result<void> TreeWriter::PutAt(const Entry& entry, const Place& target, const Oc
     folders_[entry.path] = {path, OccupantOf(path)};
     return {};
   }
+  fs::path written = path;
   if (entry.facts.type == file_type::symlink) {
     TRY(WriteLink(entry.facts.content, path));
   } else if (*action == CopyAction::kOverwrite && old.type != file_type::regular) {
     return OverwriteFile(path, entry.content);
+  } else if (folder.is_writable) {
+    written = TRY(WriteFile(entry, target, *action));
   } else {
-    TRY(folder.is_writable ? WriteEntry(entry, path, old, *action)
-                           : OverwriteFile(path, entry.content));
-    files_[entry.path] = path;
+    TRY(OverwriteFile(path, entry.content));
   }
-  SetModified(path, entry.modified);
+  if (entry.facts.type == file_type::regular) files_[entry.path] = written;
+  SetModified(written, entry.modified);
   return {};
 }
 

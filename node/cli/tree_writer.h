@@ -12,6 +12,7 @@
 
 #include "node/cli/copy_rules.h"
 #include "node/cli/file_tree.h"
+#include "node/cli/replaced_files.h"
 
 namespace sf::cli {
 
@@ -25,6 +26,8 @@ class TreeWriter {
     /// The guest got these files of the working folder, so only its changes are written. If a file
     /// has changed on both sides, that of the guest gets another name.
     const FileTree* sent = nullptr;
+    /// It gets each file that is replaced by one that ends with a zero.
+    ReplacedFiles* replaced = nullptr;
   };
 
   struct Entry {
@@ -59,6 +62,10 @@ class TreeWriter {
   Result<void> PutBeside(const Entry& entry, const std::filesystem::path& local,
                          const Occupant& folder);
   Result<void> PutAt(const Entry& entry, const Place& target, const Occupant& folder);
+  /// Returns where the file has landed.
+  Result<std::filesystem::path> WriteFile(const Entry& entry, const Place& target,
+                                          CopyAction action);
+  void NoteConflict(const std::filesystem::path& local, const std::filesystem::path& from_guest);
   Result<void> PassOnMode(const Entry& entry);
   bool IsAsSent(const std::filesystem::path& path) const;
 

@@ -235,6 +235,29 @@ class CutOff(FolderGuestTest):
         step = random.choice((1, 512))
         copy_until(str(self.lengths[command, guest] - random.randrange(step, self.lengths[command, guest], step)))
 
+    def while_tar_sends(self, command):
+        """The guest runs the command when its tar has sent 2 MB, which is more than the pipes hold."""
+        self.install("bare/tar", f"""#!/bin/bash
+            test "$1" = -cf || exec /bin/tar "$@"
+            set -o pipefail; /bin/tar "$@" | {{ head -c 2000000; {command}; cat; }}""")
+        self.addCleanup((self.top / "bare/tar").unlink)
+        return "bash without stat"
+
+    def test_a_file_that_shrinks_in_the_guest_replaces_nothing(self):
+        status, said = self.shell("echo old >a; yes | head -c 4M >$GUEST/a; sf cp box:a .",
+                                  guest=self.while_tar_sends(": >a"))
+        self.assertEqual((1, ["old\n"]), (status, [file.read_text()[:9] for file in self.here.iterdir()]), said)
+
+    def test_a_file_that_is_edited_while_it_comes_back_is_kept_twice(self):
+        status, said = self.shell("echo old >a; sf run image --in . --out . sh -c 'yes | head -c 4M >a'",
+                                  guest=self.while_tar_sends(f"echo edited >{self.here}/a"))
+        self.assertEqual((125, {"a": 7, "a.from-guest": 4 << 20}),
+                         (status, {file.name: file.stat().st_size for file in self.here.iterdir()}), said)
+
+    def test_a_result_in_the_place_of_a_folder_is_not_lost(self):
+        status, _ = self.shell("mkdir -p d/e; sf run image --in . --out . sh -c 'rm -r d; echo result >d'")
+        self.assertEqual((125, "result\n"), (status, (self.here / "d.from-guest").read_text()))
+
     def test_a_download_has_its_name_only_when_it_is_whole(self):
         download = self.start("sf", "blob", "download", "any", "disk")
         self.addCleanup(self.finish, download)
