@@ -178,8 +178,13 @@ bool SshSession::PassSignal(const std::string& greeting) {
     if (waiting.elapsed() < kSignalLoginTime) return {};
     return Fail(Code::kUnavailable, "the guest does not answer");
   };
-  // POSIX fixes the numbers of the signals that sf holds.
-  return Try(fmt::format("kill -{} -{} 2>/dev/null", HeldInterruption::Signal(), *leader),
+  // POSIX fixes the numbers of the signals that sf holds. A command such as timeout makes a process
+  // group of its own, so all groups of the session get the signal.
+  constexpr std::string_view kScript = R"sh(exec 2>/dev/null
+others=$(cat /proc/[0-9]*/stat | sed -n 's/.*) . [0-9]* \([0-9]*\) {1} .*/\1/p' | sort -u)
+kill -{0} -{1} || exit
+for group in $others; do test $group = {1} || kill -{0} -$group || :; done)sh";
+  return Try(fmt::format(kScript, HeldInterruption::Signal(), *leader),
              {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
 }
 

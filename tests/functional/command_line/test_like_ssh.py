@@ -123,6 +123,13 @@ class Job(FolderGuestTest):
             self.assertEqual((3, "\nInterrupted: deleting the machine.\nwords\n"), self.finish(job))
             self.assertEqual("words\n", (self.here / "last").read_text())
 
+    def test_a_signal_reaches_a_command_with_its_own_process_group(self):
+        job = self.start("sf", "run", "image", "timeout", "100", "sh", "-c",
+                         "trap 'exit 3' TERM; sh -c 'echo ready; exec sleep 100'")
+        self.assertEqual("ready\n", job.stdout.readline())
+        job.send_signal(signal.SIGTERM)
+        self.assertEqual(3, self.finish(job)[0])
+
     def test_the_status_is_all_that_tells_of_a_killed_command(self):
         for guest in self.guests:
             self.assertEqual((137, ""), self.outcome("sf", "run", "image", "sh", "-c", "kill -9 $$", guest=guest))
