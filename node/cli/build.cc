@@ -164,6 +164,8 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   if (Has(given, "command") && !Has(given, "fresh")) {
     recipe.UseInput(input.Expected());
     if (const auto repeat = TRY(FindRepeat(client, name, recipe))) {
+      if (input.IsIdle())
+        Warn("standard input has sent nothing yet, and is not compared; a file would be");
       if (!job.out.empty()) Warn("--out gets nothing, because no command has run");
       return Announce(*repeat, style,
                       fmt::format("is unchanged; it was built {} ago (--fresh builds it again)",

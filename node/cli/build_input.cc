@@ -43,6 +43,11 @@ std::optional<std::string> BuildInput::Expected() const {
   return ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0 ? std::nullopt : digest_;
 }
 
+bool BuildInput::IsIdle() const {
+  pollfd readable = {.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  return kind_ == Kind::kStream && ::poll(&readable, 1, 0) == 0;
+}
+
 Result<int> BuildInput::Open() {
   if (kind_ == Kind::kFile) digest_ = DigestOfRest();
   if (kind_ != Kind::kStream) return STDIN_FILENO;

@@ -27,6 +27,8 @@ class BuildInput {
   /// Returns the digest of what a command would get. It reads nothing from a pipe, and gives the
   /// writer only a moment for its first byte.
   std::optional<std::string> Expected() const;
+  /// Returns whether it is an empty pipe whose writer may still send something.
+  bool IsIdle() const;
   /// Returns the descriptor for the command.
   Result<int> Open();
   /// Returns the digest of what the command got.
