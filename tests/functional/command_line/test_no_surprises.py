@@ -107,7 +107,7 @@ class NoSurprises(SfTest):
 
     def test_a_roll_checks_the_file_that_its_url_has_now(self):
         self.node.stop()
-        self.node.start({"IMAGE_CHECK_INTERVAL": "0"})
+        self.node.start({"IMAGE_CHECK_INTERVAL": "1"})
         self.addCleanup(self.node.start)
         self.addCleanup(self.node.stop)
         member = {**BLANK, "disk": [{"base": self.offer("disk", disk_images.raw()), "size": 1}]}
@@ -115,6 +115,8 @@ class NoSurprises(SfTest):
         self.addCleanup(self.client.call, "DELETE", "/groups/web")
         before = self.client.show("web-1")["uuid"]
         self.offer("disk", pathlib.Path(self.file("large qcow2")).read_bytes())
+        recent = "SELECT 1 FROM image_sources WHERE checked_at > UNIX_TIMESTAMP(NOW(6)) - 1"
+        wait_for(lambda: not self.node.bed.sql(self.node.database, recent), 10, "the interval is over")
         self.assertIn("its image needs", self.fails(REFUSED, "group", "roll", "web"))
         self.assertEqual("created", self.client.show(before)["state"])
         self.sf("image", "add", "large", self.file("large qcow2"))
@@ -260,7 +262,7 @@ class NoSurprises(SfTest):
         self.sf("instance", "delete-after", "box", "10m")
         self.sf("instance", "rebuild", "box")
         box = {"name": "box", **BLANK, "delete_after": 86400, "metadata": {"a": "1"}}
-        self.assertIn("box will be deleted at", self.apply("--dry-run", instances=[box]).stderr)
+        self.assertIn("box will be deleted at", self.apply("--dry-run", "--adopt", instances=[box]).stderr)
         replaced = self.client.request("PUT", "/instances/box", {**box, "lease": True, "memory": 96, "replace": True})
         self.assertIn("renewing its lease", replaced.warning)
 

@@ -33,7 +33,8 @@ class SnapshotsComeFirst(ThreeNodes):
                                      network=[{"network_uuid": "front"}])["uuid"]
         self.here.wait(self.uuid, "created")
         with libvirt_held(self.node):
-            self.blob = self.here.call("POST", f"/instances/{self.uuid}/snapshot")["vda"]["blob_uuid"]
+            snapshot = self.here.call("POST", f"/instances/{self.uuid}/snapshot")["vda"]
+            self.blob, self.artifact = snapshot["blob_uuid"], snapshot["artifact_uuid"]
             self.give_snapshot_to(self.absent)
 
     def give_snapshot_to(self, node):
@@ -57,9 +58,8 @@ class SnapshotsComeFirst(ThreeNodes):
         self.assertFalse((self.node.storage / "lost-found" / self.uuid).exists())
 
     def test_a_rebuild_silences_the_guest_and_waits(self):
-        artifact = self.here.call("GET", f"/instances/{self.uuid}/snapshot")[0]["artifact_uuid"]
         self.assertIn("under way", self.here.refused(406, "POST", f"/instances/{self.uuid}/rebuild",
-                                                     {"image": f"sf://snapshot/{artifact}"}))
+                                                     {"image": f"sf://snapshot/{self.artifact}"}))
         successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
         self.here.wait(successor, "created")
         self.assert_only_the_snapshot_is_left(snapshot)
@@ -83,31 +83,48 @@ class SnapshotsComeFirst(ThreeNodes):
         self.assertIn("disks in lost-found", wait_for(refusal, 30, "a further rebuild is refused"))
 
 
-class FullDisk(ThreeNodes):
-    """The node has a tmpfs, whose size the test changes."""
+class SmallNode(ThreeNodes):
+    """The node has a tmpfs, with room for one disk of 1 GB."""
 
-    prefix, port, hosts = "full", 21360, ("h1",)
+    hosts = ("h1",)
     options = {"DISK_RESERVE": "0"}
-    FOLDER, ROOMY = "/srv/full-1", 1100 << 20
+    ROOMY = 1100 << 20
 
     @classmethod
     def make(cls, host, name):
-        cls.bed.run(host, "mount", "--mkdir", "-t", "tmpfs", "-o", f"size={cls.ROOMY},mode=755", "none", cls.FOLDER)
-        cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", cls.FOLDER)
+        cls.mount = f"/srv/{name}"
+        cls.bed.run(host, "mount", "--mkdir", "-t", "tmpfs", "-o", f"size={cls.ROOMY},mode=755", "none", cls.mount)
+        cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", cls.mount)
         return super().make(host, name)
 
     def setUp(self):
         self.node, = self.nodes
         self.client = self.node.client()
-        self.folder = pathlib.Path(f"{self.bed.proc('h1')}/root{self.FOLDER}")
+        self.folder = pathlib.Path(f"{self.bed.proc('h1')}/root{self.mount}")
         try:
             os.close(os.open(self.folder / "probe", os.O_CREAT | os.O_DIRECT))
         except OSError:
             self.skipTest("a tmpfs has direct I/O only since Linux 6.6")
         self.wait_well()
 
+
+class NoRoomForBoth(SmallNode):
+    prefix, port = "tight", 21370
+
+    def test_a_successor_does_not_fail_for_its_own_room(self):
+        upload = self.client.begin_upload(disk_images.raw(MARK) + b"x" * (45 << 20))
+        big = self.client.call("POST", "/artifacts/upload/big", {"upload_uuid": upload})
+        self.client.wait(self.client.create("box", disk=[{"size": 1}])["uuid"], "created")
+        answer = self.client.request("POST", "/instances/box/rebuild", {"image": big["source_url"]})
+        self.assertIn("no room for both", answer.warning)
+        self.client.wait(answer.json["uuid"], "created")
+
+
+class FullDisk(SmallNode):
+    prefix, port = "full", 21360
+
     def resize(self, size):
-        self.bed.run("h1", "mount", "-o", f"remount,size={size}", self.FOLDER)
+        self.bed.run("h1", "mount", "-o", f"remount,size={size}", self.mount)
 
     def stall(self, uuid):
         def is_paused():
@@ -118,16 +135,6 @@ class FullDisk(ThreeNodes):
         self.resize((room.f_blocks - room.f_bfree) * room.f_frsize + (256 << 10))
         wait_for(is_paused, 60, "QEMU pauses the guest")
         self.node.wait_problem("instance system/writer: it is paused, because the disk of node full-1 is full")
-
-    def test_a_successor_does_not_fail_for_its_own_room(self):
-        upload = self.client.begin_upload(disk_images.raw(MARK) + b"x" * (45 << 20))
-        big = self.client.call("POST", "/artifacts/upload/big", {"upload_uuid": upload})
-        self.client.wait(self.client.create("box", disk=[{"size": 1}])["uuid"], "created")
-        answer = self.client.request("POST", "/instances/box/rebuild", {"image": big["source_url"]})
-        self.assertIn("no room for both", answer.warning)
-        self.client.wait(answer.json["uuid"], "created")
-        self.client.call("DELETE", "/instances/box")
-        self.client.wait(answer.json["uuid"], "deleted")
 
     def test_promised_room_stays_and_a_stalled_guest_goes_on_unless_its_owner_has_paused_it(self):
         image = cluster().images.offer("/endings/writer", WRITER + disk_images.raw()[len(WRITER):])
