@@ -58,7 +58,7 @@ class ApplyTest(RunTest):
 class Apply(ApplyTest):
     def test_the_life_of_a_lab(self):
         stranger = self.client.call("POST", "/instances", {**BLANK, "name": "stranger"})["uuid"]
-        made = ["create network front", "create instance any", "create instance fixed", "create group web"]
+        made = ["create network front", "create instance fixed", "create instance any", "create group web"]
         self.assertEqual((made, ["stranger"]), (self.apply(LAB, "--dry-run"), list(self.uuids())))
         with subprocess.Popen([SF, "apply", self.file], env=self.environment(), stdout=subprocess.DEVNULL) as first:
             wait_for(lambda: self.client.call("GET", "/networks"), 30, "it has begun")
@@ -88,14 +88,14 @@ class Apply(ApplyTest):
         lab["instances"][0]["memory"] = lab["groups"][0]["instance"]["memory"] = 96
         lab["instances"][1]["disk"] = [{"size": "2G"}]
         self.assertIn("add --yes", self.fails(REFUSED, "apply", self.save(lab)))
-        self.assertEqual(["replace instance any: memory", "replace instance fixed: disk", "change group web: instance"],
+        self.assertEqual(["replace instance fixed: disk", "replace instance any: memory", "change group web: instance"],
                          self.apply(lab, "--yes"))
         self.assertEqual((NOTHING, {("stranger", stranger)}), (self.apply(lab), self.uuids().items() & before.items()))
 
         lab["networks"][0]["netblock"] = "10.9.0.0/24"
         del lab["instances"][1]
-        self.assertEqual(["replace network front: netblock", "replace instance any: network", "delete instance fixed",
-                          "change group web: instance"], self.apply(lab, "--yes"))
+        self.assertEqual(["replace network front: netblock", "replace instance any: network",
+                          "change group web: instance", "delete instance fixed"], self.apply(lab, "--yes"))
         self.assertEqual(NOTHING, self.apply(lab))
         self.apply(lab, "--delete", "--yes")
         self.assertEqual(({"stranger": stranger}, []), (self.uuids(), self.client.call("GET", "/networks")))
@@ -154,7 +154,7 @@ class Apply(ApplyTest):
         # The second instance comes first now, and needs the port that the other one gives up.
         lab["instances"] = [{**lab["instances"][1], "ports": [{"port": 80}]},
                             {**IN_FRONT, "name": "one", "disk": [{"size": 1, "type": "disk", "bus": "virtio"}]}]
-        self.assertEqual(["change instance two: ports", "change instance one: delete_after, ports"], self.apply(lab))
+        self.assertEqual(["change instance one: delete_after, ports", "change instance two: ports"], self.apply(lab))
         self.assertEqual((before, None), (self.uuids(), self.client.show("one")["delete_at"]))
 
 

@@ -139,6 +139,7 @@ class NoSurprises(SfTest):
         self.assertIn("deletes the oldest of the 3 snapshots of vda", self.question("instance", "snapshot", "box"))
         self.assertIn(f"deletes the oldest snapshot of vda, blob {oldest}", self.warning("instance", "snapshot", "box"))
         wait_for(lambda: "oldest snapshot: version 1 of" in self.client.history(box), 10, "an event records it")
+        self.assertEqual(0, self.typed("instance", "snapshot", "box", "--yes")[0])
         answer = self.client.request("POST", "/instances/box/snapshot", {"device": "vdz"})
         self.assertEqual({}, answer.json)
         self.assertIn("box has no disk vdz", answer.warning)
@@ -152,6 +153,10 @@ class NoSurprises(SfTest):
         self.assertIn(f"version 1 (file {os.path.basename(secret)}",
                       self.question("image", "share", self.own, client=self.admin))
         self.assertFalse(self.admin.call("GET", f"/images/{self.own}")["shared"])
+        self.assertEqual(0, self.typed("image", "share", self.own, "--yes", client=self.admin)[0])
+        self.admin.call("POST", "/auth/namespaces", {"namespace": "leaver", "key_name": "k", "key": "secret"})
+        self.sf("image", "add", "mine", secret, client=self.node.client("leaver", "secret"))
+        self.assertEqual(0, self.typed("namespace", "delete", "leaver", "--yes", client=self.admin)[0])
 
     # ---- names
 

@@ -102,7 +102,8 @@ class Files(SfTest):
         self.fails(USAGE, *take, "--delete-snapshot-after-label")
         self.fails(USAGE, "--async", "continue", *take, "--label", "early")
         done = self.run_sf(*take, "--device", "vdx")
-        self.assertEqual((NOT_FOUND, "", "sf: the instance has no such disk\n"),
+        self.assertEqual((NOT_FOUND, "", "sf: warning: no snapshot is taken, because labelled has no disk vdx\n"
+                                         "sf: the instance has no such disk\n"),
                          (done.returncode, done.stdout, done.stderr))
         self.sf(*take, "--label", "first")
         self.assertEqual(1, len(self.client.call("GET", f"/instances/{uuid}/snapshot")))

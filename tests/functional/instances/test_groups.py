@@ -122,7 +122,7 @@ class Groups(GroupNodes, SfTest):
 
     # ---- changed ---------------------------------------------------------------------------------
 
-    def test_a_change_is_made_one_by_one_and_a_bad_one_costs_one_member(self):
+    def test_a_change_is_made_one_by_one_and_a_bad_image_costs_no_member(self):
         self.create()
         self.wait_complete()
         before = self.herd()
@@ -141,7 +141,6 @@ class Groups(GroupNodes, SfTest):
         problem = wait_for(lambda: self.show()["problem"], 30, "it says what is wrong", self.show)
         self.assertRegex(problem, r"^web-\d: .*404")
         self.assertEqual((0, 3), (self.show()["members_ready"], self.show()["members_serving"]))
-        # Only a node that builds an instance judges an upload.
         upload = self.client.call("POST", "/upload")["uuid"]
         self.client.call("POST", f"/upload/{upload}", b"no disk")
         junk = self.client.call("POST", "/artifacts/upload/junk", {"upload_uuid": upload})["source_url"]
@@ -149,7 +148,7 @@ class Groups(GroupNodes, SfTest):
         wait_for(lambda: "not a disk image" in str(self.show()["problem"]), 30, "it says what is wrong", self.show)
         self.nodes[0].wait_problem("group system/web: .*not a disk image")
         left = [one for one in self.herd().values() if one["uuid"] in {old["uuid"] for old in after.values()}]
-        self.assertEqual([("created", 80)] * 2, [(one["state"], one["memory"]) for one in left])
+        self.assertEqual([("created", 80)] * 3, [(one["state"], one["memory"]) for one in left])
         self.client.call("POST", "/groups/web/undo")
         self.wait_complete()
         again = self.herd()

@@ -138,8 +138,8 @@ class Streams(ThreeNodes):
                 self.assertIn("not served at this moment", str(closed))
                 return None
 
-    def ticket(self, to, client=None, **fields):
-        return (client or self.client).call("POST", "/instances/web1/ticket", {"to": to, **fields})["path"]
+    def ticket(self, to, client=None, ref="web1", **fields):
+        return (client or self.client).call("POST", f"/instances/{ref}/ticket", {"to": to, **fields})["path"]
 
     def open(self, to, node=None, **fields):
         stream = Stream((node or self.asked).url, self.ticket(to, **fields))
@@ -178,7 +178,7 @@ class Streams(ThreeNodes):
                              for event in self.client.events(self.uuid)), 10, "the end is noted")
 
     def test_the_owner_does_not_learn_the_key_or_the_address_of_an_administrator(self):
-        self.open("screen", client=self.asked.client())
+        self.open("screen", client=self.asked.client(), ref=self.uuid)
         event, = wait_for(lambda: [one for one in self.client.events(self.uuid) if "by system" in one["message"]],
                           10, "the visit is noted")
         self.assertEqual(("its screen opened by system", {"namespace": "system"}), (event["message"], event["by"]))
