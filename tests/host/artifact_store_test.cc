@@ -107,7 +107,9 @@ TEST_CASE(
   CHECK(store.Read(id).index == 4);
   CHECK(store.Read(id).versions.back().blob.sha256 == std::string(64, 'c'));
   CHECK(store.Blobs() == 3);
-  CHECK(store.Messages(id) == std::vector<std::string>{"image fetched", "image fetched",
+  const std::string dropped =
+      fmt::format("version 1 of {} is deleted, because max_versions is 3", store.kUrl);
+  CHECK(store.Messages(id) == std::vector<std::string>{"image fetched", dropped, "image fetched",
                                                        "image fetched", "image fetched",
                                                        "fetch requested"});
   // Two nodes have fetched the same at once.

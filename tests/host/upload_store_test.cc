@@ -57,9 +57,10 @@ TEST_CASE("ReapUploads: an upload that was idle for a day is deleted, with its r
   CHECK(store.uploads.Find(active));
   CHECK(store.uploads.Find(elsewhere));
   const auto idle = files.Idle();
-  CHECK(idle.size() == 2);
+  CHECK(idle.size() == 1);
   CHECK(idle.contains(active.value));
-  CHECK(idle.contains("new-without-row"));
+  // No quota counts a file whose row was deleted, so it must not stay.
+  CHECK_FALSE(idle.contains("new-without-row"));
 }
 
 }  // namespace
