@@ -26,6 +26,7 @@ asan           -        compiler packages:unit packages:sanitizers
 tsan           -        compiler packages:unit packages:sanitizers
 fuzz           -        compiler packages:sanitizers
 api_fuzz       -        hosts compiler packages:sanitizers
+races          -        hosts compiler packages:functional
 chaos          -        hosts compiler packages:test
 upgrade        -        hosts compiler packages:test
 client         -        hosts compiler packages:test
@@ -293,6 +294,16 @@ stage_alone() {
 stage_api_fuzz() {
   build asan sf-node
   SF_BUILD=$root/build/asan tests/functional/run fuzz_api
+}
+
+# Runs the random histories on daemons that delay their commits and reads, and drop hints.
+stage_races() {
+  build "$preset" functional_programs
+  make_guests
+  local seed=${SF_RACE_SEED:-$RANDOM}
+  echo "SF_RACE_SEED=$seed"
+  SF_RACE_SEED=$seed SF_STEPS=${SF_STEPS:-500} SF_BUILD=$root/build/$preset \
+    tests/functional/run --lanes 3 test_model test_bytes test_lab_histories
 }
 
 # Checks that no acknowledged change is lost, whatever fails. Without a time, it runs one round with a fixed

@@ -5,4 +5,8 @@ namespace sf {
 
 void TestPoint(std::string_view /*operation*/, std::string_view /*step*/) {}
 
+void RacePoint() {}
+
+bool TestDropsHint() { return false; }
+
 }  // namespace sf

@@ -9,4 +9,11 @@ namespace sf {
 /// nothing in sf-node. sf-node-crashable, which only tests run, links armed_test_point.cc instead.
 void TestPoint(std::string_view operation, std::string_view step);
 
+/// Marks a moment after a commit or a read, at which other threads and nodes may overtake the
+/// caller. Tests delay it at random. Does nothing in sf-node.
+void RacePoint();
+
+/// Returns whether a test wants the next hint to be lost. It is always false in sf-node.
+bool TestDropsHint();
+
 }  // namespace sf

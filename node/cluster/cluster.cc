@@ -9,6 +9,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/netblock.h"
+#include "node/base/test_point.h"
 
 namespace sf {
 namespace {
@@ -171,6 +172,7 @@ void Cluster::On(const gossip::Event& event) {
 }
 
 void Cluster::Nudge(const NodeId& node) {
+  if (TestDropsHint()) return;
   if (std::ranges::find(nudges_, node) == nudges_.end()) nudges_.push_back(node);
   SendNudges();
 }

@@ -53,7 +53,10 @@ Result<CurrentPicture::Rows> CurrentPicture::Since(Clock::time_point moment,
   if (picture_->cluster.id != cluster_id_) {
     return Fail(Code::kConflict, "the database belongs to another cluster than {}", cluster_id_);
   }
-  return picture_;
+  Rows rows = picture_;
+  lock.unlock();
+  RacePoint();
+  return rows;
 }
 
 bool CurrentPicture::away() const {

@@ -8,6 +8,7 @@
 
 #include "node/base/log.h"
 #include "node/base/published.h"
+#include "node/base/test_point.h"
 #include "node/store/sql/connection.h"
 #include "node/store/sql/server_gate.h"
 
@@ -401,6 +402,7 @@ Result<void> Database::Attempt(Mode mode, const std::function<Result<void>(Sessi
     std::this_thread::sleep_for(deadlock ? kRetryPause / 10 : kRetryPause);
   }
   pool_->Return(connection);
+  RacePoint();
   return done;
 }
 

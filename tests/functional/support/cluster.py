@@ -44,6 +44,7 @@ GUESTS = ROOT / "build/guests"
 LOGS = BUILD / "-".join(filter(None, ("functional", os.environ.get("SF_LANE"))))
 HOSTS = ROOT / "tests/hosts/hosts"
 LONG = bool(os.environ.get("SF_LONG"))  # outages as long as real ones
+RACE_SEED = os.environ.get("SF_RACE_SEED")  # With it, daemons delay commits and reads, and drop hints.
 BOOT = 240  # seconds that a tiny guest may take on a busy machine
 SYSTEM_KEY = "functional-tests"
 # Guests are emulated in any case. So they are PCs on every machine, and the tests are the same everywhere.
@@ -214,7 +215,9 @@ class Node:
 
     def start(self, options=None, wait=True, **variables):
         """Starts the daemon. `options` are its settings, `variables` are for the environment."""
-        test_points = {"SF_CRASH_AT", "SF_HOLD_AT"} & variables.keys()
+        if RACE_SEED:
+            variables["SF_RACE_SEED"] = f"{RACE_SEED} {self.name}"
+        test_points = {"SF_CRASH_AT", "SF_HOLD_AT", "SF_RACE_SEED"} & variables.keys()
         program = "node/sf-node-crashable" if test_points else self.program
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
