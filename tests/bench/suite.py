@@ -27,6 +27,13 @@ def run(about, measure):
     figures.write(options.out)
 
 
+def package():
+    packages = list(BUILD.glob("shakenfist_*.deb"))
+    if len(packages) != 1:
+        sys.exit(f"{BUILD} must have one package, but has {len(packages)}: build the target deb")
+    return packages[0]
+
+
 def statements(node):
     """Returns the number of statements that the node has sent to the database."""
     return int(node.figure("database_statement_seconds_count"))
