@@ -168,8 +168,8 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
     http::Response response = answer ? *std::move(answer) : Refuse(request, answer.error());
     const bool dry_run =
         fields.contains("dry_run") && Fields(call.body).Flag("dry_run", false) == true;
-    // This also follows an error, because a part may have been done.
-    if (uses_rows && !reads && !dry_run) rows_.NoteChange();
+    // Another node may have made the change: for this call, or just before it.
+    if (uses_rows && !reads && !dry_run) rows_.Invalidate();
     // The answer of another node has its warnings already.
     const bool warned = std::ranges::any_of(response.headers, [](const auto& header) {
       return http::EqualIgnoringCase(header.first, "Warning") && header.second.starts_with("299");

@@ -237,7 +237,7 @@ Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& n
     std::string uuid = stored.blob.uuid.value;
     blobs.emplace(std::move(uuid), std::move(stored));
   }
-  const auto rows = TRY(context.rows.Since(std::chrono::steady_clock::now()));
+  const auto rows = TRY(context.rows.Fresh());
   for (NamedImage& image : named) {
     AddUsers(image, *rows, name_space);
     const auto found = blobs.find(image.view.blob_uuid.value_or(""));

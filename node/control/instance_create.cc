@@ -81,6 +81,21 @@ Result<Placement> RankAmong(std::vector<NodeRecord> nodes, const store::Picture&
   return Place(wanted, {nodes, *cluster, neighbours, members, std::move(holders)});
 }
 
+/// Cached rows may choose a node, because the database checks that choice again.
+std::optional<Placement> TryToRank(const store::Picture& rows, Context& context,
+                                   const Instance& wanted, const Instance* leaving) {
+  auto placement = RankAmong(rows.nodes, rows, context, wanted, leaving);
+  if (!placement) return std::nullopt;
+  return *std::move(placement);
+}
+
+/// Nothing checks a refusal again, and a node may just have started, been undrained, or gained
+/// room.
+Result<Placement> RankOrRefuse(const store::FreshRows& rows, Context& context,
+                               const Instance& wanted, const Instance* leaving) {
+  return RankAmong(rows->nodes, *rows, context, wanted, leaving);
+}
+
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
@@ -135,15 +150,10 @@ Result<Placement> Rank(Context& context, const Instance& wanted, const Instance*
     auto nodes = TRY(context.store.nodes.List());
     return RankAmong(std::move(nodes), *context.rows.Last(), context, wanted, leaving);
   }
-  const auto now = store::CurrentPicture::Clock::now();
-  const auto recently = now - store::CurrentPicture::kMaxAge;
-  const auto cached = TRY(context.rows.Since(recently, recently));
-  auto placement = RankAmong(cached->nodes, *cached, context, wanted, leaving);
-  if (placement) return placement;
-  // The database checks a choice again, but nothing checks a refusal. Since the cache was read, a
-  // node may have started, been undrained, or gained room.
-  const auto current = TRY(context.rows.Since(now, now));
-  return RankAmong(current->nodes, *current, context, wanted, leaving);
+  const auto cached = TRY(context.rows.Known(store::Heartbeats::kNeeded));
+  if (auto placement = TryToRank(*cached, context, wanted, leaving)) return *std::move(placement);
+  return RankOrRefuse(TRY(context.rows.Fresh(store::Heartbeats::kNeeded)), context, wanted,
+                      leaving);
 }
 
 Result<void> CheckNodesKnow(Context& context, const Instance& wanted) {

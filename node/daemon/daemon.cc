@@ -133,8 +133,7 @@ Result<void> Daemon::AwaitRegistration() {
     auto done = Register();
     if (done) {
       core_.rows.Tick();
-      const auto now = store::CurrentPicture::Clock::now();
-      const auto rows = core_.rows.Since(now, now);
+      const auto rows = core_.rows.Fresh();
       if (!rows) done = tl::unexpected(rows.error());
       // This comes before any report on the instances: see GroupStore::DistrustMembers().
       if (rows) log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
@@ -197,11 +196,13 @@ Result<void> Daemon::JoinCluster() {
       TRY(Cluster::Join(core_.loop, core_.workers, *core_.store, core_.rows, std::move(settings),
                         {.on_nudged =
                              [this] {
-                               Wake();
+                               core_.rows.Refresh();
                                files_.copies.Wake();
                              },
                          .on_peers_changed =
                              [this] {
+                               // The network node shields a new node from the guests.
+                               if (core_.view()->role.holder == core_.self) core_.rows.Refresh();
                                networks_.meshes.WakeForPeers();
                                networks_.services.Wake();
                                networks_.database.Wake();
@@ -235,7 +236,10 @@ Result<void> Daemon::Run() {
             core_.config.api_port, core_.config.gossip_port,
             core_.accelerator->type() == compute::VirtType::kKvm ? "kvm" : "qemu");
   sd_notify(0, "READY=1");
-  Wake();
+  core_.rows.OnChange([this] { core_.loop.Post([this] { WakeJobs(); }); });
+  core_.rows.Invalidate();  // No hint could reach this node before it had joined.
+  WakeJobs();
+  networks_.services.Wake();
   core_.loop.Run();
 
   // The daemon stops in the reverse order: it refuses new requests, then new jobs, and then waits
@@ -247,7 +251,7 @@ Result<void> Daemon::Run() {
   front_.tunnels.Stop(fmt::format("node {} is stopping", core_.config.node_name));
   core_.workers.Stop();
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
-  if (const auto rows = core_.rows.Since(store::CurrentPicture::Clock::now()))
+  if (const auto rows = core_.rows.Fresh())
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
   RememberRows();
   if (!fatal_.empty()) return Fail(Code::kConflict, "{}", fatal_);
@@ -273,6 +277,15 @@ void Daemon::Stop() {
   files_.copies.Stop();
   front_.groups.Stop();
   networks_.services.Stop([this] { core_.cluster->Leave([this] { core_.loop.Stop(); }); });
+}
+
+void Daemon::WakeJobs() {
+  guests_.reconciler.Wake();
+  guests_.agents.Wake();
+  networks_.meshes.Wake();
+  if (!core_.cluster->role().Serving()) return;
+  networks_.services.Wake();
+  front_.groups.Wake();
 }
 
 void Daemon::TellServices() {

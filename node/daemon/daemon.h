@@ -43,25 +43,17 @@ class Daemon {
   void Schedule();
   void Tick();  ///< It is called every second.
   void Stop();
-  /// Call this when rows have changed that may concern this node.
-  void Wake() {
-    core_.rows.NoteChange();
-    guests_.reconciler.Wake();
-    guests_.agents.Wake();
-    networks_.meshes.Wake();
-    networks_.services.Wake();
-    front_.groups.Wake();
-  }
+  void WakeJobs();  ///< It is called when the cached rows have changed.
   void WakeNode(const NodeId& node);
   void Report(const reconcile::Desired& desired, const reconcile::Actual& actual);
   void TellServices();
-  void DeclareLost(std::uint64_t term);          // It runs on a worker.
-  NodeRecord Describe();                         // It runs on a worker.
-  void Heartbeat();                              // It runs on a worker.
-  void LookAtRows();                             // It runs on a worker.
-  void FollowDatabase();                         // It runs on a worker.
-  void FollowKeys(const std::string& key_ring);  // It runs on a worker.
-  void RefreshCertificates();                    // It runs on a worker.
+  void DeclareLost(std::uint64_t term);           // It runs on a worker.
+  NodeRecord Describe();                          // It runs on a worker.
+  void Heartbeat();                               // It runs on a worker.
+  void FollowRows(const store::FreshRows& rows);  // It runs on a worker.
+  void FollowDatabase();                          // It runs on a worker.
+  void FollowKeys(const std::string& key_ring);   // It runs on a worker.
+  void RefreshCertificates();                     // It runs on a worker.
   Result<void> TellLocalCommands();
   void ReadUsage();           // It runs on a worker.
   void Maintain();            // It runs on a worker.
@@ -78,8 +70,6 @@ class Daemon {
   std::atomic<double> ram_ratio_ = 0;  ///< See RamRatio().
   std::atomic<std::int64_t> overhead_mb_ = 0;
   reconcile::LeaseWatch leases_;  ///< Only the job that writes heartbeats uses it.
-  /// Identifies the rows of the last heartbeat. Only the job that writes heartbeats uses it.
-  std::uint64_t changes_seen_ = 0;
   /// Maps the members of groups to their versions. Only the loop uses it.
   std::map<InstanceId, std::int64_t> members_;
   /// It is true once the database knows this node. Only the loop uses it.

@@ -29,13 +29,13 @@ constexpr int kMaintenancesPerBooks = 10;
 
 void Daemon::DeclareLost(std::uint64_t term) {
   const auto now = std::chrono::steady_clock::now();
-  const auto rows = core_.rows.Known(now - kHeartbeatPeriod / 2);
+  const auto rows = core_.rows.Fresh(store::Heartbeats::kNeeded);
   if (!rows) return;  // The heartbeat logs that failure.
   const bool lost =
       reconcile::DeclareLost(*core_.store, (*rows)->nodes, *core_.view(),
                              {core_.self, term, core_.config.node_lost_grace,
                               std::chrono::duration_cast<std::chrono::seconds>(now - started_)});
-  if (lost) Wake();
+  if (lost) core_.rows.Refresh();
 }
 
 NodeRecord Daemon::Describe() {
@@ -59,32 +59,27 @@ void Daemon::Heartbeat() {
   core_.database_writable = done ? 1 : 0;
   if (!done) log::Warn("no heartbeat error={}", done.error().message);
   core_.loop.Post([this, limit = ToAmounts(node.limit)] { core_.cluster->SetLimit(limit); });
-  LookAtRows();
-  if (!done) return leases_.Reset();
-  networks_.voice.OnHeartbeat(sent);
-  const auto rows = core_.rows.Last();
+  // An idle node makes only this read. Other nodes announce changes that concern it, but a hint can
+  // be lost. The jobs that need the rows log a failure.
+  const auto rows = core_.rows.Fresh();
+  if (rows) FollowRows(*rows);
+  if (!done || !rows) return leases_.Reset();
+  networks_.voice.OnHeartbeat(sent, *rows);
   for (const NodeId& host : reconcile::DeleteExpired(core_.store->instances, *rows,
-                                                     leases_.Expired(rows->leases, sent))) {
+                                                     leases_.Expired((*rows)->leases, sent))) {
     WakeNode(host);
   }
 }
 
-// An idle node makes only this read. Other nodes announce changes that concern it, but a hint can
-// be lost. A request or another job may have read such a change first, which wakes nobody. So the
-// rows are compared with those of the last heartbeat, and not with the cached ones.
-void Daemon::LookAtRows() {
-  const auto rows = core_.rows.Since(std::chrono::steady_clock::now());
-  if (!rows) return;  // The jobs that need the rows log that failure.
-  if (std::exchange(changes_seen_, (*rows)->changes) != (*rows)->changes) Wake();
+void Daemon::FollowRows(const store::FreshRows& rows) {
   (void)core_.workers.Submit("maintenance", [this] { TendFiles(); });
-  FollowKeys((*rows)->cluster.key_ring);
-  FollowDatabaseHosts(core_.config, core_.store->database, (*rows)->cluster.database_hosts);
-  const auto trusts = TrustDatabase(core_.config, (*rows)->cluster.database_authority);
+  FollowKeys(rows->cluster.key_ring);
+  FollowDatabaseHosts(core_.config, core_.store->database, rows->cluster.database_hosts);
+  const auto trusts = TrustDatabase(core_.config, rows->cluster.database_authority);
   log::IfFailed("using TLS to the database", trusts);
   if (trusts == true) core_.store->database.Reconnect();
   const auto view = core_.view();
-  for (const NodeId& node :
-       reconcile::DeleteDue(core_.store->instances, **rows, *view, core_.self)) {
+  for (const NodeId& node : reconcile::DeleteDue(core_.store->instances, rows, *view, core_.self)) {
     WakeNode(node);
   }
 }
@@ -134,7 +129,7 @@ void Daemon::FollowKeys(const std::string& key_ring) {
 
 // Does not wait for an answer: a lost hint delays that node by one period.
 void Daemon::WakeNode(const NodeId& node) {
-  if (node == core_.self) return Wake();
+  if (node == core_.self) return core_.rows.Refresh();
   core_.loop.Post([this, node] { core_.cluster->Nudge(node); });
 }
 
@@ -189,7 +184,7 @@ void Daemon::Maintain() {
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
   // These steps run only if the database is that of this cluster.
-  if (core_.rows.Since(std::chrono::steady_clock::now() - kMaintenancePeriod)) {
+  if (core_.rows.Fresh()) {
     if (housekeeper != nullptr && housekeeper->self)
       store::Reap(*core_.store, core_.config.event_days);
     log::IfFailed("the daily backup", KeepDailyBackups(core_.config, core_.cluster_id));
@@ -202,12 +197,11 @@ void Daemon::Maintain() {
 // Makes the database and the disk agree on the files of this node.
 void Daemon::BringBooksUpToDate() {
   // Files without a row are removed, so the rows must be those of this cluster.
-  if (const auto ours = core_.rows.Since(std::chrono::steady_clock::now()); !ours) {
-    return log::IfFailed("maintenance", ours);
-  }
+  const auto rows = core_.rows.Fresh();
+  if (!rows) return log::IfFailed("maintenance", rows);
   log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
   log::IfFailed("giving back claims on sources", files_.fetcher.ForgetClaims());
-  log::IfFailed("reaping stored blobs", files_.disposal.DisposeOfBlobs());
+  log::IfFailed("reaping stored blobs", files_.disposal.DisposeOfBlobs(*rows));
   log::IfFailed("reaping uploads",
                 reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads));
 }

@@ -234,7 +234,7 @@ void Agents::Record(Session& session) {
 // ---- operations ---------------------------------------------------------------------------------
 
 Result<std::vector<AgentOperation>> Agents::Look() {
-  if (!TRY(rows_.Known())->tasks.agent_operations) return std::vector<AgentOperation>();
+  if (TRY(rows_.Known())->tasks.agent_operations.empty()) return std::vector<AgentOperation>();
   return store_.agent_operations.NextOn(self_);
 }
 

@@ -16,8 +16,6 @@
 namespace sf::reconcile {
 namespace {
 
-/// Maximum age of the nodes' free space.
-constexpr std::chrono::seconds kNodesAge{10};
 /// Time for the creator of a new file to use it.
 constexpr std::chrono::minutes kCopyGrace{10};
 
@@ -192,10 +190,9 @@ Result<std::uint64_t> BlobShelf::Missing(std::uint64_t more) const {
 
 Result<CopyPlan> BlobShelf::Plan() {
   const auto view = cluster_();
-  const auto now = std::chrono::steady_clock::now();
-  const auto up = now - started_;
+  const auto up = std::chrono::steady_clock::now() - started_;
   const auto nodes =
-      ToCopyNodes(TRY(rows_.Known(now - kNodesAge))->nodes, *view,
+      ToCopyNodes(TRY(rows_.Known(store::Heartbeats::kNeeded))->nodes, *view,
                   {.grace = settings_.lost_grace,
                    .since_start = std::chrono::duration_cast<std::chrono::seconds>(up)});
   auto blobs = TRY(store_.blob_copies.List());
@@ -222,7 +219,7 @@ Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
   const std::uint64_t missing = TRY(Missing(more));
   if (missing == 0) return {};
   // Fails if the database is another cluster's, in which no image would be in use.
-  TRY(rows_.Since(std::chrono::steady_clock::now()));
+  TRY(rows_.Fresh());
   auto in_use = TRY(store_.artifacts.DigestsUsedOn(settings_.self));
   in_use.merge(TRY(ImagesBelowDisks(settings_)));
   const std::uint64_t freed = TRY(cache_.Evict(missing, in_use));
@@ -244,12 +241,13 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
   TRY(MakeRoom(bytes));
   const std::uint64_t missing = TRY(Missing(bytes));
   if (missing == 0) return {};
-  const std::uint64_t beyond_reserve = KeptFree() - settings_.reserve_bytes;
+  const std::uint64_t kept_free = KeptFree();
+  const std::uint64_t beyond_reserve = kept_free - settings_.reserve_bytes;
   if (missing <= std::min(RoomOfSuccessors(*rows_.Last(), settings_), beyond_reserve)) return {};
   return Fail(Code::kNoCapacity,
               "node {} has no room: {} more bytes must be free for {}, because {} stay free "
               "(DISK_RESERVE, and the room that was promised to disks)",
-              settings_.self, missing, bytes, KeptFree());
+              settings_.self, missing, bytes, kept_free);
 }
 
 std::uint64_t BlobShelf::Reclaimable() const {

@@ -41,6 +41,20 @@ std::chrono::duration<double> AgeOf(const Upload& upload) {
          std::chrono::duration<double>(upload.created_at);
 }
 
+/// A job may wait long for its turn, and a restore may bring a row back meanwhile.
+bool IsStillAskedFor(const store::FreshRows& rows, const InstanceId& id, Ending ending) {
+  const auto row = rows->instances.find(id);
+  const bool has_row = row != rows->instances.end();
+  switch (ending) {
+    case Ending::kOwnersWish: return has_row && row->second->state == InstanceState::kDeleteWait;
+    case Ending::kNoRow:
+    case Ending::kSuccessorFailed: return !has_row;
+    case Ending::kFirstBuildFailed:
+    case Ending::kBuiltAnew: break;  // These delete nothing that a guest has used.
+  }
+  return true;
+}
+
 }  // namespace
 
 Disposal::Disposal(NodeId self, const fs::path& storage, store::Store& store,
@@ -66,7 +80,10 @@ bool Disposal::IsUsed(const InstanceId& id) const {
              });
 }
 
-Result<DiskFate> Disposal::Decide(const InstanceId& id, Ending ending) const {
+Result<DiskFate> Disposal::Decide(const store::FreshRows& rows, const InstanceId& id,
+                                  Ending ending) const {
+  if (!IsStillAskedFor(rows, id, ending))
+    return Fail(Code::kConflict, "instance {} has changed since its ending was planned", id);
   switch (TRY(store_.snapshots.DebtOf(id))) {
     case store::SnapshotDebt::kUnderWay:
       return Fail(Code::kNotReady, "a snapshot of instance {} is under way", id);
@@ -97,7 +114,7 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
 }
 
 // All links are made before the first file is removed, because one blob may be the base of another.
-Result<void> Disposal::DisposeOfBlobs() {
+Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/) {
   const auto files = TRY(blobs_.Files());
   std::set<std::string> staying = TRY(store_.blobs.StoredDigests());
   for (const auto& [sha256, bytes] : files) {
@@ -178,7 +195,6 @@ Result<void> Disposal::NoteName(const Instance& instance) const {
   // Only a take renames an instance. So the rows are older than that take, and the disks have an
   // owner.
   TRY(store_.groups.TakeAgain(instance.uuid, noted->name.substr(noted->name.find('/') + 1)));
-  rows_.NoteChange();
   return {};
 }
 

@@ -54,13 +54,14 @@ class Disposal {
 
   /// Returns whether the instance has a folder that a guest has used.
   bool IsUsed(const InstanceId& id) const;
-  /// Every ending passes this gate. Returns kNotReady while a snapshot needs the disks.
-  Result<DiskFate> Decide(const InstanceId& id, Ending ending) const;
+  /// Every ending passes this gate. Returns kNotReady while a snapshot needs the disks, and
+  /// kConflict if the rows no longer ask for this ending.
+  Result<DiskFate> Decide(const store::FreshRows& rows, const InstanceId& id, Ending ending) const;
   /// Deletes the folder of an instance whose guest is off, or sets it aside.
   Result<void> Dispose(const DiskFate& fate);
-  /// Deletes or sets aside all stored blobs without a row. The database must be that of this
-  /// cluster.
-  Result<void> DisposeOfBlobs();
+  /// Deletes or sets aside all stored blobs without a row. `rows` prove that the database is that
+  /// of this cluster.
+  Result<void> DisposeOfBlobs(const store::FreshRows& rows);
 
   /// Returns the instances that have disks in lost-found.
   std::set<InstanceId> SetAside();

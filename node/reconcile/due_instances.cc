@@ -9,15 +9,15 @@
 
 namespace sf::reconcile {
 
-std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::Picture& rows,
+std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::FreshRows& rows,
                               const ClusterView& view, const NodeId& self) {
   const ActorScope acting({"timer"});
   const MemberView* const housekeeper = Housekeeper(view);
   const bool all = housekeeper != nullptr && housekeeper->self;
   // Both clocks must say so, because a wrong one would delete too early.
-  const double now = std::min(rows.as_of, images::UnixNow());
+  const double now = std::min(rows->as_of, images::UnixNow());
   std::vector<NodeId> nodes;
-  for (const auto& [id, instance] : rows.instances) {
+  for (const auto& [id, instance] : rows->instances) {
     const bool due = instance->delete_at > 0 && instance->delete_at <= now &&
                      instance->state != InstanceState::kDeleteWait;
     if (!due || (instance->node != self && !all)) continue;
@@ -45,15 +45,15 @@ LeaseWatch::Leases LeaseWatch::Expired(const Leases& leases, Clock::time_point n
   return expired;
 }
 
-std::vector<NodeId> DeleteExpired(store::InstanceStore& instances, const store::Picture& rows,
+std::vector<NodeId> DeleteExpired(store::InstanceStore& instances, const store::FreshRows& rows,
                                   const LeaseWatch::Leases& expired) {
   const ActorScope acting({"timer"});
   std::vector<NodeId> nodes;
   for (const auto& [id, lease] : expired) {
     const auto ended = instances.EndLease(id, lease);
     log::IfFailed("ending a lease", ended);
-    if (ended && *ended && rows.instances.contains(id))
-      nodes.push_back(rows.instances.at(id)->node);
+    if (ended && *ended && rows->instances.contains(id))
+      nodes.push_back(rows->instances.at(id)->node);
   }
   return nodes;
 }

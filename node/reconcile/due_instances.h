@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/cluster/cluster_view.h"
-#include "node/store/cache/picture.h"
+#include "node/store/cache/current_picture.h"
 #include "node/store/instance_store.h"
 
 namespace sf::reconcile {
@@ -16,7 +16,7 @@ namespace sf::reconcile {
 /// them when they are back.
 ///
 /// Thread: worker.
-std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::Picture& rows,
+std::vector<NodeId> DeleteDue(store::InstanceStore& instances, const store::FreshRows& rows,
                               const ClusterView& view, const NodeId& self);
 
 /// Finds the leases that nobody has renewed for 90 s, during which the database was writable
@@ -38,7 +38,7 @@ class LeaseWatch {
 };
 
 /// Has the instances with these leases deleted, and returns their nodes. Thread: worker.
-std::vector<NodeId> DeleteExpired(store::InstanceStore& instances, const store::Picture& rows,
+std::vector<NodeId> DeleteExpired(store::InstanceStore& instances, const store::FreshRows& rows,
                                   const LeaseWatch::Leases& expired);
 
 }  // namespace sf::reconcile

@@ -15,7 +15,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kGroupTicks = 10;
-constexpr auto kFreshRows = 500ms;
 /// So long after the last change, an incomplete group is looked at every second.
 constexpr auto kWatched = 120s;
 constexpr auto kFirstWait = 5s;
@@ -77,7 +76,8 @@ bool GroupKeeper::Pass() {
   if (tenure) {
     const auto now = Clock::now();
     const bool moving = incomplete_ > 0 && now < changed_ + kWatched;
-    const auto rows = moving ? rows_.Since(now - kFreshRows, now - kFreshRows) : rows_.Known();
+    if (moving) rows_.Invalidate();  // No hint announces that a node has room again.
+    const auto rows = rows_.Known();
     if (!rows) return false;  // Nothing is made while the database is away.
     if (std::exchange(changes_, (*rows)->changes) != (*rows)->changes) changed_ = now;
     const store::Picture& picture = **rows;

@@ -126,8 +126,10 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   // A domain that already runs was started before a crash or a restore, and keeps its disks.
   const bool runs = TRY(Runs(instance.uuid));
   if (!runs) TRY(FitDisks(instance, images));
-  if (!runs && disposal_.IsUsed(instance.uuid))
-    TRY(disposal_.Dispose(TRY(disposal_.Decide(instance.uuid, Ending::kBuiltAnew))));
+  if (!runs && disposal_.IsUsed(instance.uuid)) {
+    const store::FreshRows rows = TRY(rows_.Fresh());
+    TRY(disposal_.Dispose(TRY(disposal_.Decide(rows, instance.uuid, Ending::kBuiltAnew))));
+  }
   TRY(steps.Run("folder", [&] { return MakeFolder(files.folder(), Readable::kByAll); }));
   if (!runs) TRY(steps.Run("disks", [&] { return MakeDisks(instance, images); }));
   TRY(steps.Run("nvram", [&] { return MakeNvram(store_, shelf_, instance.spec, files.nvram()); }));
@@ -151,7 +153,7 @@ Result<std::vector<InstanceBuilder::Nic>> InstanceBuilder::JoinMeshes(
 }
 
 Result<Network> InstanceBuilder::FindNetwork(const NetworkId& id) const {
-  const auto rows = rows_.Known().value_or(rows_.Last());
+  const auto rows = rows_.Last();
   const auto known = rows->networks.find(id);
   return known == rows->networks.end() ? store_.networks.Find(id) : *known->second;
 }

@@ -11,7 +11,8 @@ namespace sf::reconcile {
 // The guest is paused, and not switched off: its QEMU makes the copy, and alone still knows the
 // disks as they were at the snapshot's moment.
 Result<DiskFate> InstanceBuilder::AwaitSnapshots(const InstanceId& id, Ending ending) {
-  auto fate = disposal_.Decide(id, ending);
+  const store::FreshRows rows = TRY(rows_.Fresh());
+  auto fate = disposal_.Decide(rows, id, ending);
   if (fate || fate.error().code != Code::kNotReady) return fate;
   const auto state = hypervisor_.State(id);
   if (!state || state->power != compute::Power::kOn) return fate;
@@ -54,7 +55,10 @@ Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {
   const auto row = rows->instances.find(id);
   const RequestScope scope(row == rows->instances.end() ? "" : row->second->request);
   Steps steps("remove", metrics_);
-  TRY(RemoveFromHost(id, ending, steps));
+  auto removed = RemoveFromHost(id, ending, steps);
+  // The plan is out of date, and the next pass makes another one.
+  if (!removed && removed.error().code == Code::kConflict) removed.error().code = Code::kNotReady;
+  if (!removed) return removed;
   if (ending == Ending::kOwnersWish) {
     auto deleted = steps.Run("record", [&] { return store_.instances.Deleted(id); });
     if (!deleted && deleted.error().code != Code::kConflict) return deleted;

@@ -15,10 +15,6 @@ using namespace std::chrono_literals;
 
 constexpr int kMeshTicks = 10;
 constexpr int kTicksUntilSettled = 2;
-/// Gossip reports when nodes join and leave. Their rows are needed for nodes that gossip has never
-/// heard of, and to see whether a node that is gone may still have guests.
-constexpr auto kNodesAge = 300s;
-constexpr auto kNodesAgeWhenGone = 5s;
 
 /// `instance`: that of the interface; null if its row is not known yet.
 Result<net::GuestNic> ToGuestNic(const Instance* instance, const Interface& interface,
@@ -130,16 +126,10 @@ Result<void> MeshKeeper::RestoreFilters() {
   return guarded;
 }
 
-// Reads the links before the rows. A row is written before its links are created, so in this order,
-// a mesh without a row belongs to a deleted network, and not to one that Join() has just created.
-// Older rows are enough while nothing has to be removed.
 Result<MeshKeeper::Pass> MeshKeeper::Keep() {
-  const auto looked = Clock::now();
   const auto nics = nics_.Read();
   const net::Kernel kernel = TRY(mesh_.Read());
-  const auto nodes = NodesNeeded(kernel);
-  auto rows = rows_.Known(nodes);
-  if (rows && HasUnwanted(**rows, kernel, nics)) rows = rows_.Since(looked, nodes);
+  const auto rows = RowsFor(kernel, nics);
   if (!rows) peers_changed_ = true;
 
   net::WantedMeshes wanted = Meshes(rows ? rows->get() : nullptr, kernel);
@@ -176,13 +166,18 @@ Result<MeshKeeper::Pass> MeshKeeper::Keep() {
   return pass;
 }
 
-MeshKeeper::Clock::time_point MeshKeeper::NodesNeeded(const net::Kernel& kernel) {
-  const auto now = Clock::now();
-  const bool changed = peers_changed_.exchange(false);
-  // WireGuard needs the key of a new node, and must lose that of a deleted one.
-  if (Stage() != net::Encryption::kOff) return changed ? now : now - kNodesAgeWhenGone;
-  if (!HasGonePeer(*cluster_(), net::FindPeers(mesh_.settings(), kernel))) return now - kNodesAge;
-  return changed ? now : now - kNodesAgeWhenGone;
+// A row is written before its links are created. So a link that is missing in rows from after its
+// listing belongs to a deleted object, and not to one that Join() has just created.
+Result<store::CurrentPicture::Rows> MeshKeeper::RowsFor(
+    const net::Kernel& kernel, const Result<net::GuestNics::Present>& nics) {
+  // The row of a peer that is gone tells whether it may still have guests. WireGuard needs the key
+  // of a new one.
+  const bool has_gone = HasGonePeer(*cluster_(), net::FindPeers(mesh_.settings(), kernel));
+  if (peers_changed_.exchange(false) && (has_gone || Stage() != net::Encryption::kOff))
+    rows_.Invalidate();
+  auto rows = TRY(rows_.Known(has_gone ? store::Heartbeats::kNeeded : store::Heartbeats::kUnused));
+  if (!HasUnwanted(*rows, kernel, nics)) return rows;
+  return TRY(rows_.Fresh()).picture();
 }
 
 bool MeshKeeper::HasUnwanted(const store::Picture& rows, const net::Kernel& kernel,
@@ -259,15 +254,17 @@ void MeshKeeper::LogNew(const std::map<NetworkId, Error>& errors) {
 }
 
 Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interface) {
-  const auto rows = rows_.Known(Clock::now() - kNodesAge);
+  // A start does not wait for newer rows: if they differ, they wake a pass.
+  const auto rows = rows_.Last();
+  const bool current = !rows_.away();
   const bool encrypted = Stage() >= net::Encryption::kSending;
   // An instance may start before the first pass has made the link and its rules.
   if (encrypted && encrypted_.Read()->stage < net::Encryption::kSending)
-    (void)encryption_.Keep(*rows_.Last(), rows.has_value(), *cluster_());
+    (void)encryption_.Keep(*rows, current, *cluster_());
   const net::Kernel kernel = TRY(mesh_.Read());
   const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
   const net::WantedMeshes wanted{.networks = {{network.vni, network.uuid}},
-                                 .peers = Peers(rows ? rows->get() : nullptr, kernel),
+                                 .peers = Peers(current ? rows.get() : nullptr, kernel),
                                  .all = false,
                                  .encrypted = encrypted};
   const auto outcome = TRY(mesh_.Keep(wanted, kernel));
@@ -309,12 +306,10 @@ bool SeesHalf(const ClusterView& view) {
 }
 
 // The rows must be newer than the heartbeat: others may have taken the places of members here.
-void MemberVoice::OnHeartbeat(Clock::time_point sent) {
-  const auto rows = rows_.Since(sent);
-  if (!rows) return;
+void MemberVoice::OnHeartbeat(Clock::time_point sent, const store::FreshRows& rows) {
   const auto left =
       std::chrono::floor<std::chrono::seconds>(sent + grace_ - kSafety - Clock::now());
-  if (left > 0s) Allow(**rows, left);
+  if (left > 0s) Allow(*rows, left);
 }
 
 bool MemberVoice::EndsSoon() const {

@@ -90,8 +90,6 @@ class MeshKeeper {
   std::string ProbeProblem() const { return prober_.problem(); }
 
  private:
-  using Clock = store::CurrentPicture::Clock;
-
   struct Pass {
     net::VxlanMesh::Outcome outcome;
     Result<void> nics = {};
@@ -102,8 +100,9 @@ class MeshKeeper {
   Result<Pass> Keep();            // worker
   Result<void> RestoreFilters();  // worker
   void WatchFilters();
-  /// The minimum time of the nodes' rows.
-  Clock::time_point NodesNeeded(const net::Kernel& kernel);
+  /// Returns the rows for a pass that has found these links.
+  Result<store::CurrentPicture::Rows> RowsFor(const net::Kernel& kernel,
+                                              const Result<net::GuestNics::Present>& nics);
   /// `rows` is null while the database is away.
   net::WantedMeshes Meshes(const store::Picture* rows, const net::Kernel& kernel) const;
   std::set<IpAddress> Peers(const store::Picture* rows, const net::Kernel& kernel) const;
@@ -154,8 +153,8 @@ class MemberVoice {
   MemberVoice(MeshKeeper& meshes, store::CurrentPicture& rows, std::chrono::seconds grace)
       : meshes_(meshes), rows_(rows), grace_(grace) {}
 
-  /// The database has a heartbeat that was sent at `sent`.
-  void OnHeartbeat(Clock::time_point sent);
+  /// The database has a heartbeat that was sent at `sent`, and `rows` were read after it.
+  void OnHeartbeat(Clock::time_point sent, const store::FreshRows& rows);
   /// Whether the permission ends soon, so that Prolong() should be called. Thread: any.
   bool EndsSoon() const;
   void Prolong(const ClusterView& view);

@@ -27,9 +27,6 @@ using namespace std::chrono_literals;
 constexpr int kServicesTicks = 10;
 // Less than kOrphanLimit, by the time that it takes to stop two hundred networks.
 constexpr std::chrono::seconds kHeartbeatReach = 3s;
-/// The time in which guests may still reach a node that has just joined, if gossip has not reported
-/// it.
-constexpr auto kShieldAge = 5s;
 constexpr net::BootTime kAtOnce{0};
 constexpr std::size_t kClusterIdLetters = 8;
 
@@ -251,7 +248,7 @@ std::optional<IpAddress> NetworkServices::PublishAddressBeside(
 Result<NetworkServices::Wish> NetworkServices::Wanted() {
   net::Netlink netlink = TRY(net::Netlink::Open());
   const int mtu = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.Read())));
-  const auto rows = TRY(rows_.Known(store::CurrentPicture::Clock::now() - kShieldAge));
+  const auto rows = TRY(rows_.Known());
   Netblock floating = settings_.floating_network;
   if (const auto row = rows->networks.find(kFloatingNetwork); row != rows->networks.end()) {
     floating = row->second->netblock;

@@ -176,7 +176,6 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
 // rows are enough for all other actions, because each of them compares its rows again.
 Result<Reconciler::Comparison> Reconciler::Gather() {
   const Stopwatch watch(passes_took_);
-  const auto looked = store::CurrentPicture::Clock::now();
   const Actual actual = TRY(Look());
   TestPoint("reconcile", "look");
   const auto known = rows_.Known();
@@ -184,7 +183,7 @@ Result<Reconciler::Comparison> Reconciler::Gather() {
   TRY(disposal_.FollowTakes(**known));
   Comparison found = Compare(**known, actual);
   if (std::ranges::none_of(found.actions, IsForStray) && !found.waits) return found;
-  const auto newer = TRY(rows_.Since(looked));
+  const auto newer = TRY(rows_.Fresh());
   TRY(disposal_.FollowTakes(*newer));
   return Compare(*newer, actual);
 }
@@ -314,6 +313,7 @@ bool Reconciler::InFlight(const std::string& key) const {
 // new pass.
 void Reconciler::Submit(const Job& job) {
   if (job.kind->Full() || InFlight(job.key)) return;
+  if (just_failed_.contains({job.name, job.key})) return gathering_.BeginIn(1);
   const std::string& pool_key = job.alone_with.empty() ? job.key : job.alone_with;
   const bool taken = workers_.Submit(pool_key, [this, job] {
     loop_.Post([this, job, result = Do(job)] { OnFinished(job, result); });
@@ -336,12 +336,13 @@ Result<void> Reconciler::Do(const Job& job) {
 
 void Reconciler::OnFinished(const Job& job, const Result<void>& result) {
   job.kind->End(job.key, result.has_value());
-  rows_.NoteChange();
+  rows_.Invalidate();  // The job may have found that another node has changed its row.
   if (result) {
     gathering_.Begin();
   } else {
     // "Not ready" is not a failure.
     if (result.error().code != Code::kNotReady) {
+      just_failed_.emplace(job.name, job.key);
       log::Warn("a step is tried again later object={} error={}", job.key, result.error().message);
     }
     gathering_.BeginIn(1);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <set>
 #include "compute/hypervisor.h"
 #include "images/image_cache.h"
 #include "node/base/event_loop.h"
@@ -74,7 +75,10 @@ class Reconciler {
   void Wake() { gathering_.Wake(); }
   /// Call every second. Retries failures, and repeats everything a whole period after the last
   /// pass.
-  void Tick() { gathering_.Tick(); }
+  void Tick() {
+    just_failed_.clear();
+    gathering_.Tick();
+  }
   /// Begins no new jobs, and ends downloads. The pool's Stop() waits for running jobs.
   void Stop();
 
@@ -128,6 +132,10 @@ class Reconciler {
 
   PeriodicJob gathering_;
   JobPlaces builds_, removals_, fetches_, snapshots_;
+  /// These jobs, by name and key, wait for the next tick. Otherwise, one that changes its row
+  /// before
+  /// it fails would wake its own retry.
+  std::set<std::pair<std::string, std::string>> just_failed_;
   std::stop_source stop_;
   std::map<InstanceId, std::stop_source> snapshot_stops_;
 

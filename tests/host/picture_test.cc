@@ -2,6 +2,7 @@
 // The picture of the rows, from which reads are answered, with a MariaDB of these tests' own.
 #include <thread>
 
+#include <atomic>
 #include "node/store/cache/current_picture.h"
 #include "node/store/cache/picture_reader.h"
 #include "node/store/metadata.h"
@@ -197,7 +198,8 @@ TEST_CASE("PictureReader: a node reads its own tasks, and not those of others", 
   const auto operation =
       store.agent_operations.Create(id, {{{"command", "execute"}, {"commandline", "true"}}});
   REQUIRE(operation);
-  CHECK(reader.Read().tasks == Tasks{.images = {}, .snapshots = {}, .agent_operations = true});
+  CHECK(reader.Read().tasks ==
+        Tasks{.images = {}, .snapshots = {}, .agent_operations = {operation->uuid}});
   REQUIRE(store.instances.RequestDelete(id));
   CHECK(reader.Read().tasks == Tasks());
 }
@@ -243,7 +245,6 @@ TEST_CASE(
   REQUIRE_FALSE(current.Read().stale);
   for (int i = 0; i < 20; ++i) {
     const InstanceId id = store.Make();
-    current.NoteChange();
     const Reading reading = current.Read();
     CHECK_FALSE(reading.stale);
     REQUIRE(reading.picture->instances.contains(id));
@@ -264,25 +265,59 @@ TEST_CASE("CurrentPicture: Known() queries the database only if newer rows are n
   };
   const auto known = [&] { return current.Known(); };
   CHECK(cost(known) == 0);
-  CHECK(cost([&] { return current.Since(Clock::now()); }) == 1);
-  CHECK(cost([&] { return current.Known(Clock::now()); }) == 2);  // with the nodes
+  CHECK(cost([&] { return current.Fresh(); }) == 1);
+  CHECK(cost([&] { return current.Known(Heartbeats::kNeeded); }) == 2);
   const InstanceId id = store.Make();
-  CHECK_FALSE((*current.Known())->instances.contains(id));
-  current.NoteChange();
   CHECK((*current.Known())->instances.contains(id));
   CHECK(cost(known) == 0);
+
+  // Neither of these commits anything.
+  REQUIRE(store.database.Execute("DELETE FROM instances WHERE uuid = ''") == 0);
+  REQUIRE(
+      store.Together(Finish::kRollBack, [&](Store& nested) { return nested.instances.Claim(id); }));
+  CHECK(cost(known) == 0);
+
+  REQUIRE(store.instances.Claim(id));  // This is one statement, without a transaction.
+  CHECK((*current.Known())->instances.at(id)->state == InstanceState::kCreating);
 }
 
-TEST_CASE("CurrentPicture: Since() refuses the rows of another cluster", "[host]") {
+TEST_CASE("CurrentPicture: the listener hears of each change once, whoever reads it", "[host]") {
+  NetworkTestStore store;
+  std::atomic<int> heard = 0;
+  Shared current(store);
+  REQUIRE(current.Known());
+  current.OnChange([&heard] { ++heard; });
+
+  REQUIRE(store.nodes.Beat(store.n1));
+  current.Refresh();
+  REQUIRE(current.Fresh(Heartbeats::kNeeded));
+  CHECK(heard == 0);
+
+  store.Make();
+  REQUIRE(test::Eventually([&] { return !current.Read().stale; }));
+  CHECK(heard == 1);
+
+  REQUIRE(store.nodes.SetDrained(store.n1, true));
+  current.Refresh();
+  REQUIRE(test::Eventually([&] { return heard == 2; }));
+  CHECK(current.Last()->nodes.at(0).drained);
+
+  REQUIRE(store.cluster.GetOrMake(kMeshEncryption, "1"));
+  REQUIRE(current.Known());
+  REQUIRE(current.Fresh());
+  CHECK(heard == 3);
+}
+
+TEST_CASE("CurrentPicture: Fresh() refuses the rows of another cluster", "[host]") {
   NetworkTestStore store;
   Shared current(store);
   REQUIRE(current.Known());
   REQUIRE(store.cluster.Replace("id", "c1", "c2"));
-  const auto refused = current.Since(Clock::now());
+  const auto refused = current.Fresh();
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message == "the database belongs to another cluster than c1");
   REQUIRE(store.database.Execute("DELETE FROM cluster"));
-  CHECK_FALSE(current.Since(Clock::now()));
+  CHECK_FALSE(current.Fresh());
 }
 
 TEST_CASE("CurrentPicture: while the database is away, reads return the last picture", "[host]") {

@@ -29,7 +29,8 @@ Event ResourcesOf(const NodeRecord& node) {
 Answer List(Context& api, const Call& call) {
   const auto cluster = api.cluster();
   json list = json::array();
-  for (NodeRecord node : call.rows.picture->nodes) {
+  const auto rows = api.rows.Read(store::Heartbeats::kNeeded).picture;
+  for (NodeRecord node : rows->nodes) {
     CorrectState(node, *cluster);
     list.push_back(View(node, *cluster, call.rows.picture->cluster));
   }
@@ -47,13 +48,15 @@ NodeId NameOf(const std::string& reference, const store::Picture& rows) {
 
 /// The node in the path, or kNotFound.
 Result<NodeRecord> Find(Context& api, const Call& call) {
-  const NodeId name = NameOf(call.names.at(0), *api.rows.Last());
+  const std::string& reference = call.names.at(0);
   if (call.request.method == "GET") {
-    const auto& nodes = call.rows.picture->nodes;
-    const auto known = std::ranges::find(nodes, name, &NodeRecord::name);
-    if (known != nodes.end()) return *known;
+    const auto rows = api.rows.Read(store::Heartbeats::kNeeded).picture;
+    const auto known = std::ranges::find(rows->nodes, NameOf(reference, *rows), &NodeRecord::name);
+    if (known != rows->nodes.end()) return *known;
   }
-  return api.store.nodes.Find(name);
+  if (!IsUuid(reference)) return api.store.nodes.Find(NodeId(reference));
+  const store::FreshRows rows = TRY(api.rows.Fresh());
+  return api.store.nodes.Find(NameOf(reference, *rows));
 }
 
 Answer Show(Context& api, const Call& call) {

@@ -151,7 +151,8 @@ Answer Show(Context& api, const Call& call) {
       status["used"] = TRY(api.store.namespaces.Use(*only));
     }
   } else {
-    status["nodes"] = DescribeNodes(api, rows.nodes, problems);
+    const auto reported = api.rows.Read(store::Heartbeats::kNeeded).picture;
+    status["nodes"] = DescribeNodes(api, reported->nodes, problems);
     status["own_database"] = !rows.cluster.database_hosts.empty();
   }
   if (call.rows.stale) problems.Add("DatabaseAway", "the database does not answer");

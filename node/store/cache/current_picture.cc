@@ -13,21 +13,21 @@ CurrentPicture::CurrentPicture(Store& store, const NodeId& self, std::string clu
                                Picture remembered)
     : self_(self),
       cluster_id_(std::move(cluster_id)),
+      database_(store.database),
       reader_(store, self),
       picture_(std::make_shared<const Picture>(std::move(remembered))) {}
 
-Reading CurrentPicture::Read() {
+Reading CurrentPicture::Read(Heartbeats heartbeats) {
   std::unique_lock lock(mutex_);
-  const Clock::time_point needed = std::max(Clock::now() - kMaxAge, changed_);
-  const auto is_old = [&] { return as_of_ < needed || nodes_as_of_ < needed; };
-  while (is_old() && !away_) {
-    nodes_wanted_ = true;
-    if (!reading_) Begin();
+  Times needed{.rows = ValidSince(kMaxAge)};
+  if (heartbeats == Heartbeats::kNeeded) needed.heartbeats = needed.rows;
+  while (as_of_.Precede(needed) && !away_) {
+    Request(needed);
     if (!reading_ || done_.wait_until(lock, *reading_ + kPatience) == std::cv_status::timeout) {
       break;
     }
   }
-  return {picture_, is_old()};
+  return {picture_, as_of_.Precede(needed)};
 }
 
 CurrentPicture::Rows CurrentPicture::Last() const {
@@ -35,18 +35,28 @@ CurrentPicture::Rows CurrentPicture::Last() const {
   return picture_;
 }
 
-Result<CurrentPicture::Rows> CurrentPicture::Known(Clock::time_point nodes) {
-  return Since(Clock::now() - kMaxUnwatched, nodes);
+Result<CurrentPicture::Rows> CurrentPicture::Known(Heartbeats heartbeats) {
+  return Await(kMaxUnwatched, heartbeats);
 }
 
-Result<CurrentPicture::Rows> CurrentPicture::Since(Clock::time_point moment,
-                                                   Clock::time_point nodes) {
+Result<FreshRows> CurrentPicture::Fresh(Heartbeats heartbeats) {
+  return FreshRows(TRY(Await(Clock::duration::zero(), heartbeats)));
+}
+
+// Every commit counts, whatever its tables. A list of the cached tables could be wrong, and a
+// reading that finds no change costs one statement.
+CurrentPicture::Clock::time_point CurrentPicture::ValidSince(Clock::duration age) const {
+  return std::max({Clock::now() - age, invalidated_, database_.last_commit()});
+}
+
+Result<CurrentPicture::Rows> CurrentPicture::Await(Clock::duration age, Heartbeats heartbeats) {
   std::unique_lock lock(mutex_);
-  const Clock::time_point needed = std::max(moment, changed_);
-  while (as_of_ < needed || nodes_as_of_ < nodes) {
+  Times needed{.rows = ValidSince(age)};
+  if (heartbeats == Heartbeats::kNeeded)
+    needed.heartbeats = Clock::now() - std::min<Clock::duration>(age, kMaxHeartbeatAge);
+  while (as_of_.Precede(needed)) {
     if (away_) return Fail(Code::kUnavailable, "the database does not answer");
-    nodes_wanted_ = nodes_wanted_ || nodes_as_of_ < nodes;
-    if (!reading_) Begin();
+    Request(needed);
     if (!reading_) return Fail(Code::kUnavailable, "the rows are not read any more");
     done_.wait(lock);
   }
@@ -64,14 +74,25 @@ bool CurrentPicture::away() const {
   return away_;
 }
 
-void CurrentPicture::NoteChange() {
+void CurrentPicture::Invalidate() {
   const std::lock_guard lock(mutex_);
-  changed_ = Clock::now();
+  invalidated_ = Clock::now();
+}
+
+void CurrentPicture::Refresh() {
+  const std::lock_guard lock(mutex_);
+  invalidated_ = Clock::now();
+  Request({.rows = invalidated_});
+}
+
+void CurrentPicture::OnChange(std::function<void()> listener) {
+  const std::lock_guard lock(mutex_);
+  listener_ = std::move(listener);
 }
 
 void CurrentPicture::Tick() {
   const std::lock_guard lock(mutex_);
-  if (away_ && !reading_) Begin();
+  if (away_) Request(wanted_);
 }
 
 void CurrentPicture::AddMetrics(Metrics& metrics) const {
@@ -91,22 +112,26 @@ void CurrentPicture::AddMetrics(Metrics& metrics) const {
   }
 }
 
-void CurrentPicture::Begin() {
+void CurrentPicture::Request(const Times& needed) {
+  wanted_ = {std::max(wanted_.rows, needed.rows), std::max(wanted_.heartbeats, needed.heartbeats)};
+  if (reading_ || !as_of_.Precede(wanted_)) return;
   const Clock::time_point now = Clock::now();
-  const bool with_nodes = std::exchange(nodes_wanted_, false);
-  if (worker_.Submit("picture", [this, now, with_nodes] { ReadAnew(now, with_nodes); })) {
+  const bool with_heartbeats = as_of_.heartbeats < wanted_.heartbeats;
+  if (worker_.Submit("picture", [this, now, with_heartbeats] { ReadAnew(now, with_heartbeats); })) {
     reading_ = now;
   }
 }
 
-void CurrentPicture::ReadAnew(Clock::time_point begun, bool with_nodes) {
-  auto picture = reader_.Read(*picture_, with_nodes);  // Only this thread replaces it.
+void CurrentPicture::ReadAnew(Clock::time_point begun, bool with_heartbeats) {
+  auto picture = reader_.Read(*picture_, with_heartbeats);  // Only this thread replaces it.
   TestPoint("picture", "read");
   const std::lock_guard lock(mutex_);
   if (picture) {
+    const bool has_news = away_ || picture->changes != picture_->changes;
     picture_ = std::make_shared<const Picture>(*std::move(picture));
-    as_of_ = begun;
-    if (with_nodes) nodes_as_of_ = begun;
+    as_of_.rows = begun;
+    if (with_heartbeats) as_of_.heartbeats = begun;
+    if (has_news && listener_) listener_();
   }
   if (std::exchange(away_, !picture) != !picture) {
     if (picture) {
@@ -116,6 +141,7 @@ void CurrentPicture::ReadAnew(Clock::time_point begun, bool with_nodes) {
     }
   }
   reading_.reset();
+  if (!away_) Request(wanted_);
   done_.notify_all();
 }
 

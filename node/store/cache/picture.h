@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/model/agent_operation.h"
 #include "node/model/group.h"
 #include "node/model/instance.h"
 #include "node/model/interface.h"
@@ -51,9 +52,9 @@ struct Tasks {
     std::int64_t refresh_asked_us = 0;  ///< see Refresh
     bool operator==(const Image&) const = default;
   };
-  std::vector<Image> images;       ///< that it needs, by source
-  std::set<InstanceId> snapshots;  ///< instances whose disks are to be copied
-  bool agent_operations = false;   ///< at least one has not ended
+  std::vector<Image> images;                    ///< that it needs, by source
+  std::set<InstanceId> snapshots;               ///< instances whose disks are to be copied
+  std::set<AgentOperationId> agent_operations;  ///< that have not ended
   bool operator==(const Tasks&) const = default;
 };
 
@@ -66,6 +67,8 @@ struct ClusterRows {
   std::string public_ports, database_clients;       ///< the same
   NodeId role_holder;                               ///< the node that serves the networks
   std::uint64_t role_term = 0;
+
+  bool operator==(const ClusterRows&) const = default;
 };
 
 /// An interface with an address, for the node that serves its network.
@@ -100,7 +103,7 @@ struct Picture {
   std::map<InstanceId, std::int64_t> leases;                ///< each renewal changes the number
   ClusterRows cluster;
   double as_of = 0;  ///< when they were read: seconds since the epoch, by the database's clock
-  /// Increases with every change of an object, of the tasks or of the list of nodes.
+  /// Increases with every change, except for heartbeats and the renewals of leases.
   std::uint64_t changes = 0;
 
   // These list the same objects as the stores. The pointers are valid for as long as the picture.

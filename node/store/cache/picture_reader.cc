@@ -40,6 +40,9 @@ constexpr char kChanges[] =
     // Changes whenever a group does.
     " UNION ALL SELECT 'groups', CAST(COUNT(*) AS CHAR), CAST(SUM(version) AS CHAR),"
     " CAST(MAX(created_at) AS CHAR) FROM instance_groups"
+    // Nodes have no time of their last change, because each heartbeat would set it.
+    " UNION ALL SELECT 'nodes', CAST(SUM(CRC32(CONCAT_WS(' ', name, ip, gossip_port, pid, state,"
+    " drained, mesh_key, public_ip, hardware))) AS CHAR), '', '' FROM nodes"
     // The tasks of one node. Its images are those that it was asked for, and those of instances to
     // build. Many instances may have the same image, so the database must begin with the node's.
     " UNION ALL SELECT 'image', source_url, '', CAST(refresh_asked_us AS CHAR) FROM artifacts"
@@ -52,7 +55,7 @@ constexpr char kChanges[] =
     " WHERE inspect_node = ?"
     " UNION ALL SELECT 'snapshot', instance_uuid, '', '' FROM snapshots"
     " WHERE node = ? AND state IN ('initial', 'creating')"
-    " UNION ALL SELECT DISTINCT 'operation', '', '', '' FROM agent_operations o"
+    " UNION ALL SELECT 'operation', o.uuid, '', '' FROM agent_operations o"
     " JOIN instances i ON i.uuid = o.instance_uuid"
     " WHERE i.node = ? AND o.state IN ('queued', 'preflight', 'executing')";
 
@@ -106,7 +109,7 @@ bool TakeTask(const Row& row, Tasks& tasks) {
   } else if (kind == "snapshot") {
     tasks.snapshots.insert(InstanceId(row.Text(1)));
   } else if (kind == "operation") {
-    tasks.agent_operations = true;
+    tasks.agent_operations.emplace(row.Text(1));
   } else {
     return false;
   }
@@ -125,7 +128,7 @@ void CountUse(Picture& picture) {
 
 }  // namespace
 
-Result<Picture> PictureReader::Read(const Picture& last, bool with_nodes) {
+Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   const auto begun = Clock::now();
   const bool whole = begun >= whole_due_;
   const auto next_whole = whole ? begun + kWholePeriod : whole_due_;
@@ -144,13 +147,12 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_nodes) {
   if (!objects.namespaces.empty()) picture.trusted_by = TRY(store_.namespaces.TrustedBy());
   const bool same_groups = changes.groups == groups_;
   if (!same_groups) picture.groups = TRY(store_.groups.List({}));
+  const bool same_nodes = changes.nodes == nodes_;
+  const bool with_nodes = with_heartbeats || whole || !same_nodes;
   if (with_nodes) picture.nodes = TRY(SelectNodes(store_.database, /*with_use=*/false));
   if (with_nodes || !objects.instances.empty()) CountUse(picture);
-  const bool same_nodes =
-      std::ranges::equal(picture.nodes, last.nodes, {}, &NodeRecord::name, &NodeRecord::name);
-  const bool same_ports = changes.cluster.public_ports == last.cluster.public_ports &&
-                          changes.cluster.database_clients == last.cluster.database_clients;
-  if (!objects.empty() || !same_nodes || !same_groups || !same_ports || changes.tasks != last.tasks)
+  if (!objects.empty() || !same_nodes || !same_groups || changes.cluster != last.cluster ||
+      changes.tasks != last.tasks)
     ++picture.changes;
 
   picture.cluster = std::move(changes.cluster);
@@ -161,6 +163,7 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_nodes) {
   for (auto& [key, time] : changes.times) times_[key] = std::move(time);
   read_at_ = changes.now;
   groups_ = changes.groups;
+  nodes_ = changes.nodes;
   whole_due_ = next_whole;
   return picture;
 }
@@ -178,6 +181,10 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
     }
     if (kind == "groups") {
       changes.groups = fmt::format("{} {} {}", row.Text(1), row.Text(2), row.Text(3));
+      continue;
+    }
+    if (kind == "nodes") {
+      changes.nodes = row.Text(1);
       continue;
     }
     if (kind == "lease") {

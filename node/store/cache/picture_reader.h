@@ -18,7 +18,7 @@ namespace sf::store {
 /// time before the last reading, because a row has the time of the statement that changed it, but
 /// becomes visible when the transaction ends.
 ///
-/// While nothing changes, a reading costs one statement, or two with the nodes.
+/// While nothing changes, a reading costs one statement, or two with the heartbeats.
 ///
 /// Thread: worker (blocks); one call at a time.
 class PictureReader {
@@ -26,8 +26,8 @@ class PictureReader {
   /// `self`: the node whose tasks are read.
   PictureReader(Store& store, NodeId self) : store_(store), self_(std::move(self)) {}
 
-  /// Returns `last` with all changes since. Updates its nodes only `with_nodes`.
-  Result<Picture> Read(const Picture& last, bool with_nodes);
+  /// Returns `last` with all changes since. A heartbeat alone is read only `with_heartbeats`.
+  Result<Picture> Read(const Picture& last, bool with_heartbeats);
 
  private:
   using Keys = std::set<std::string>;
@@ -45,6 +45,7 @@ class PictureReader {
     std::map<InstanceId, std::int64_t> leases;
     Tasks tasks;
     std::string groups;  ///< differs after each change of a group
+    std::string nodes;   ///< differs after each change of a node that a job must follow
   };
 
   Result<Changes> ReadChanges(bool whole) const;
@@ -57,6 +58,7 @@ class PictureReader {
   std::string read_at_;                              ///< by the database's clock
   std::map<std::string, std::string> times_;         ///< of all rows that were read
   std::string groups_;                               ///< Changes::groups when they were read
+  std::string nodes_;                                ///< the same for Changes::nodes
   std::chrono::steady_clock::time_point whole_due_;  ///< when to compare all rows again
 };
 

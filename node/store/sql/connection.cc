@@ -288,6 +288,7 @@ Result<std::int64_t> Session::Connection::Execute(std::string_view sql,
   });
   // A statement that did not get a lock has changed nothing.
   if (!done && last_failure == Failure::kDeadlock) may_have_changed = before;
+  if (!in_transaction_ && done != 0) may_have_committed = true;
   return done;
 }
 
@@ -328,6 +329,7 @@ Result<void> Session::Connection::Begin() {
 
 Result<void> Session::Connection::Commit() {
   in_transaction_ = false;
+  may_have_committed = true;
   const Result<void> done = Script("COMMIT");
   if (done) {
     ++counters_.commits;

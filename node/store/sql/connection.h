@@ -78,6 +78,7 @@ class Session::Connection {
 
   Failure last_failure = Failure::kNone;
   bool may_have_changed = false;  ///< a statement other than a query was sent outside a transaction
+  bool may_have_committed = false;  ///< since the pool has last looked
   std::chrono::steady_clock::time_point last_used;
   int generation = 0;  ///< of the pool, when it was opened
   bool synced = true;  ///< as of CheckReady(): not busy with a transfer to or from another member

@@ -55,6 +55,7 @@ Result<std::vector<Row>> Session::QueryBound(std::string_view sql,
 }
 Result<void> Session::ExecuteScript(std::string_view statement) {
   connection_.may_have_changed = true;
+  connection_.may_have_committed = true;
   return connection_.Script(statement);
 }
 
@@ -122,6 +123,7 @@ struct Database::Pool {
     connection->last_used = Clock::now();
     {
       const std::lock_guard lock(mutex);
+      if (std::exchange(connection->may_have_committed, false)) last_commit = Clock::now();
       // Open connections are used first.
       idle.insert(connection->open() ? idle.end() : idle.begin(), connection);
       if (connection->open() && std::exchange(all_closed, false)) to_close.notify_one();
@@ -248,6 +250,7 @@ struct Database::Pool {
   std::atomic<std::chrono::milliseconds> kept = kKeptUnused;
   mutable std::mutex mutex;  // guards these:
   std::deque<Session::Connection*> idle;
+  Clock::time_point last_commit;
   bool all_closed = false;  ///< the closer waits for an open connection
   bool ended = false;
   std::condition_variable returned, to_close;
@@ -309,6 +312,11 @@ std::size_t Database::host_count() const { return pool_->hosts.Read()->order.siz
 std::uint64_t Database::replicas() const { return pool_->replicas; }
 std::int64_t Database::statements() const {
   return static_cast<std::int64_t>(pool_->counters.statements.count());
+}
+
+Clock::time_point Database::last_commit() const {
+  const std::lock_guard lock(pool_->mutex);
+  return pool_->last_commit;
 }
 
 void Database::AddMetrics(Metrics& metrics) const {

@@ -174,6 +174,8 @@ class Database {
 
   /// The number of statements since the start. Benchmarks use it.
   std::int64_t statements() const;
+  /// Returns when the last commit of this node ended. One with an unknown outcome counts, too.
+  std::chrono::steady_clock::time_point last_commit() const;
   void AddMetrics(Metrics& metrics) const;
 
  private:
