@@ -194,7 +194,10 @@ Result<Caller> Router::Admit(Access access, const http::Request& request) const 
       TRY(NodeTokens::IsIn(request)
               ? node_tokens_.Verify(request, std::chrono::system_clock::now())
               : auth_.Authenticate(request.Header("Authorization"), request.remote_address));
-  const auto picture = rows_.Read().picture;
+  // A forwarded change must see what its caller has just changed at the other node.
+  if (!caller.via.empty() && request.method != "GET") rows_.Invalidate();
+  // Authenticate() has just read the rows.
+  const auto picture = caller.via.empty() ? rows_.Last() : rows_.Read().picture;
   if (const auto trust = picture->trusted_by.find(caller.name_space);
       trust != picture->trusted_by.end()) {
     caller.trusted_by = trust->second;

@@ -59,7 +59,15 @@ struct Route {
   Access access = Access::kUser;
   FindNode answered_by = kAnyNode;
   Form form = Form::kJson;
+  bool is_delegable = false;
 };
+
+/// Marks a route that only works on rows, in many statements. A node that is far from the database
+/// passes it to the node beside it. Its handler must not ask other nodes.
+inline Route Delegable(Route route) {
+  route.is_delegable = true;
+  return route;
+}
 using RouteTable = std::vector<Route>;
 
 /// The route table. The first route that fits wins.

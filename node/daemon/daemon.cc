@@ -226,6 +226,7 @@ Daemon::~Daemon() {
 
 Result<void> Daemon::Run() {
   TRY(TellLocalCommands());
+  core_.store->database.KeepAlive();  // The first requests need the distance.
   core_.certificates->Report(/*fresh=*/true);
   front_.api.context.health.Sample();
   auto local_server = ServeLocally(core_.config, front_.api.router);

@@ -63,6 +63,7 @@ void Daemon::Heartbeat() {
   // be lost. The jobs that need the rows log a failure.
   const auto rows = core_.rows.Fresh();
   if (rows) FollowRows(*rows);
+  (void)core_.workers.Submit("database pings", [this] { core_.store->database.KeepAlive(); });
   if (!done || !rows) return leases_.Reset();
   networks_.voice.OnHeartbeat(sent, *rows);
   for (const NodeId& host : reconcile::DeleteExpired(core_.store->instances, *rows,

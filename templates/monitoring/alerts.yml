@@ -222,6 +222,15 @@ groups:
             machine: start it, or run `sudo sf-node database add` on another one."
           row: "a host of a replicated database dies"
 
+      - alert: ShakenFistDatabaseFar
+        expr: shakenfist_database_round_trip_seconds > 0.05
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a round trip from {{ $labels.instance }} to the database takes {{ $value | humanizeDuration }}"
+          description: "Changes are slow there. Keep the machines within 50 ms of each other and of the database."
+          row: "a node is far from the database"
+
       - alert: ShakenFistFilesSetAside
         expr: shakenfist_lost_found_entries > 0
         labels: {severity: ticket}

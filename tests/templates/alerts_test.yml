@@ -273,6 +273,16 @@ tests:
         eval_time: 25m
         exp_samples: [{labels: '{alertname="ShakenFistDatabaseCopyMissing"}', value: 1}]
 
+  - name: a node is far from the database
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_database_round_trip_seconds{instance="n1"}', values: '0.03x20 0.08x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 20m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="ShakenFistDatabaseFar"}', value: 1}]
+
   - name: a group lacks instances
     interval: 1m
     input_series:

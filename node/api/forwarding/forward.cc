@@ -11,6 +11,7 @@ namespace sf::api {
 namespace {
 
 constexpr int kUnauthorizedStatus = 401;
+constexpr std::chrono::seconds kSilentHost{5};
 
 /// The message in an error's body, or the beginning of a body in another format.
 std::string ErrorText(const std::string& body) {
@@ -146,7 +147,7 @@ Result<void> Forward::PassThrough(const NodeId& node, const HttpDownload& downlo
   return {};
 }
 
-Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
+Result<HttpRequest> Forward::Onward(const NodeId& node, const Call& call) const {
   if (!call.caller.via.empty()) {
     return Fail(Code::kUnavailable,
                 "node {} forwarded this request here, but only node {} can answer it",
@@ -167,6 +168,29 @@ Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
       .connect_timeout = kConnectDeadline,
       .timeout = kDeadline,
       .max_body = kMaxReply};
+  if (const std::string_view key = request.Header("Idempotency-Key"); !key.empty())
+    onward.headers.emplace("Idempotency-Key", key);
+  return onward;
+}
+
+// Each call has a new connection. On one that was kept, a node that has stopped meanwhile would
+// look like one that failed during the call.
+Result<std::optional<http::Response>> Forward::Delegate(const NodeId& node, const Call& call) {
+  auto onward = Onward(node, call);
+  if (!onward) return std::nullopt;
+  onward->dead_after = kSilentHost;
+  HttpClient client;
+  auto answer = client.Request(*onward);
+  if (answer ? answer->head.status == kUnauthorizedStatus : !client.WasSent()) return std::nullopt;
+  if (answer) return ToResponse(*std::move(answer));
+  return Fail(Code::kUnavailable,
+              "node {} took this call for the database, and was lost; the change may or may not "
+              "have been made: {}",
+              node, answer.error().message);
+}
+
+Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
+  const HttpRequest onward = TRY(Onward(node, call));
   HttpResponse answer = TRY(AskNode(node, free_, [&] { return HttpClient().Request(onward); }));
   // With a 401, the caller would log in again, which does not help here.
   if (answer.head.status == kUnauthorizedStatus) {

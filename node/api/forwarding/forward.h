@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include <optional>
 #include "node/api/auth/node_token.h"
 #include "node/api/router.h"
 #include "node/api/slots.h"
@@ -49,6 +50,12 @@ class Forward {
   /// does not answer or rejects this node's token, and for a call that was forwarded already.
   Result<http::Response> To(const NodeId& node, const Call& call);
 
+  /// The answer of `node` to a call that this node could answer as well. It is empty if `node` has
+  /// certainly not run the call. kUnavailable if it may have, so that no change is made twice.
+  ///
+  /// This needs no slot, because the other node answers such a call without asking a third.
+  Result<std::optional<http::Response>> Delegate(const NodeId& node, const Call& call);
+
   /// The body, of exactly `bytes`, with which `node` answers `call`. It is passed on in pieces
   /// after this returns. The errors are those of To().
   Result<http::BodyStream> Stream(const NodeId& node, const Call& call, std::uint64_t bytes);
@@ -63,6 +70,7 @@ class Forward {
   const Slots& slots() const { return free_; }
 
  private:
+  Result<HttpRequest> Onward(const NodeId& node, const Call& call) const;
   Result<void> PassThrough(const NodeId& node, const HttpDownload& download,
                            const http::ByteSink& sink);
 

@@ -18,7 +18,7 @@ Answer Try(Context& api, const Call& call) {
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"POST", "/dry-run", Try, Access::kUser, kAnyNode, Form::kRead});
+  table.push_back(Delegable({"POST", "/dry-run", Try, Access::kUser, kAnyNode, Form::kRead}));
 }
 
 }  // namespace sf::api::dry_run

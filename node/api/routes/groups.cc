@@ -168,17 +168,17 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/groups", List});
-  table.push_back({"POST", "/groups", Create});
+  table.push_back(Delegable({"POST", "/groups", Create}));
   table.push_back({"GET", "/groups/{ref}", Show});
-  table.push_back({"POST", "/groups/{ref}", Set});
-  table.push_back({"PUT", "/groups/{ref}", Change});
-  table.push_back({"DELETE", "/groups/{ref}", Delete});
-  table.push_back({"POST", "/groups/{ref}/roll", Roll});
-  table.push_back({"POST", "/groups/{ref}/undo", Undo});
-  table.push_back({"POST", "/groups/{ref}/take", Take});
-  table.push_back({"POST", "/groups/{ref}/ports", Publish<false>});
-  table.push_back({"POST", "/groups/{ref}/public-ports", Publish<true>});
-  table.push_back({"DELETE", "/groups/{ref}/ports/{port}", Unpublish});
+  table.push_back(Delegable({"POST", "/groups/{ref}", Set}));
+  table.push_back(Delegable({"PUT", "/groups/{ref}", Change}));
+  table.push_back(Delegable({"DELETE", "/groups/{ref}", Delete}));
+  table.push_back(Delegable({"POST", "/groups/{ref}/roll", Roll}));
+  table.push_back(Delegable({"POST", "/groups/{ref}/undo", Undo}));
+  table.push_back(Delegable({"POST", "/groups/{ref}/take", Take}));
+  table.push_back(Delegable({"POST", "/groups/{ref}/ports", Publish<false>}));
+  table.push_back(Delegable({"POST", "/groups/{ref}/public-ports", Publish<true>}));
+  table.push_back(Delegable({"DELETE", "/groups/{ref}/ports/{port}", Unpublish}));
   table.push_back({"GET", "/groups/{ref}/events", Events});
   AddMetadataRoutes(table, "/groups/{ref}", store::kGroupMetadata, FindMetadata);
 }

@@ -25,6 +25,9 @@ constexpr Condition kConditions[] = {
     {"DatabaseCopyMissing",
      "`sudo sf-node database` names the machine. Start it, or run `sudo sf-node database add` on "
      "another one."},
+    {"DatabaseFar",
+     "The cause is the distance between the machines. Keep them within 50 ms of each other and of "
+     "the database."},
     {"NoNetworkServices",
      "Bring the database back if it is away. Otherwise start Docker on a node."},
     {"TwoNetworkServices",
@@ -144,6 +147,7 @@ json FiguresOf(const HealthValues& is) {
           {"blobs_out_of_reach", number(is.blobs_out_of_reach)},
           {"database_hosts", number(is.database.hosts)},
           {"database_replicas", number(is.database.replicas)},
+          {"database_round_trip_seconds", is.database.round_trip.count()},
           {"database_up", number(is.database.up)},
           {"database_writable", number(is.database.writable)},
           {"dnsmasq_restarts_total", number(is.networks.dnsmasq_restarts)},
@@ -211,11 +215,15 @@ HealthValues Health::StartOf(Clock::time_point now, std::chrono::seconds window)
 
 void Health::AddTrends(const HealthValues& is, Clock::time_point now, json& problems) const {
   const std::lock_guard lock(mutex_);
-  // A node that has just started knows too little for these two checks.
+  // A node that has just started knows too little for these checks.
   if (const HealthValues* const then = Before(now, 30s)) {
     if (!is.networks.capable) problems["CannotServeNetworks"] = "it cannot serve the networks";
     if (is.database.up && is.passes == then->passes)
       problems["NothingReconciled"] = "it neither makes nor removes instances";
+    const auto round_trip = std::min(is.database.round_trip, then->database.round_trip);
+    if (round_trip > thresholds::kLongestRoundTrip)
+      problems["DatabaseFar"] =
+          fmt::format("a round trip to the database takes {:.0f} ms", 1000 * round_trip.count());
   }
   const HealthValues* const earlier = Before(now, 2min);
   if (is.host.backup_missing && earlier != nullptr && earlier->host.backup_missing)

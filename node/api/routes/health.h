@@ -34,6 +34,7 @@ inline constexpr std::uint64_t kBadCalls = 6;  ///< Failed or slow calls count w
 inline constexpr double kBadCallShare = 0.05;
 inline constexpr double kSlowCallSeconds = 1;
 inline constexpr std::chrono::days kCertificateLeft{14};
+inline constexpr std::chrono::duration<double> kLongestRoundTrip{0.05};
 inline constexpr int kFullPercent = 90;
 }  // namespace thresholds
 
@@ -55,6 +56,7 @@ struct HealthValues {
     bool writable = false;
     std::uint64_t hosts = 0;
     std::uint64_t replicas = 0;  ///< Counts the connected replicas. It is 0 with one host.
+    std::chrono::duration<double> round_trip = {};
   };
   struct Networks {
     bool serving = false;

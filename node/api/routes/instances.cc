@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/api/resources.h"
+#include "node/base/test_point.h"
 #include "node/base/text.h"
 #include "node/control/instance_change.h"
 #include "node/control/instance_create.h"
@@ -26,6 +27,7 @@ Answer CreateNew(Context& api, const Call& call, const control::Repeatable& repe
       TRY(RunOrTry<control::PlacedInstance>(api, call, [&](control::Context& context) {
         return control::CreateInstance(context, call.ToRequest(), repeatable);
       }));
+  TestPoint("create", "record");
   if (!TRY(Fields(call.body).Flag("dry_run", false))) {
     json made = View(placed.instance);
     if (!placed.password.empty()) made["password"] = placed.password;
@@ -222,17 +224,17 @@ Result<NodeId> Host(Context& api, const Call& call) { return TRY(Resolve(api, ca
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/instances", List});
-  table.push_back({"POST", "/instances", Create});
-  table.push_back({"DELETE", "/instances", DeleteAll});
+  table.push_back(Delegable({"POST", "/instances", Create}));
+  table.push_back(Delegable({"DELETE", "/instances", DeleteAll}));
   table.push_back({"GET", "/instances/{ref}", Show});
-  table.push_back({"PUT", "/instances/{ref}", Change});
-  table.push_back({"DELETE", "/instances/{ref}", Delete});
+  table.push_back(Delegable({"PUT", "/instances/{ref}", Change}));
+  table.push_back(Delegable({"DELETE", "/instances/{ref}", Delete}));
   table.push_back({"GET", "/instances/{ref}/interfaces", Interfaces});
-  table.push_back({"POST", "/instances/{ref}/interfaces", AddInterface});
+  table.push_back(Delegable({"POST", "/instances/{ref}/interfaces", AddInterface}));
   table.push_back({"GET", "/instances/{ref}/events", Events});
   table.push_back({"POST", "/instances/{ref}/deleteafter", DeleteAfter});
   table.push_back({"POST", "/instances/{ref}/lease", RenewLease});
-  table.push_back({"POST", "/instances/{ref}/rebuild", Rebuild});
+  table.push_back(Delegable({"POST", "/instances/{ref}/rebuild", Rebuild}));
   table.push_back({"GET", "/instances/{ref}/consoledata", ReadConsole, Access::kUser, Host});
   table.push_back({"DELETE", "/instances/{ref}/consoledata", ClearConsole, Access::kUser, Host});
   table.push_back({"GET", "/instances/{ref}/vdiconsolehelper", OpenScreen, Access::kControl, Host});

@@ -68,8 +68,8 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/interfaces/{uuid}", Show});
-  table.push_back({"POST", "/interfaces/{uuid}/float", Float});
-  table.push_back({"POST", "/interfaces/{uuid}/defloat", Defloat});
+  table.push_back(Delegable({"POST", "/interfaces/{uuid}/float", Float}));
+  table.push_back(Delegable({"POST", "/interfaces/{uuid}/defloat", Defloat}));
   AddMetadataRoutes(table, "/interfaces/{uuid}", store::kInterfaceMetadata, FindMetadata);
 }
 

@@ -72,12 +72,12 @@ Answer Delete(Context& api, const Call& call) {
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"POST", "/label/{name}", Set});
+  table.push_back(Delegable({"POST", "/label/{name}", Set}));
   table.push_back({"GET", "/label/{name}", Show});
-  table.push_back({"DELETE", "/label/{name}", Delete});
-  table.push_back({"POST", "/label/{namespace}/{name}", Set});
+  table.push_back(Delegable({"DELETE", "/label/{name}", Delete}));
+  table.push_back(Delegable({"POST", "/label/{namespace}/{name}", Set}));
   table.push_back({"GET", "/label/{namespace}/{name}", Show});
-  table.push_back({"DELETE", "/label/{namespace}/{name}", Delete});
+  table.push_back(Delegable({"DELETE", "/label/{namespace}/{name}", Delete}));
 }
 
 }  // namespace sf::api::labels

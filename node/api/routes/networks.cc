@@ -215,21 +215,21 @@ Result<Reach> ReadReach(Context& api, const Call& call) {
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/networks", List});
-  table.push_back({"POST", "/networks", Create});
-  table.push_back({"DELETE", "/networks", DeleteAll});
+  table.push_back(Delegable({"POST", "/networks", Create}));
+  table.push_back(Delegable({"DELETE", "/networks", DeleteAll}));
   table.push_back({"GET", "/networks/{ref}", Show});
-  table.push_back({"PUT", "/networks/{ref}", Change});
-  table.push_back({"DELETE", "/networks/{ref}", Delete});
-  table.push_back({"POST", "/networks/{ref}/undelete", Undelete});
-  table.push_back({"PUT", "/networks/{ref}/reach", SetReach});
+  table.push_back(Delegable({"PUT", "/networks/{ref}", Change}));
+  table.push_back(Delegable({"DELETE", "/networks/{ref}", Delete}));
+  table.push_back(Delegable({"POST", "/networks/{ref}/undelete", Undelete}));
+  table.push_back(Delegable({"PUT", "/networks/{ref}/reach", SetReach}));
   table.push_back({"GET", "/networks/{ref}/interfaces", Interfaces});
   table.push_back({"GET", "/networks/{ref}/events", Events});
   table.push_back({"GET", "/networks/{ref}/addresses", Addresses});
-  table.push_back({"POST", "/networks/{ref}/route", RouteAddress});
-  table.push_back({"DELETE", "/networks/{ref}/route/{address}", Unroute});
+  table.push_back(Delegable({"POST", "/networks/{ref}/route", RouteAddress}));
+  table.push_back(Delegable({"DELETE", "/networks/{ref}/route/{address}", Unroute}));
   table.push_back({"GET", "/networks/{ref}/dns", DnsRecords});
-  table.push_back({"POST", "/networks/{ref}/dns", SetDnsRecord});
-  table.push_back({"DELETE", "/networks/{ref}/dns", DeleteDnsRecord});
+  table.push_back(Delegable({"POST", "/networks/{ref}/dns", SetDnsRecord}));
+  table.push_back(Delegable({"DELETE", "/networks/{ref}/dns", DeleteDnsRecord}));
   table.push_back({"GET", "/networks/{ref}/ping/{address}", Ping, Access::kUser, ServingNode});
   AddMetadataRoutes(table, "/networks/{ref}", store::kNetworkMetadata, FindMetadata);
 }

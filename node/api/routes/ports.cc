@@ -110,9 +110,9 @@ json PortView(Context& api, const PublishedPort& port, const std::string& gatewa
 
 void AddRoutes(RouteTable& table) {
   table.push_back({"GET", "/instances/{ref}/ports", List});
-  table.push_back({"POST", "/instances/{ref}/ports", Publish<false>});
-  table.push_back({"POST", "/instances/{ref}/public-ports", Publish<true>});
-  table.push_back({"DELETE", "/instances/{ref}/ports/{port}", Unpublish});
+  table.push_back(Delegable({"POST", "/instances/{ref}/ports", Publish<false>}));
+  table.push_back(Delegable({"POST", "/instances/{ref}/public-ports", Publish<true>}));
+  table.push_back(Delegable({"DELETE", "/instances/{ref}/ports/{port}", Unpublish}));
 }
 
 }  // namespace sf::api::ports

@@ -65,6 +65,24 @@ void AddRoomProblem(Problems& problems, std::string_view what, std::int64_t used
     problems.Add("NearlyFull", fmt::format("the cluster has used {} of {} {}", used, limit, what));
 }
 
+using Milliseconds = std::chrono::duration<double, std::milli>;
+
+struct SlowNode {
+  std::string name;
+  std::string cause;
+  Milliseconds round_trip;  ///< to the database
+};
+
+/// A node beside the database is slowed by distance, too: each commit waits for all copies.
+void AddSlowNode(Problems& problems, const SlowNode& node, Milliseconds between_copies) {
+  const Milliseconds round_trip = std::max(node.round_trip, between_copies);
+  if (round_trip < store::kFarRoundTrip) return problems.Add("ApiSlow", node.cause, node.name);
+  problems.Add("DatabaseFar",
+               fmt::format("{}, and changes wait for round trips of {:.0f} ms", node.cause,
+                           round_trip.count()),
+               node.name);
+}
+
 /// Asks all nodes at once.
 json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& problems) {
   const auto cluster = api.cluster();
@@ -75,6 +93,8 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
   json nodes = json::array();
   std::vector<std::string> serving;
   Capacity used, limit;
+  std::vector<SlowNode> slow;
+  Milliseconds between_copies{};
   for (NodeRecord node : rows) {
     const auto report = reports[nodes.size()].get();
     const std::string& name = node.name.value;
@@ -89,8 +109,17 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
                                            : "it is stopped",
                    name);
     } else {
-      for (const auto& [condition, cause] : report->at("problems").items())
-        problems.Add(condition, cause, name);
+      const Milliseconds round_trip(1000 *
+                                    view["figures"].value("database_round_trip_seconds", 0.0));
+      if (IsDatabaseNode(node, api.rows.Last()->cluster.database_hosts))
+        between_copies = std::max(between_copies, round_trip);
+      for (const auto& [condition, cause] : report->at("problems").items()) {
+        if (condition == "ApiSlow") {
+          slow.push_back({name, cause, round_trip});
+        } else {
+          problems.Add(condition, cause, name);
+        }
+      }
       if (!node.mesh_problem.empty()) problems.Add("MeshBroken", node.mesh_problem, name);
       used += node.drained ? Capacity() : node.used;
       limit += node.drained ? Capacity() : node.limit;
@@ -99,6 +128,7 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
     if (view["figures"].value("network_services_serving", holds ? 1 : 0) == 1)
       serving.push_back(name);
   }
+  for (const SlowNode& node : slow) AddSlowNode(problems, node, between_copies);
   if (serving.empty())
     problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
   if (serving.size() > 1)

@@ -20,7 +20,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// A connection that was idle for longer is tested before it is used.
+// A connection that was idle for longer may have been closed by the server.
 constexpr std::chrono::milliseconds kTrustedIdle{500};
 // The server closes connections that are idle for longer.
 constexpr std::chrono::seconds kIdleLimit{30};
@@ -60,6 +60,11 @@ Failure Classify(int error) {
     case 1146: return Failure::kNoTable;
     default: return Failure::kOther;
   }
+}
+
+sql::SQLException LostConnection() {
+  constexpr int kLost = 2013;
+  return {"the connection was lost", "08S01", kLost};
 }
 
 Error ToError(const sql::SQLException& e) {
@@ -109,7 +114,9 @@ template <class T>
 Result<T> Session::Connection::Guarded(Durations& took, const std::function<T()>& body) {
   const Stopwatch watch(took);
   try {
-    return body();
+    T answer = body();
+    last_answer_ = Clock::now();
+    return answer;
   } catch (const sql::SQLException& e) {
     Note(Classify(e.getErrorCode()));
     if (last_failure == Failure::kServerGone) Close();
@@ -209,16 +216,17 @@ Result<void> Session::Connection::Open(std::chrono::milliseconds timeout,
   return {};
 }
 
-bool Session::Connection::Usable() {
-  if (!connection_) return false;
-  if (Clock::now() - last_used < kTrustedIdle) return true;
-  try {
-    if (connection_->isValid()) return true;
-  } catch (const std::exception&) {
-    // Not valid, then.
-  }
-  Close();
-  return false;
+Result<void> Session::Connection::Ping() {
+  TRY(Guarded<bool>(counters_.pings, [this] {
+    if (!Live().isValid()) throw LostConnection();
+    return true;
+  }));
+  return {};
+}
+
+Result<void> Session::Connection::CheckBeforeChange() {
+  if (in_transaction_ || Clock::now() - last_answer_ < kTrustedIdle) return {};
+  return Ping();
 }
 
 Result<bool> Session::Connection::CheckReady() {
@@ -240,8 +248,7 @@ Result<bool> Session::Connection::CheckReady() {
 }
 
 sql::Connection& Session::Connection::Live() const {
-  constexpr int kLost = 2013;
-  if (!connection_) throw sql::SQLException("the connection was lost", "08S01", kLost);
+  if (!connection_) throw LostConnection();
   return *connection_;
 }
 
@@ -278,6 +285,7 @@ void Session::Connection::Bind(sql::PreparedStatement& statement,
 
 Result<std::int64_t> Session::Connection::Execute(std::string_view sql,
                                                   const std::vector<Parameter>& values) {
+  TRY(CheckBeforeChange());
   const bool before = std::exchange(may_have_changed, may_have_changed || !in_transaction_);
   auto done = Guarded<std::int64_t>([&] {
     sql::PreparedStatement& statement = Prepare(sql);

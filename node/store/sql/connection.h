@@ -44,6 +44,7 @@ class Session::Connection {
   struct Counters {
     Durations statements;  ///< including failed ones
     Durations connects;
+    Durations pings;
     Count commits = 0;
     Count deadlocks = 0;  ///< and lock timeouts
     Count gone = 0;       ///< statements and connection attempts that no server answered
@@ -61,8 +62,11 @@ class Session::Connection {
   Result<void> Reopen(std::chrono::seconds read_timeout);
   void Close();
   bool open() const { return connection_ != nullptr; }
-  /// Whether it is open, also on the server's side.
-  bool Usable();
+  /// Makes one round trip, which waits for no lock and for no other copy of the database.
+  Result<void> Ping();
+  /// Call before a change. One outside a transaction cannot be repeated, so this tests a connection
+  /// that was idle. Queries and transactions save that round trip.
+  Result<void> CheckBeforeChange();
   /// Whether the host belongs to a Galera cluster. kUnavailable if it does but is not ready: it is
   /// still catching up with the others, or is cut off from most of them.
   Result<bool> CheckReady();
@@ -106,6 +110,7 @@ class Session::Connection {
   DatabaseOptions::Host host_;
   DatabaseOptions options_;
   bool in_transaction_ = false;
+  std::chrono::steady_clock::time_point last_answer_;
   std::unique_ptr<sql::Connection> connection_;
   std::list<Prepared> prepared_;  // Most recently used first.
 };

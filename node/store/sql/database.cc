@@ -23,6 +23,12 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kKeptUnused{2000};
 constexpr std::chrono::milliseconds kKeptByMany{100};
 constexpr std::size_t kMany = 50;
+// At a far server, a new connection and its statements cost many round trips. So few nodes keep
+// theirs, because the server has enough for all of them.
+constexpr std::chrono::minutes kKeptWhenFar{10};
+constexpr std::size_t kFew = 15;
+// The quickest of so many pings counts, so that load is not taken for distance.
+constexpr int kPings = 3;
 constexpr std::chrono::milliseconds kRetryPause{100};
 constexpr int kDeadlockAttempts = 10;
 
@@ -54,6 +60,7 @@ Result<std::vector<Row>> Session::QueryBound(std::string_view sql,
   return connection_.Query(sql, values);
 }
 Result<void> Session::ExecuteScript(std::string_view statement) {
+  TRY(connection_.CheckBeforeChange());
   connection_.may_have_changed = true;
   connection_.may_have_committed = true;
   return connection_.Script(statement);
@@ -119,17 +126,36 @@ struct Database::Pool {
     idle.pop_back();
     return connection;
   }
+  /// Borrows this connection, if it is idle and open.
+  bool BorrowIfOpen(Session::Connection* connection) {
+    const std::lock_guard lock(mutex);
+    const auto found = std::ranges::find(idle, connection);
+    if (found == idle.end() || !connection->open()) return false;
+    idle.erase(found);
+    return true;
+  }
+
   void Return(Session::Connection* connection) {
-    connection->last_used = Clock::now();
     {
       const std::lock_guard lock(mutex);
       if (std::exchange(connection->may_have_committed, false)) last_commit = Clock::now();
-      // Open connections are used first.
-      idle.insert(connection->open() ? idle.end() : idle.begin(), connection);
+      // Closed connections come first, and then the open ones by their last use.
+      const auto rank = [](const Session::Connection* one) {
+        return std::pair(one->open(), one->last_used);
+      };
+      idle.insert(
+          std::ranges::find_if(idle, [&](const auto* one) { return rank(one) > rank(connection); }),
+          connection);
       if (connection->open() && std::exchange(all_closed, false)) to_close.notify_one();
     }
     returned.notify_one();
   }
+  std::chrono::milliseconds KeptFor() const {
+    if (nodes > kMany) return kKeptByMany;
+    if (nodes <= kFew && round_trip.load() >= kFarRoundTrip) return kKeptWhenFar;
+    return kKeptUnused;
+  }
+
   /// Closes idle connections, each one at its time, until the end. Waits while none is open.
   void CloseUnneeded() {
     std::unique_lock lock(mutex);
@@ -141,9 +167,11 @@ struct Database::Pool {
         continue;
       }
       Session::Connection* const unneeded = *oldest;
-      const Clock::time_point due = unneeded->last_used + kept.load();
+      const Clock::time_point due = unneeded->last_used + KeptFor();
       if (Clock::now() < due) {
-        to_close.wait_until(lock, due, [this] { return ended; });
+        // KeptFor() may shrink meanwhile.
+        to_close.wait_until(lock, std::min(due, Clock::now() + kKeptUnused),
+                            [this] { return ended; });
         continue;
       }
       idle.erase(oldest);  // It counts as in use.
@@ -245,9 +273,10 @@ struct Database::Pool {
   std::int64_t chosen_after = -1;     ///< statements
   std::atomic<std::size_t> host = 0;  ///< in use
   std::atomic<int> generation = 0;
-  Count waits = 0;     ///< for a connection
-  Count timeouts = 0;  ///< of these
-  std::atomic<std::chrono::milliseconds> kept = kKeptUnused;
+  Count waits = 0;                     ///< for a connection
+  Count timeouts = 0;                  ///< of these
+  std::atomic<std::size_t> nodes = 1;  ///< that share the server
+  std::atomic<std::chrono::microseconds> round_trip = {};
   mutable std::mutex mutex;  // guards these:
   std::deque<Session::Connection*> idle;
   Clock::time_point last_commit;
@@ -265,9 +294,29 @@ Database::Database(const Database& outer, Session& session, Finish finish)
 
 Database::~Database() = default;
 
-void Database::ShareWith(std::size_t nodes) {
-  pool_->kept = nodes > kMany ? kKeptByMany : kKeptUnused;
+void Database::ShareWith(std::size_t nodes) { pool_->nodes = nodes; }
+
+void Database::KeepAlive() {
+  auto quickest = Clock::duration::max();
+  int pings = 0;
+  for (const auto& connection : pool_->all) {
+    if (!pool_->BorrowIfOpen(connection.get())) continue;
+    if (connection->generation != pool_->generation) connection->Close();
+    while (connection->open()) {
+      const Clock::time_point sent = Clock::now();
+      if (!connection->Ping()) {
+        pool_->Distrust(*connection);
+        break;
+      }
+      quickest = std::min(quickest, Clock::now() - sent);
+      if (++pings >= kPings || quickest < kFarRoundTrip) break;
+    }
+    pool_->Return(connection.get());
+  }
+  if (pings > 0) pool_->round_trip = std::chrono::ceil<std::chrono::microseconds>(quickest);
 }
+
+std::chrono::microseconds Database::round_trip() const { return pool_->round_trip; }
 
 void Database::ChooseHost() {
   const auto hosts = pool_->hosts.Read();
@@ -308,6 +357,11 @@ void Database::SetHosts(const std::vector<DatabaseOptions::Host>& hosts) {
 }
 void Database::Reconnect() { ++pool_->generation; }
 std::size_t Database::host() const { return pool_->host; }
+std::string Database::host_name() const {
+  const std::size_t in_use = host();  // It is read first, because the list only grows.
+  return pool_->hosts.Read()->options.hosts.at(in_use).name;
+}
+
 std::size_t Database::host_count() const { return pool_->hosts.Read()->order.size(); }
 std::uint64_t Database::replicas() const { return pool_->replicas; }
 std::int64_t Database::statements() const {
@@ -327,6 +381,9 @@ void Database::AddMetrics(Metrics& metrics) const {
   metrics.Histogram("shakenfist_database_connect_seconds",
                     "Time that each attempt to connect to the database took.",
                     pool.counters.connects);
+  metrics.Gauge("shakenfist_database_round_trip_seconds",
+                "Time of a ping to the host of the database that this node uses.",
+                [this] { return std::chrono::duration<double>(round_trip()).count(); });
   metrics.Counter("shakenfist_database_commits_total", "Changes committed by the database.",
                   pool.counters.commits);
   metrics.Counter("shakenfist_database_failures_total",
@@ -389,7 +446,7 @@ Result<void> Database::Attempt(Mode mode, const std::function<Result<void>(Sessi
     // and in a transaction, which was not committed. A single statement that was cut off may have
     // been executed, and is not sent twice.
     const bool trusted = connection->generation == pool_->generation;
-    done = trusted && connection->Usable() ? Result<void>{} : pool_->Connect(*connection, deadline);
+    done = trusted && connection->open() ? Result<void>{} : pool_->Connect(*connection, deadline);
     if (done && mode == Mode::kTransaction) done = connection->Begin();
     if (done) {
       Session session(*connection);
@@ -409,6 +466,7 @@ Result<void> Database::Attempt(Mode mode, const std::function<Result<void>(Sessi
     if (Clock::now() + kRetryPause >= deadline) break;
     std::this_thread::sleep_for(deadlock ? kRetryPause / 10 : kRetryPause);
   }
+  connection->last_used = Clock::now();
   pool_->Return(connection);
   RacePoint();
   return done;

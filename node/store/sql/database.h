@@ -102,6 +102,9 @@ class Session {
   Connection& connection_;
 };
 
+/// A database is far if a round trip to it takes this long. A change makes dozens of them.
+inline constexpr std::chrono::milliseconds kFarRoundTrip{5};
+
 /// How a transaction is meant to end.
 enum class Finish : std::uint8_t { kCommit, kRollBack };
 
@@ -165,8 +168,14 @@ class Database {
   /// So many nodes use the server's connections. The more there are, the sooner this one closes
   /// those that it does not need.
   void ShareWith(std::size_t nodes);
+  /// Pings the idle connections, so that the server keeps them, and measures the round trip. Call
+  /// every ten seconds, just after another call, because this opens no connection.
+  void KeepAlive();
+  /// Returns the round trip to the host in use, or 0 if it was never measured.
+  std::chrono::microseconds round_trip() const;
   /// The index of the host in use.
   std::size_t host() const;
+  std::string host_name() const;
   /// The number of hosts, whether they answer or not.
   std::size_t host_count() const;
   /// The number of hosts that have a copy and are connected; 0 with one host.

@@ -85,6 +85,7 @@ TEST_CASE("Conditions: they have the thresholds of alerts.yml") {
              Contains("quantile(" + text(1 - thresholds::kBadCallShare) + ","));
   for (const char* const name : {"ApiErrors", "ApiSlow"})
     CHECK(windows(name) == Names{text(thresholds::kCallWindow.count()) + "m"});
+  CHECK(limits("DatabaseFar") == Names{text(thresholds::kLongestRoundTrip.count())});
   CHECK(limits("NearlyFull") == Names{text(thresholds::kFullPercent / 100.0)});
   CHECK_THAT(alerts.at("CertificateExpires"),
              Contains("< " + text(thresholds::kCertificateLeft.count()) + " * 86400\n"));
@@ -121,6 +122,15 @@ TEST_CASE("Health: finds problems in how values change, and forgets them") {
         Names{"ApiErrors", "ApiSlow", "DnsmasqRestarts", "NothingReconciled"});
   ++node.values.passes;
   CHECK(node.ProblemsAfter(1000s).empty());
+}
+
+TEST_CASE("Health: a long round trip is a problem only if it lasts") {
+  WatchedNode node;
+  node.values.database.round_trip = 80ms;
+  ++node.values.passes;
+  CHECK(node.ProblemsAfter(40s).empty());
+  ++node.values.passes;
+  CHECK(node.ProblemsAfter(40s) == Names{"DatabaseFar"});
 }
 
 TEST_CASE("Health: a value that is unknown is no problem") {
