@@ -303,7 +303,7 @@ stage_races() {
   local seed=${SF_RACE_SEED:-$RANDOM}
   echo "SF_RACE_SEED=$seed"
   SF_RACE_SEED=$seed SF_STEPS=${SF_STEPS:-500} SF_BUILD=$root/build/$preset \
-    tests/functional/run --lanes 3 test_model test_bytes test_lab_histories
+    tests/functional/run --lanes 4 test_model test_bytes test_lab_histories test_next_call
 }
 
 # Checks that no acknowledged change is lost, whatever fails. Without a time, it runs one round with a fixed

@@ -190,12 +190,12 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
 Result<Caller> Router::Admit(Access access, const http::Request& request) const {
   if (access == Access::kPublic) return Caller{};
   if (request.from_root) return RootOn(node_tokens_.self());
+  // A change is judged by the keys and the trust of this moment, whichever node has changed them.
+  if (request.method != "GET") rows_.Invalidate();
   Caller caller =
       TRY(NodeTokens::IsIn(request)
               ? node_tokens_.Verify(request, std::chrono::system_clock::now())
               : auth_.Authenticate(request.Header("Authorization"), request.remote_address));
-  // A forwarded change must see what its caller has just changed at the other node.
-  if (!caller.via.empty() && request.method != "GET") rows_.Invalidate();
   // Authenticate() has just read the rows.
   const auto picture = caller.via.empty() ? rows_.Last() : rows_.Read().picture;
   if (const auto trust = picture->trusted_by.find(caller.name_space);
