@@ -16,6 +16,7 @@ sf_library(sf_api
   auth/node_token.cc
   auth/sealed_claims.cc
   auth/ticket.cc
+  forwarding/delegation.cc
   forwarding/forward.cc
   forwarding/local.cc
   forwarding/peer_blobs.cc

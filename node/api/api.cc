@@ -2,40 +2,8 @@
 #include "node/api/api.h"
 
 #include "node/api/resources.h"
-#include "node/base/release.h"
 
 namespace sf::api {
-
-namespace {
-
-/// Returns the node on the host of a far database, if it can stand in for this one. A node with
-/// another release might have other rules.
-std::optional<NodeId> NodeBesideDatabase(const Context& api) {
-  if (api.store.database.round_trip() < store::kFarRoundTrip) return std::nullopt;
-  const std::string host = api.store.database.host_name();
-  const auto cluster = api.cluster();
-  const auto member = std::ranges::find_if(cluster->members, [&](const MemberView& one) {
-    return one.state == gossip::MemberState::kAlive && ToString(IpAddress{one.address.ip}) == host;
-  });
-  if (member == cluster->members.end() || member->self || !member->advert) return std::nullopt;
-  const gossip::Identity& identity = member->advert->identity;
-  if (identity.version != ThisRelease() || identity.api_tls != api.https) return std::nullopt;
-  return member->name;
-}
-
-Answer AnswerAtRightNode(Context& api, const Route& route, const Call& call) {
-  if (route.answered_by != kAnyNode) {
-    const NodeId node = TRY(route.answered_by(api, call));
-    if (node != api.self) return KnownThere(node, TRY(api.forward.To(node, call)));
-  } else if (route.is_delegable && call.caller.via.empty()) {
-    if (const auto node = NodeBesideDatabase(api)) {
-      if (auto answer = TRY(api.forward.Delegate(*node, call))) return *std::move(answer);
-    }
-  }
-  return route.handler(api, call);
-}
-
-}  // namespace
 
 RouteTable AllRoutes() {
   RouteTable table;
@@ -57,8 +25,16 @@ RouteTable AllRoutes() {
 Api::Api(ApiOptions options)
     : context(std::move(options)),
       router(context.auth, context.node_tokens, context.rows, context.metrics) {
+  router.DelegateBy(std::bind_front(&Delegation::Try, &context.delegation));
   for (const Route& route : AllRoutes()) {
-    router.Add(route, std::bind_front(AnswerAtRightNode, std::ref(context), route));
+    router.Add(
+        route,
+        [this, handler = route.handler, find_node = route.answered_by](const Call& call) -> Answer {
+          if (find_node == kAnyNode) return handler(context, call);
+          const NodeId node = TRY(find_node(context, call));
+          if (node == context.self) return handler(context, call);
+          return KnownThere(node, TRY(context.forward.To(node, call)));
+        });
   }
   const auto& log_ins = context.auth.figures();
   context.metrics.Counter(

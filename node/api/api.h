@@ -11,6 +11,7 @@
 #include "images/growing_file.h"
 #include "images/image_cache.h"
 #include "images/upload_files.h"
+#include "node/api/forwarding/delegation.h"
 #include "node/api/forwarding/forward.h"
 #include "node/api/forwarding/local.h"
 #include "node/api/forwarding/streams.h"
@@ -62,6 +63,7 @@ struct Context : ApiOptions {
   Auth auth{rows, store.namespaces, token_secret, local_token, zone, login_failures};
   NodeTokens node_tokens{self, keys};
   Forward forward{node_tokens, cluster, authorities, forwards};
+  Delegation delegation{store.database, rows, forward, cluster, https};
   Streams streams{store, self, keys, cluster, local, forward, connect};
   Health health{health_values};
   Slots arriving_uploads{forwards};

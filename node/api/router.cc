@@ -57,6 +57,12 @@ std::optional<std::vector<std::string>> Match(const std::vector<std::string>& pa
   return names;
 }
 
+bool HasLostKey(const Caller& caller, const store::Picture& rows) {
+  if (caller.key_nonce.empty()) return false;
+  const NamespaceKey* const key = rows.FindKey(caller.name_space, caller.key_name);
+  return key == nullptr || key->nonce != caller.key_nonce;
+}
+
 /// Returns the caller as the events of this call record it.
 Actor ActorOf(const Caller& caller, const http::Request& request) {
   if (IsRoot(caller)) return {.part = caller.key_name};
@@ -155,7 +161,13 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
       continue;
     }
     // The caller is checked before the body is parsed.
-    Caller caller = TRY(Admit(route.access, request));
+    Caller caller = TRY(Identify(route.access, request));
+    if (route.is_delegable && delegate_ && caller.via.empty() && !caller.read_only) {
+      auto delegated = delegate_(route, request, caller);
+      rows_.Invalidate();
+      if (auto response = TRY(std::move(delegated))) return *std::move(response);
+    }
+    caller = TRY(Admit(route, request, std::move(caller)));
     const ActorScope acting(ActorOf(caller, request));
     json body = TRY(ParseBody(raw ? std::string_view() : request.body));
     if (route.method == "GET") body = WithQuery(request.query, body);
@@ -187,17 +199,35 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
   return Fail(Code::kNotFound, "path not found");
 }
 
-Result<Caller> Router::Admit(Access access, const http::Request& request) const {
+Result<Caller> Router::Identify(Access access, const http::Request& request) const {
   if (access == Access::kPublic) return Caller{};
   if (request.from_root) return RootOn(node_tokens_.self());
-  // A change is judged by the keys and the trust of this moment, whichever node has changed them.
-  if (request.method != "GET") rows_.Invalidate();
-  Caller caller =
-      TRY(NodeTokens::IsIn(request)
-              ? node_tokens_.Verify(request, std::chrono::system_clock::now())
-              : auth_.Authenticate(request.Header("Authorization"), request.remote_address));
-  // Authenticate() has just read the rows.
-  const auto picture = caller.via.empty() ? rows_.Last() : rows_.Read().picture;
+  if (NodeTokens::IsIn(request))
+    return node_tokens_.Verify(request, std::chrono::system_clock::now());
+  return auth_.Authenticate(request.Header("Authorization"), request.remote_address);
+}
+
+Result<store::CurrentPicture::Rows> Router::RowsToAdmit(const Route& route,
+                                                        const Caller& caller) const {
+  if (!route.is_delegable || caller.via.empty()) {
+    // A change is judged by the keys and the trust of this moment, whichever node has changed them.
+    if (route.method != "GET") rows_.Invalidate();
+    return rows_.Read().picture;
+  }
+  // The sender has not waited for its rows. After a 401, it answers the call itself.
+  const auto rows = rows_.Fresh();
+  if (!rows) return Fail(Code::kUnauthorized, "{}", rows.error().message);
+  if (HasLostKey(caller, **rows))
+    return Fail(Code::kUnauthorized, "the key was deleted or replaced");
+  return rows->picture();
+}
+
+Result<Caller> Router::Admit(const Route& route, const http::Request& request,
+                             Caller caller) const {
+  const Access access = route.access;
+  if (access == Access::kPublic || request.from_root) return caller;
+  const auto picture = TRY(RowsToAdmit(route, caller));
+  if (caller.via.empty() && HasLostKey(caller, *picture)) caller = TRY(Identify(access, request));
   if (const auto trust = picture->trusted_by.find(caller.name_space);
       trust != picture->trusted_by.end()) {
     caller.trusted_by = trust->second;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <optional>
 #include "node/api/auth/auth.h"
 #include "node/api/auth/node_token.h"
 #include "node/base/metrics.h"
@@ -77,10 +78,15 @@ class Router {
  public:
   using Handler = std::function<Result<http::Response>(const Call&)>;
 
+  /// See Delegation::Try().
+  using Delegate = std::function<Result<std::optional<http::Response>>(
+      const Route&, const http::Request&, const Caller&)>;
+
   Router(Auth& auth, NodeTokens& node_tokens, store::CurrentPicture& rows, Metrics& metrics);
 
   /// `handler` is that of the route, with its context.
   void Add(const Route& route, Handler handler);
+  void DelegateBy(Delegate delegate) { delegate_ = std::move(delegate); }
 
   /// The handler's answer, or its error in the JSON format of the API.
   http::Response Handle(const http::Request& request) const;
@@ -106,12 +112,17 @@ class Router {
   static http::Response Refuse(const http::Request& request, const Error& error);
   void NoteAnswer(const Entry* entry, const http::Request& request, int status,
                   std::chrono::nanoseconds took) const;
-  Result<Caller> Admit(Access access, const http::Request& request) const;
+  /// Finds the caller without waiting for the rows. Their key may be gone by now.
+  Result<Caller> Identify(Access access, const http::Request& request) const;
+  /// Checks the caller's key and rights by the current rows.
+  Result<Caller> Admit(const Route& route, const http::Request& request, Caller caller) const;
+  Result<store::CurrentPicture::Rows> RowsToAdmit(const Route& route, const Caller& caller) const;
 
   Auth& auth_;
   NodeTokens& node_tokens_;
   store::CurrentPicture& rows_;
   std::vector<Entry> entries_;
+  Delegate delegate_;
   mutable ByLabels<Count> answers_;
   mutable ByLabels<Durations> took_;
 };

@@ -19,6 +19,7 @@ struct Caller {
   std::set<NamespaceId> trusted_by = {};  ///< namespaces that trust theirs
   bool read_only = false;                 ///< their key allows only reading
   bool has_lesser_key = false;            ///< it cannot make or delete keys
+  std::string key_nonce = {};  ///< differs after the key is replaced; empty without a key
 
   bool IsAdmin() const { return name_space == kSystemNamespace; }
   /// Whether they may use the instances and networks of `owner`, with all that belongs to these.

@@ -35,6 +35,7 @@ struct Exchange {
   std::uint64_t max_bytes;
   CURL* curl = nullptr;
   const HttpGuard* guard = nullptr;
+  std::function<bool()> is_wanted = {};
 
   HttpHead head = {};
   std::size_t head_bytes = 0;
@@ -92,7 +93,8 @@ std::size_t OnBody(char* bytes, std::size_t, std::size_t count, void* context) n
 }
 
 int OnProgress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) noexcept {
-  return static_cast<const Exchange*>(context)->stop.stop_requested() ? 1 : 0;
+  const auto& exchange = *static_cast<const Exchange*>(context);
+  return exchange.stop.stop_requested() || (exchange.is_wanted && !exchange.is_wanted()) ? 1 : 0;
 }
 
 /// Returns the host of `url` as libcurl parses it, so that both always mean the same host.
@@ -247,10 +249,12 @@ Result<HttpResponse> HttpClient::Request(const HttpRequest& request) {
   };
   const std::stop_token never;
   Exchange exchange{on_head, sink, never, request.max_body};
+  exchange.is_wanted = request.is_wanted;
   const Slist headers = TRY(ToSlist(request.headers));
 
   Implementation& self = *implementation_;
   self.Begin(request.url, request.trust, headers.get(), exchange);
+  self.Set(CURLOPT_PATH_AS_IS, 1L);  // An object may have the name "..".
   if (!request.through_proxy) self.Set(CURLOPT_PROXY, "");
   self.Set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout.count()));
   self.Set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));

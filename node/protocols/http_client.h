@@ -55,6 +55,7 @@ struct HttpRequest {
   bool through_proxy = false;  ///< if the environment names one
   std::chrono::milliseconds dead_after{
       0};  ///< the server's host may be silent for so long; 0: minutes
+  std::function<bool()> is_wanted = {};  ///< asked at least once a second; false cancels the call
 };
 
 /// Where a download is about to connect: its own URL, or one to which it was redirected.

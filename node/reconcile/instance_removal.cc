@@ -13,6 +13,9 @@ namespace sf::reconcile {
 Result<DiskFate> InstanceBuilder::AwaitSnapshots(const InstanceId& id, Ending ending) {
   const store::FreshRows rows = TRY(rows_.Fresh());
   auto fate = disposal_.Decide(rows, id, ending);
+  // The plan is out of date, and the next pass makes another one.
+  if (!fate && fate.error().code == Code::kConflict)
+    return Fail(Code::kNotReady, "{}", fate.error().message);
   if (fate || fate.error().code != Code::kNotReady) return fate;
   const auto state = hypervisor_.State(id);
   if (!state || state->power != compute::Power::kOn) return fate;
@@ -55,10 +58,7 @@ Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {
   const auto row = rows->instances.find(id);
   const RequestScope scope(row == rows->instances.end() ? "" : row->second->request);
   Steps steps("remove", metrics_);
-  auto removed = RemoveFromHost(id, ending, steps);
-  // The plan is out of date, and the next pass makes another one.
-  if (!removed && removed.error().code == Code::kConflict) removed.error().code = Code::kNotReady;
-  if (!removed) return removed;
+  TRY(RemoveFromHost(id, ending, steps));
   if (ending == Ending::kOwnersWish) {
     auto deleted = steps.Run("record", [&] { return store_.instances.Deleted(id); });
     if (!deleted && deleted.error().code != Code::kConflict) return deleted;

@@ -49,6 +49,7 @@ bool HasExpired(const NamespaceKey& key) { return EndOf(key) <= std::chrono::sys
 
 Caller CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
   Caller caller{name_space, key.name};
+  caller.key_nonce = key.nonce;
   caller.read_only = key.read_only;
   caller.has_lesser_key = key.IsLesser();
   return caller;
@@ -96,7 +97,7 @@ Result<NamespaceKey> Auth::FindKey(const NamespaceId& name_space,
                                    const std::function<bool(const NamespaceKey&)>& fits,
                                    const char* refusal) const {
   const auto is_it = [&fits](const NamespaceKey& key) { return !HasExpired(key) && fits(key); };
-  const auto picture = rows_.Read().picture;
+  const auto picture = rows_.Last();
   if (const auto known = picture->keys.find(name_space); known != picture->keys.end()) {
     const auto key = std::ranges::find_if(known->second, is_it);
     if (key != known->second.end()) return *key;
@@ -123,7 +124,7 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
   const auto is_known = [&](const NamespaceKey& one) {
     return !HasExpired(one) && known_.Knows(one.hash, key);
   };
-  const auto picture = rows_.Read().picture;
+  const auto picture = rows_.Last();
   Result<NamespaceKey> found = Fail(Code::kUnauthorized, "{}", kRefusal);
   if (const auto keys = picture->keys.find(name_space); keys != picture->keys.end()) {
     const auto known = std::ranges::find_if(keys->second, is_known);
@@ -152,6 +153,7 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
 
 Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string& key,
                                 const std::string& source, std::chrono::seconds lifetime) {
+  (void)rows_.Read();  // FindSecret() uses the last rows.
   const NamespaceKey match = TRY(FindSecret(name_space, key, source));
   try {
     using namespace jwt::params;

@@ -69,6 +69,7 @@ class Auth {
 
   /// The caller according to an Authorization header: "Bearer" with a token, or "Basic" with a
   /// namespace and its key, for clients that cannot log in. `source`: the client's address.
+  /// This uses the last rows, so the router checks that the key still exists.
   Result<Caller> Authenticate(std::string_view authorization, const std::string& source);
 
   /// Hashes `secret` for storage, and makes a new nonce.

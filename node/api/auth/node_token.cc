@@ -31,6 +31,7 @@ std::string NodeTokens::Sign(const http::Request& request, const Caller& caller,
                        {"to", to.value},
                        {"namespace", caller.name_space.value},
                        {"key", caller.key_name},
+                       {"key_nonce", caller.key_nonce},
                        {"at", ToMilliseconds(now)},
                        {"nonce", RandomHex(kNodeNonceBytes)}};
   return std::string(kScheme) + SealClaims(*keys_(), Sealed::kCall, claims, PartsOf(request));
@@ -59,6 +60,7 @@ Result<Caller> NodeTokens::Verify(const http::Request& request, Time now) {
     Caller caller = {NamespaceId(claims->at("namespace").get<std::string>()),
                      claims->at("key").get<std::string>(),
                      NodeId(claims->at("from").get<std::string>())};
+    caller.key_nonce = claims->value("key_nonce", "");  // Older releases send none.
     if (const auto first = used_.Use(std::string(token), now); !first) {
       return Fail(Code::kUnauthorized, "node token refused: {}", first.error().message);
     }

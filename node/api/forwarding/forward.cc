@@ -11,26 +11,12 @@ namespace sf::api {
 namespace {
 
 constexpr int kUnauthorizedStatus = 401;
-constexpr std::chrono::seconds kSilentHost{5};
 
 /// The message in an error's body, or the beginning of a body in another format.
 std::string ErrorText(const std::string& body) {
   const auto answer = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (!answer.is_object() || !answer.contains("error")) return body.substr(0, 200);
   return answer["error"].is_string() ? answer["error"].get<std::string>() : answer["error"].dump();
-}
-
-http::Response ToResponse(HttpResponse answer) {
-  http::Response response;
-  response.status = answer.head.status;
-  response.body = std::move(answer.body);
-  response.content_type = answer.head.Header("content-type");
-  for (const char* name : {"retry-after", "warning"}) {
-    if (std::string value = answer.head.Header(name); !value.empty()) {
-      response.headers.emplace_back(name, std::move(value));
-    }
-  }
-  return response;
 }
 
 /// Runs `ask`, which waits for an answer of `node`, in one of the slots.
@@ -48,6 +34,19 @@ auto AskNode(const NodeId& node, Slots& slots, Ask ask) -> decltype(ask()) {
 }
 
 }  // namespace
+
+http::Response ToResponse(HttpResponse answer) {
+  http::Response response;
+  response.status = answer.head.status;
+  response.body = std::move(answer.body);
+  response.content_type = answer.head.Header("content-type");
+  for (const char* name : {"retry-after", "warning"}) {
+    if (std::string value = answer.head.Header(name); !value.empty()) {
+      response.headers.emplace_back(name, std::move(value));
+    }
+  }
+  return response;
+}
 
 Result<http::Response> KnownThere(const NodeId& node, http::Response answer) {
   if (answer.status != 404 || ErrorText(answer.body) != "path not found") return answer;
@@ -147,19 +146,19 @@ Result<void> Forward::PassThrough(const NodeId& node, const HttpDownload& downlo
   return {};
 }
 
-Result<HttpRequest> Forward::Onward(const NodeId& node, const Call& call) const {
-  if (!call.caller.via.empty()) {
+Result<HttpRequest> Forward::Onward(const NodeId& node, const http::Request& request,
+                                    const Caller& caller) const {
+  if (!caller.via.empty()) {
     return Fail(Code::kUnavailable,
-                "node {} forwarded this request here, but only node {} can answer it",
-                call.caller.via, node);
+                "node {} forwarded this request here, but only node {} can answer it", caller.via,
+                node);
   }
-  const http::Request& request = call.request;
   const std::string url = TRY(ApiUrlOf(*cluster_(), node));
   HttpRequest onward = {
       .method = request.method,
       .url = url + request.target,
       .headers = {{"Authorization",
-                   tokens_.Sign(request, call.caller, node, std::chrono::system_clock::now())},
+                   tokens_.Sign(request, caller, node, std::chrono::system_clock::now())},
                   {"Content-Type", "application/json"},
                   {"X-Forwarded-For", request.remote_address},
                   {"X-Request-ID", request.request_id}},
@@ -173,24 +172,8 @@ Result<HttpRequest> Forward::Onward(const NodeId& node, const Call& call) const 
   return onward;
 }
 
-// Each call has a new connection. On one that was kept, a node that has stopped meanwhile would
-// look like one that failed during the call.
-Result<std::optional<http::Response>> Forward::Delegate(const NodeId& node, const Call& call) {
-  auto onward = Onward(node, call);
-  if (!onward) return std::nullopt;
-  onward->dead_after = kSilentHost;
-  HttpClient client;
-  auto answer = client.Request(*onward);
-  if (answer ? answer->head.status == kUnauthorizedStatus : !client.WasSent()) return std::nullopt;
-  if (answer) return ToResponse(*std::move(answer));
-  return Fail(Code::kUnavailable,
-              "node {} took this call for the database, and was lost; the change may or may not "
-              "have been made: {}",
-              node, answer.error().message);
-}
-
 Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
-  const HttpRequest onward = TRY(Onward(node, call));
+  const HttpRequest onward = TRY(Onward(node, call.request, call.caller));
   HttpResponse answer = TRY(AskNode(node, free_, [&] { return HttpClient().Request(onward); }));
   // With a 401, the caller would log in again, which does not help here.
   if (answer.head.status == kUnauthorizedStatus) {

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include <optional>
 #include "node/api/auth/node_token.h"
 #include "node/api/router.h"
 #include "node/api/slots.h"
@@ -28,7 +27,7 @@ Result<std::string> ApiUrlOf(const ClusterView& cluster, const NodeId& node);
 /// returns its answer unchanged. The other node gets the caller from a NodeToken and checks their
 /// rights itself. It never forwards a call again.
 ///
-/// Only here does an HTTP thread wait for another node. It has a deadline, and at most `limit`
+/// An HTTP thread that waits for another node has a deadline, and at most `limit`
 /// threads wait at once. Otherwise, all threads of two nodes could wait for each other.
 ///
 /// Thread: HTTP.
@@ -50,11 +49,9 @@ class Forward {
   /// does not answer or rejects this node's token, and for a call that was forwarded already.
   Result<http::Response> To(const NodeId& node, const Call& call);
 
-  /// The answer of `node` to a call that this node could answer as well. It is empty if `node` has
-  /// certainly not run the call. kUnavailable if it may have, so that no change is made twice.
-  ///
-  /// This needs no slot, because the other node answers such a call without asking a third.
-  Result<std::optional<http::Response>> Delegate(const NodeId& node, const Call& call);
+  /// Returns the request that To() sends.
+  Result<HttpRequest> Onward(const NodeId& node, const http::Request& request,
+                             const Caller& caller) const;
 
   /// The body, of exactly `bytes`, with which `node` answers `call`. It is passed on in pieces
   /// after this returns. The errors are those of To().
@@ -70,7 +67,6 @@ class Forward {
   const Slots& slots() const { return free_; }
 
  private:
-  Result<HttpRequest> Onward(const NodeId& node, const Call& call) const;
   Result<void> PassThrough(const NodeId& node, const HttpDownload& download,
                            const http::ByteSink& sink);
 
@@ -79,6 +75,9 @@ class Forward {
   const ReadAuthorities authorities_;
   Slots free_;
 };
+
+/// Makes another node's answer that of this node.
+http::Response ToResponse(HttpResponse answer);
 
 /// `answer`, unless `node` does not know the path. Then kConflict: its release is older.
 Result<http::Response> KnownThere(const NodeId& node, http::Response answer);

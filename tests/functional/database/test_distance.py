@@ -84,6 +84,25 @@ class Distance(ThreeNodes):
         again = self.team.request("POST", "/instances", BOX, {"Idempotency-Key": "once"})
         self.assertEqual([again.json["uuid"]], [one["uuid"] for one in self.team.call("GET", "/instances")])
 
+    def test_a_key_that_the_far_node_still_knows_changes_nothing(self) -> None:
+        self.far.client().call("POST", "/auth/namespaces/team/keys", {"key_name": "old", "key": "old"})
+        old = self.far.client("team", "old")
+        old.call("GET", "/instances")
+        self.admin.call("DELETE", "/auth/namespaces/team/keys/old")
+        old.refused(401, "POST", "/instances", BOX)
+
+    def test_a_node_without_the_database_hands_the_change_back(self) -> None:
+        self.addCleanup(self.beside.stop)
+        self.restart_beside(SHAKENFIST_SQL_URL="mysql://nobody:none@127.0.0.1:1/none")
+        self.assertEqual(self.far.name, self.placement()["fqdn"])
+
+    def test_a_dry_run_outlives_a_frozen_node(self) -> None:
+        self.addCleanup(self.wait_state, "dead", self.beside, [self.far], 30)
+        self.addCleanup(self.beside.kill)
+        self.beside.freeze()
+        self.team.call("POST", "/dry-run", {"steps": [{"kind": "instance", "request": BOX}]})
+        self.assertNotIn("timed out", self.far.tail())
+
     def test_trust_and_quota_hold_at_once(self) -> None:
         admin, stranger = self.far.client(), self.far.client("strangers", "secret")
 
