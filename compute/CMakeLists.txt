@@ -22,7 +22,8 @@ sf_library(sf_compute
   process_usage.cc
   screen.cc
   tpm.cc
-  usage_history.cc)
+  usage_history.cc
+  xml_document.cc)
 target_link_libraries(sf_compute
   PUBLIC sf_base sf_templates
-  PRIVATE PkgConfig::LIBVIRT)
+  PRIVATE PkgConfig::LIBVIRT PkgConfig::XML)

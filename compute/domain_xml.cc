@@ -5,9 +5,9 @@
 #include <bit>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <regex>
 
 #include "compute/platform.h"
+#include "compute/xml_document.h"
 
 namespace sf::compute {
 namespace {
@@ -128,13 +128,19 @@ Result<void> CheckHasSections(const DomainSpec& spec, const std::string& xml) {
 
 /// The limit is not in domain.xml, because operators can replace that.
 std::string WithLimit(std::string xml, int iops) {
-  if (iops == 0 || xml.find("<iotune") != xml.npos) return xml;
-  constexpr std::string_view kEnd = "</disk>";
-  const std::string limit = fmt::format(
-      "<iotune><total_iops_sec>{}</total_iops_sec><group_name>all</group_name></iotune>", iops);
-  for (auto at = xml.find(kEnd); at != xml.npos; at = xml.find(kEnd, at + limit.size() + 1))
-    xml.insert(at, limit);
-  return xml;
+  if (iops == 0) return xml;
+  XmlDocument domain(std::move(xml));
+  // A template with limits of its own keeps them.
+  domain.Append(
+      "/domain/devices[not(disk/iotune)]/disk",
+      fmt::format(
+          "<iotune><total_iops_sec>{}</total_iops_sec><group_name>all</group_name></iotune>",
+          iops));
+  return domain.Text();
+}
+
+std::string PathOfNic(const std::string& mac) {
+  return fmt::format("/domain/devices/interface[mac/@address='{}']", mac);
 }
 
 bool HasBus(const DomainSpec& spec, Bus bus) {
@@ -216,25 +222,20 @@ Result<std::string> CopyXml(const std::vector<DiskCopy>& disks, const Templates&
 }
 
 Result<std::string> InterfaceXml(const std::string& domain_xml, const std::string& mac) {
-  constexpr std::string_view kEnd = "</interface>";
-  const std::size_t found = domain_xml.find(mac);
-  const std::size_t begin = domain_xml.rfind("<interface", found);
-  const std::size_t end = domain_xml.find(kEnd, found);
-  if (found == std::string::npos || begin == std::string::npos || end == std::string::npos) {
+  std::string nic = XmlDocument(domain_xml).Element(PathOfNic(mac));
+  if (nic.empty())
     return Fail(Code::kInvalid, "domain.xml has no interface with the MAC address {}", mac);
-  }
-  return domain_xml.substr(begin, end + kEnd.size() - begin);
+  return nic;
 }
 
 std::string WithNicsAsIn(std::string domain_xml, const std::string& before) {
-  static const std::regex nic(
-      R"(<mac address='([^']+)'/>(?:\s*<(?!address|/interface)[^>]*>)*\s*(<address type='pci'[^>]*/>))");
-  for (std::sregex_iterator found(before.begin(), before.end(), nic), end; found != end; ++found) {
-    const auto text = InterfaceXml(domain_xml, found->str(1));
-    if (!text || text->find("<address") != text->npos) continue;
-    domain_xml.insert(domain_xml.find(*text) + text->rfind('<'), found->str(2));
+  XmlDocument domain(std::move(domain_xml));
+  const XmlDocument old(before);
+  for (const std::string& mac : old.Values("/domain/devices/interface/mac/@address")) {
+    const std::string nic = PathOfNic(mac);
+    domain.Append(nic + "[not(address)]", old.Element(nic + "/address[@type='pci']"));
   }
-  return domain_xml;
+  return domain.Text();
 }
 
 Result<void> CheckDomainTemplate(const Templates& templates, Architecture architecture) {

@@ -3,6 +3,7 @@
 // that is ended as soon as it has caught up.
 #include "compute/hypervisor.h"
 #include "compute/libvirt_link.h"
+#include "compute/xml_document.h"
 #include "templates/xml_text.h"
 
 namespace sf::compute {
@@ -51,19 +52,15 @@ struct Mirror {
   bool ready = false;  ///< the copy has caught up
 };
 
-/// In libvirt's description of a disk, <mirror> stands before <target>.
 Result<std::optional<Mirror>> FindMirror(virDomainPtr domain) {
   const std::unique_ptr<char, decltype(&std::free)> text(virDomainGetXMLDesc(domain, /*flags=*/0),
                                                          &std::free);
   if (text == nullptr) return LibvirtFailure("domain {}", virDomainGetName(domain));
-  constexpr std::string_view kTarget = "<target dev='";
-  const std::string_view xml = text.get();
-  const std::size_t mirror = xml.find("<mirror ");
-  const std::size_t target = xml.find(kTarget, mirror);
-  if (mirror == std::string_view::npos || target == std::string_view::npos) return std::nullopt;
-  const std::size_t device = target + kTarget.size();
-  return Mirror{std::string(xml.substr(device, xml.find('\'', device) - device)),
-                xml.substr(mirror, xml.find('>', mirror) - mirror).ends_with("ready='yes'")};
+  const XmlDocument xml(text.get());
+  const std::string disk = "/domain/devices/disk[mirror][1]";
+  std::string device = xml.Value(disk + "/target/@dev");
+  if (device.empty()) return std::nullopt;
+  return Mirror{std::move(device), xml.Value(disk + "/mirror/@ready") == "yes"};
 }
 
 Result<void> EndMirror(virDomainPtr domain, const Mirror& mirror) {

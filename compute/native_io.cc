@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <fstream>
 #include <string_view>
+#include "compute/xml_document.h"
 
 namespace sf::compute {
 namespace {
@@ -23,11 +24,9 @@ bool HasRoomForNativeIo(const std::filesystem::path& settings) {
 }
 
 std::string WithDiskThreads(std::string xml) {
-  constexpr std::string_view kNative = " io='native'";
-  for (std::size_t at = 0; (at = xml.find(kNative, at)) != std::string::npos;) {
-    xml.replace(at, kNative.size(), " io='threads'");
-  }
-  return xml;
+  XmlDocument domain(std::move(xml));
+  domain.SetAttribute("/domain/devices/disk/driver[@io='native']", "io", "threads");
+  return domain.Text();
 }
 
 }  // namespace sf::compute

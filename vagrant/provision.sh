@@ -60,7 +60,8 @@ LIST
         tr -s ' \n' '\n' <<'LIST'
         ccache git catch2 libbrotli-dev libcpp-httplib-dev libcpp-jwt-dev libcrypt-dev
         libkainjow-mustache-dev libmsgpack-cxx-dev libmysqlcppconn-dev libnftables-dev libnl-3-dev
-        libnl-nf-3-dev libspdlog-dev libssl-dev libsystemd-dev libuv1-dev libvirt-dev prometheus-cpp-dev zlib1g-dev
+        libnl-nf-3-dev libspdlog-dev libssl-dev libsystemd-dev libuv1-dev libvirt-dev libxml2-dev
+        prometheus-cpp-dev zlib1g-dev
 LIST
       ;;
       run)

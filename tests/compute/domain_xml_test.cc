@@ -87,6 +87,18 @@ TEST_CASE("DomainXml: the part for one NIC can be extracted, to plug it in") {
   CHECK(InterfaceXml(Xml(spec), "02:00:00:00:00:03").error().code == sf::Code::kInvalid);
 }
 
+TEST_CASE("WithNicsAsIn: a NIC keeps its PCI address, also if the title is its MAC address") {
+  DomainSpec spec = Spec();
+  spec.title = "02:00:00:00:00:02";
+  spec.interfaces = {{"sf-1", "02:00:00:00:00:01"}, {"sf-2", "02:00:00:00:00:02"}};
+  const std::string xml =
+      WithNicsAsIn(Xml(spec),
+                   "<domain><devices><interface><mac address='02:00:00:00:00:02'/>"
+                   "<address type='pci' slot='0x09'/></interface></devices></domain>");
+  CHECK(XPath(xml, "count(//interface/address)") == "1");
+  CHECK(XPath(xml, "string(//interface[2]/address/@slot)") == "0x09");
+}
+
 TEST_CASE("DomainXml: a KVM guest has the host's CPU and no settings of TCG") {
   DomainSpec spec = Spec();
   spec.virt_type = VirtType::kKvm;

@@ -21,6 +21,16 @@ TEST_CASE("HasRoomForNativeIo: room is left for the guests that are starting") {
   CHECK(HasRoom("50176", "1048576"));
 }
 
+TEST_CASE("WithDiskThreads: changes the drivers with either kind of quotes, and no text") {
+  const auto domain = [](const std::string& driver) {
+    return "<domain><title>ü io='native'</title><devices><disk><driver " + driver +
+           "/></disk></devices></domain>";
+  };
+  CHECK(WithDiskThreads(domain("io='native'")) == domain("io=\"threads\""));
+  CHECK(WithDiskThreads(domain("io = \"native\"")) == domain("io=\"threads\""));
+  CHECK(WithDiskThreads(domain("io='native")) == domain("io='native"));
+}
+
 TEST_CASE("HasRoomForNativeIo: the limit may have been set below what is in use") {
   CHECK_FALSE(HasRoom("2048", "1"));
 }

@@ -33,10 +33,11 @@ TEST_CASE("NewPassword: only the password of a screen changes") {
   CHECK(change.screen.type == "vnc");
   CHECK(change.screen.port == 31001);
   CHECK(change.graphics_xml ==
-        fmt::format("<graphics type='vnc' port='31001' autoport='no' listen='192.0.2.1' keymap='de'"
-                    " passwd='{}' passwdValidTo='2023-11-14T22:13:20'>\n"
-                    "      <listen type='address' address='192.0.2.1'/>\n    </graphics>",
-                    change.screen.password));
+        fmt::format(
+            R"(<graphics type="vnc" port="31001" autoport="no" listen="192.0.2.1" keymap="de")"
+            R"( passwd="{}" passwdValidTo="2023-11-14T22:13:20">)"
+            "\n      <listen type=\"address\" address=\"192.0.2.1\"/>\n    </graphics>",
+            change.screen.password));
 }
 
 TEST_CASE("NewPassword: a new password replaces the previous one") {
@@ -78,7 +79,8 @@ TEST_CASE("WithDisplay: adds a display for streams to a domain with another scre
 TEST_CASE("WithDisplay: leaves a domain with VNC, or without any screen, as it is") {
   CHECK(FindDisplay(kDomain) == 0);
   CHECK(WithDisplay(kDomain) == kDomain);
-  CHECK(FindDisplay("<graphics port='1' type = \"vnc\">") == 0);
+  CHECK(FindDisplay(With(kDomain, "<graphics type='vnc'",
+                         "<!-- <graphics/> --><graphics type = \"vnc\"")) == 0);
   const std::string headless = "<domain><devices><console/></devices></domain>";
   CHECK(WithDisplay(headless) == headless);
 }

@@ -82,6 +82,7 @@ DOORS = {
     "jwt/": ("node/api/auth/auth.",),
     "kainjow/": ("templates/render.",),
     "libvirt/": ("compute/libvirt_link.h",),
+    "libxml/": ("compute/xml_document.cc",),
     "msgpack": ("gossip/codec.", "gossip/advert_codec."),
     "mysql": ("node/store/sql/connection.",),
     "netlink/": ("net/netlink",),
