@@ -7,7 +7,6 @@ sf_library(sf_protocols
   http_tunnel.cc
   local_api.cc
   poll_watcher.cc
-  sha1.cc
   socket_stream.cc
   tunnels.cc
   unix_address.cc
@@ -17,4 +16,4 @@ if(NOT SF_CLIENT_ONLY)
   # These need Linux. They are in no batch, so that the linker leaves them out of sf.
   target_sources(sf_protocols PRIVATE epoll_watcher.cc tcp_port.cc)
 endif()
-target_link_libraries(sf_protocols PUBLIC sf_common PRIVATE PkgConfig::CURL sf_sodium)
+target_link_libraries(sf_protocols PUBLIC sf_common PRIVATE PkgConfig::CURL sf_md sf_sodium)

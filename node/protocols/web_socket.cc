@@ -6,9 +6,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <sha1.h>
+#include <array>
 #include "node/base/text.h"
 #include "node/protocols/big_endian.h"
-#include "node/protocols/sha1.h"
 
 namespace sf {
 namespace {
@@ -29,7 +30,13 @@ std::string_view Shortened(std::string_view text, std::size_t most) {
 }  // namespace
 
 std::string WebSocket::AcceptKey(std::string_view key) {
-  return EncodeBase64(Sha1(std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"));
+  const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+  std::array<std::uint8_t, SHA1_DIGEST_LENGTH> digest{};
+  SHA1_CTX state;
+  SHA1Init(&state);
+  SHA1Update(&state, reinterpret_cast<const std::uint8_t*>(text.data()), text.size());
+  SHA1Final(digest.data(), &state);
+  return EncodeBase64(std::string(digest.begin(), digest.end()));
 }
 
 std::string WebSocket::MakeKey() {

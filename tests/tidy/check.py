@@ -91,6 +91,7 @@ DOORS = {
     "openssl/": ("images/digest.", "node/http/authority.", "node/http/openssl_handle.", "node/http/tls.",
                  "node/store/schema_lock."),
     "prometheus/": ("node/base/metrics.",),
+    "sha1.h": ("node/protocols/web_socket.cc",),
     "sodium.h": EVERYWHERE + ("gossip/seal.",),
     "spdlog/": ("node/base/log.",),
     "systemd/": ("node/daemon/daemon.",),

@@ -2,7 +2,6 @@
 #include "node/protocols/web_socket.h"
 
 #include "node/base/text.h"
-#include "node/protocols/sha1.h"
 #include "node/protocols/socket_stream.h"
 #include "tests/catch.h"
 
@@ -63,17 +62,6 @@ TEST_CASE("WebSocket: the accept key is that of RFC 6455, section 1.3") {
   CHECK(WebSocket::AcceptKey("dGhlIHNhbXBsZSBub25jZQ==") == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
   CHECK(WebSocket::MakeKey().size() == 24);
   CHECK(WebSocket::MakeKey() != WebSocket::MakeKey());
-}
-
-TEST_CASE("Sha1: the digests are those of the examples of FIPS 180") {
-  const auto digest = [](const std::string& text) {
-    const std::string bytes = Sha1(text);
-    return ToHex({reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size()});
-  };
-  CHECK(digest("abc") == "a9993e364706816aba3e25717850c26c9cd0d89d");
-  CHECK(digest("abcdbcdecdefdefgefghfghighijhijkijkljklmklmnlmnomnopnopq") ==
-        "84983e441c3bd26ebaae4aa1f95129e5e54670f1");
-  CHECK(digest(std::string(1'000'000, 'a')) == "34aa973cd4c4daa4f61eeb2bdbad27316534016f");
 }
 
 TEST_CASE("WebSocket: a long masked frame may be cut anywhere") {
