@@ -26,15 +26,6 @@ std::size_t SequenceLength(std::string_view text) {
   return end < text.size() && text[end] > ' ' && text[end] <= '~' ? end + 1 : end;
 }
 
-/// Returns 0 if `text` does not begin with a character of UTF-8.
-std::size_t CharacterLength(std::string_view text) {
-  constexpr std::size_t kLongest = 4;
-  for (std::size_t length = 1; length <= kLongest; ++length) {
-    if (!FindBadUtf8(text.substr(0, length))) return length;
-  }
-  return 0;
-}
-
 bool OnlyDraws(std::string_view sequence) {
   sequence.remove_prefix(1);
   if (sequence == "7" || sequence == "8") return true;  // They save and restore the cursor.
@@ -46,16 +37,12 @@ bool OnlyDraws(std::string_view sequence) {
 }  // namespace
 
 std::size_t UnicodeControlLength(std::string_view text) {
-  // UTF-8 keeps the order of the characters, so these are ranges of their encodings.
-  constexpr std::pair<std::string_view, std::string_view> kRanges[] = {
-      {"\xc2\x80", "\xc2\x9f"},           // U+0080 to U+009F
-      {"\xd8\x9c", "\xd8\x9c"},           // U+061C
-      {"\xe2\x80\x8e", "\xe2\x80\x8f"},   // U+200E and U+200F
-      {"\xe2\x80\xa8", "\xe2\x80\xae"},   // U+2028 to U+202E
-      {"\xe2\x81\xa6", "\xe2\x81\xa9"}};  // U+2066 to U+2069
+  constexpr std::pair<char32_t, char32_t> kRanges[] = {
+      {0x80, 0x9f}, {0x61c, 0x61c}, {0x200e, 0x200f}, {0x2028, 0x202e}, {0x2066, 0x2069}};
+  const auto character = FirstCharacter(text);
+  if (!character) return 0;
   for (const auto& [first, last] : kRanges) {
-    const std::string_view character = text.substr(0, first.size());
-    if (character >= first && character <= last) return character.size();
+    if (character->code >= first && character->code <= last) return character->size;
   }
   return 0;
 }
@@ -63,8 +50,8 @@ std::size_t UnicodeControlLength(std::string_view text) {
 std::string WithoutTerminalQueries(std::string_view text) {
   std::string kept;
   while (!text.empty()) {
-    const std::size_t character = CharacterLength(text);
-    if (character == 0) {
+    const auto character = FirstCharacter(text);
+    if (!character) {
       // Stray bytes could join to a control character when something between them is left out.
       kept += "\uFFFD";
       text.remove_prefix(1);
@@ -75,7 +62,8 @@ std::string WithoutTerminalQueries(std::string_view text) {
       continue;
     }
     const bool is_sequence = text.front() == kEscape;
-    const std::string_view next = text.substr(0, is_sequence ? SequenceLength(text) : character);
+    const std::string_view next =
+        text.substr(0, is_sequence ? SequenceLength(text) : character->size);
     if (is_sequence ? OnlyDraws(next) : next.front() != kEnquiry) kept += next;
     text.remove_prefix(next.size());
   }

@@ -72,20 +72,29 @@ std::string ToUtf8(std::string bytes) {
   return bytes;
 }
 
-std::optional<std::size_t> FindBadUtf8(std::string_view text) {
+std::optional<Utf8Character> FirstCharacter(std::string_view text) {
+  if (text.empty()) return std::nullopt;
   const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(text[at]); };
+  const unsigned first = byte(0);
+  if (first < 0x80) return Utf8Character{first, 1};
+  const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  if (first < 0xc2 || first > 0xf4 || size > text.size()) return std::nullopt;
+  char32_t code = first & (0x7fU >> size);
+  for (std::size_t i = 1; i < size; ++i) {
+    // The second byte's range depends on the first: no surrogates, no overlong forms.
+    const unsigned least = i == 1 && first == 0xe0 ? 0xa0 : i == 1 && first == 0xf0 ? 0x90 : 0x80;
+    const unsigned most = i == 1 && first == 0xed ? 0x9f : i == 1 && first == 0xf4 ? 0x8f : 0xbf;
+    if (byte(i) < least || byte(i) > most) return std::nullopt;
+    code = code << 6 | (byte(i) & 0x3fU);
+  }
+  return Utf8Character{code, size};
+}
+
+std::optional<std::size_t> FindBadUtf8(std::string_view text) {
   for (std::size_t at = 0; at < text.size();) {
-    const unsigned first = byte(at);
-    const std::size_t size = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    if (size > 1 && (first < 0xc2 || first > 0xf4)) return at;
-    if (size > text.size() - at) return at;
-    for (std::size_t i = 1; i < size; ++i) {
-      // The second byte's range depends on the first: no surrogates, no overlong forms.
-      const unsigned least = i == 1 && first == 0xe0 ? 0xa0 : i == 1 && first == 0xf0 ? 0x90 : 0x80;
-      const unsigned most = i == 1 && first == 0xed ? 0x9f : i == 1 && first == 0xf4 ? 0x8f : 0xbf;
-      if (byte(at + i) < least || byte(at + i) > most) return at;
-    }
-    at += size;
+    const auto character = FirstCharacter(text.substr(at));
+    if (!character) return at;
+    at += character->size;
   }
   return std::nullopt;
 }

@@ -11,6 +11,7 @@
 
 #include "node/base/json_text.h"
 #include "node/base/terminal_text.h"
+#include "node/base/text_encoding.h"
 
 namespace sf::cli {
 namespace {
@@ -103,10 +104,9 @@ std::string Cell(const json& object, const Column& column, Style style) {
   return Printable(style.columns > 0 && value.is_object() ? InWords(value) : Plain(value));
 }
 
-/// The number of characters: the other bytes of a character in UTF-8 (10xxxxxx) do not count.
+/// The number of characters.
 std::size_t Width(std::string_view text) {
-  return static_cast<std::size_t>(
-      std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xc0) != 0x80; }));
+  return static_cast<std::size_t>(std::ranges::count_if(text, BeginsCharacter));
 }
 
 std::string Padded(const std::string& text, std::size_t width) {
@@ -117,7 +117,7 @@ std::string Padded(const std::string& text, std::size_t width) {
 std::size_t FirstLine(std::string_view text, std::size_t width) {
   std::size_t end = 0;
   for (std::size_t left = width + 1; end < text.size(); ++end) {
-    if ((text[end] & 0xc0) != 0x80 && --left == 0) break;
+    if (BeginsCharacter(text[end]) && --left == 0) break;
   }
   if (end == text.size()) return end;
   const std::size_t blank = text.substr(0, end + 1).rfind(' ');
