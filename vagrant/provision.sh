@@ -58,7 +58,7 @@ LIST
       build)
         packages client
         tr -s ' \n' '\n' <<'LIST'
-        ccache git catch2 libbrotli-dev libcpp-httplib-dev libcpp-jwt-dev libcrypt-dev
+        ccache git catch2 libbrotli-dev libcpp-httplib-dev libcrypt-dev
         libkainjow-mustache-dev libmsgpack-cxx-dev libmysqlcppconn-dev libnftables-dev libnl-3-dev
         libnl-nf-3-dev libspdlog-dev libssl-dev libsystemd-dev libuv1-dev libvirt-dev libxml2-dev
         prometheus-cpp-dev zlib1g-dev
@@ -101,7 +101,7 @@ LIST
       ;;
       test)
         packages format tidy unit sanitizers host functional debian systemd
-        printf '%s\n' libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases, which need them.
+        printf '%s\n' libcpp-jwt-dev libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases with them.
         printf '%s\n' wrk libfaketime gcovr
       ;;
       format) echo clang-format-19 ;;

@@ -79,7 +79,6 @@ DOORS = {
     "curl/": ("node/protocols/curl_handle.",),
     "fmt/": EVERYWHERE,
     "httplib.h": ("node/http/local_server.cc",),
-    "jwt/": ("node/api/auth/auth.",),
     "kainjow/": ("templates/render.",),
     "libvirt/": ("compute/libvirt_link.h",),
     "libxml/": ("compute/xml_document.cc",),

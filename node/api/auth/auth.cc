@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <array>
-#include <jwt/jwt.hpp>
 #include <set>
 #include <string_view>
 
+#include "node/api/auth/base64_url.h"
 #include "node/base/line_end.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
@@ -55,25 +55,26 @@ Caller CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
   return caller;
 }
 
-/// Whether `token` has our signature. Only then does the JWT library get it: it parses a token
-/// before it verifies it, and has assertions for malformed ones, so anybody could end the daemon.
-bool IsSignedBy(const std::string& secret, std::string_view token) {
-  constexpr int kVariant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
-  const auto dot = token.rfind('.');
-  if (dot == std::string_view::npos) return false;
+bool IsSameSecret(std::string_view given, std::string_view known) {
+  return given.size() == known.size() &&
+         sodium_memcmp(given.data(), known.data(), known.size()) == 0;
+}
+
+std::int64_t EpochSeconds(std::chrono::system_clock::time_point time) {
+  return std::chrono::floor<std::chrono::seconds>(time.time_since_epoch()).count();
+}
+
+/// Returns the last part of a JWT with HS256 (RFC 7515), for its first two.
+std::string SignatureOf(std::string_view content, const std::string& secret) {
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
   };
   crypto_auth_hmacsha256_state state;
   crypto_auth_hmacsha256_init(&state, bytes(secret), secret.size());
-  crypto_auth_hmacsha256_update(&state, bytes(token), dot);
+  crypto_auth_hmacsha256_update(&state, bytes(content), content.size());
   std::array<unsigned char, crypto_auth_hmacsha256_BYTES> mac;
   crypto_auth_hmacsha256_final(&state, mac.data());
-  std::array<char, sodium_base64_ENCODED_LEN(mac.size(), kVariant)> text;
-  sodium_bin2base64(text.data(), text.size(), mac.data(), mac.size(), kVariant);
-  const std::string_view given = token.substr(dot + 1);
-  return given.size() == text.size() - 1 &&
-         sodium_memcmp(given.data(), text.data(), given.size()) == 0;
+  return ToBase64Url(std::string(mac.begin(), mac.end()));
 }
 
 }  // namespace
@@ -155,46 +156,40 @@ Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string
                                 const std::string& source, std::chrono::seconds lifetime) {
   (void)rows_.Read();  // FindSecret() uses the last rows.
   const NamespaceKey match = TRY(FindSecret(name_space, key, source));
-  try {
-    using namespace jwt::params;
-    const auto now = std::chrono::system_clock::now();
-    jwt::jwt_object token{algorithm("HS256"), secret(secret_)};
-    token.add_claim("iss", zone_);
-    token.add_claim("sub", json::array({name_space.value, match.name}).dump());
-    token.add_claim("nonce", match.nonce);
-    token.add_claim("iat", now);
-    token.add_claim("nbf", now - kClocksDiffer);
-    const auto end = std::min(now + lifetime, EndOf(match));
-    token.add_claim("exp", end);
-    token.add_claim("jti", MakeUuid());
-    return Token{token.signature(), std::chrono::floor<std::chrono::seconds>(end - now),
-                 CallerOf(name_space, match)};
-  } catch (const std::exception& e) {
-    return Fail(Code::kInternal, "cannot make a token: {}", e.what());
-  }
+  const auto now = std::chrono::system_clock::now();
+  const auto end = std::min(now + lifetime, EndOf(match));
+  const json claims = {{"iss", zone_},
+                       {"sub", json::array({name_space.value, match.name}).dump()},
+                       {"nonce", match.nonce},
+                       {"iat", EpochSeconds(now)},
+                       {"nbf", EpochSeconds(now - kClocksDiffer)},
+                       {"exp", EpochSeconds(end)},
+                       {"jti", MakeUuid()}};
+  const std::string content =
+      ToBase64Url(R"({"alg":"HS256","typ":"JWT"})") + "." + ToBase64Url(claims.dump());
+  return Token{content + "." + SignatureOf(content, secret_),
+               std::chrono::floor<std::chrono::seconds>(end - now), CallerOf(name_space, match)};
 }
 
+// Nothing is parsed before the signature is verified, and the header chooses no algorithm.
 Result<Auth::Claims> Auth::Verify(const std::string& token) const {
-  if (!IsSignedBy(secret_, token)) {
+  const std::size_t dot = token.rfind('.');
+  const std::string content = token.substr(0, dot);
+  if (dot == std::string::npos ||
+      !IsSameSecret(token.substr(dot + 1), SignatureOf(content, secret_))) {
     return Fail(Code::kUnauthorized, "token refused: not signed by this cluster");
   }
-  // The library reports some errors and throws others.
   try {
-    using namespace jwt::params;
-    std::error_code error;
-    const auto decoded =
-        jwt::decode(token, algorithms({"HS256"}), error, secret(secret_), verify(true));
-    if (error) return Fail(Code::kUnauthorized, "token refused: {}", error.message());
-    const auto& payload = decoded.payload();
-    for (const char* claim : {"sub", "nonce", "exp"}) {
-      if (!payload.has_claim(claim)) {
-        return Fail(Code::kUnauthorized, "token refused: it has no claim {}", claim);
-      }
-    }
-    const json subject = json::parse(payload.get_claim_value<std::string>("sub"));
+    const json claims = json::parse(FromBase64Url(content.substr(content.find('.') + 1)));
+    const std::int64_t now = EpochSeconds(std::chrono::system_clock::now());
+    if (now > claims.at("exp").get<std::int64_t>())
+      return Fail(Code::kUnauthorized, "token refused: token expired");
+    if (now < claims.value("nbf", now))
+      return Fail(Code::kUnauthorized, "token refused: it is not valid yet; is a clock wrong?");
+    const json subject = json::parse(claims.at("sub").get<std::string>());
     return Claims{NamespaceId(subject.at(0).get<std::string>()), subject.at(1).get<std::string>(),
-                  payload.get_claim_value<std::string>("nonce")};
-  } catch (const std::exception&) {
+                  claims.at("nonce").get<std::string>()};
+  } catch (const json::exception&) {
     return Fail(Code::kUnauthorized, "token refused: not one of ours");
   }
 }

@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include "node/api/auth/base64_url.h"
 
 namespace sf::api {
 namespace {
@@ -12,29 +13,8 @@ using nlohmann::json;
 using Key = ClusterKeys::value_type;
 
 constexpr std::size_t kMostSealed = 4096;
-constexpr int kBase64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 constexpr char kContext[crypto_kdf_CONTEXTBYTES + 1] = "sf-calls";
 static_assert(std::tuple_size_v<Key> == crypto_kdf_KEYBYTES);
-
-std::string Encode(std::string_view bytes) {
-  std::string text(sodium_base64_encoded_len(bytes.size(), kBase64), '\0');
-  sodium_bin2base64(text.data(), text.size(), reinterpret_cast<const unsigned char*>(bytes.data()),
-                    bytes.size(), kBase64);
-  text.pop_back();  // the terminating NUL
-  return text;
-}
-
-/// Empty if it is not base64.
-std::string FromBase64(std::string_view text) {
-  std::string bytes(text.size(), '\0');
-  std::size_t length = 0;
-  if (sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), text.data(),
-                        text.size(), nullptr, &length, nullptr, kBase64) != 0) {
-    return {};
-  }
-  bytes.resize(length);
-  return bytes;
-}
 
 std::string Mac(const Key& cluster_key, Sealed purpose, std::string_view claims,
                 const std::vector<std::string_view>& with) {
@@ -61,8 +41,8 @@ std::string Mac(const Key& cluster_key, Sealed purpose, std::string_view claims,
 
 std::string SealClaims(const ClusterKeys& keys, Sealed purpose, const json& claims,
                        const std::vector<std::string_view>& with) {
-  const std::string text = Encode(claims.dump());
-  return text + "." + Encode(Mac(keys.front(), purpose, text, with));
+  const std::string text = ToBase64Url(claims.dump());
+  return text + "." + ToBase64Url(Mac(keys.front(), purpose, text, with));
 }
 
 Result<json> OpenClaims(const ClusterKeys& keys, Sealed purpose, std::string_view text,
@@ -72,7 +52,7 @@ Result<json> OpenClaims(const ClusterKeys& keys, Sealed purpose, std::string_vie
     return Fail(Code::kUnauthorized, "malformed");
   }
   const std::string_view claims = text.substr(0, dot);
-  const std::string mac = FromBase64(text.substr(dot + 1));
+  const std::string mac = FromBase64Url(text.substr(dot + 1));
   const bool genuine = std::ranges::any_of(keys, [&](const Key& key) {
     const std::string expected = Mac(key, purpose, claims, with);
     return mac.size() == expected.size() &&
@@ -81,7 +61,7 @@ Result<json> OpenClaims(const ClusterKeys& keys, Sealed purpose, std::string_vie
   if (!genuine) {
     return Fail(Code::kUnauthorized, "it was not made for this request with a key of this cluster");
   }
-  return json::parse(FromBase64(claims), nullptr, /*allow_exceptions=*/false);
+  return json::parse(FromBase64Url(claims), nullptr, /*allow_exceptions=*/false);
 }
 
 }  // namespace sf::api
