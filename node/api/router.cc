@@ -201,7 +201,10 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
 
 Result<Caller> Router::Identify(Access access, const http::Request& request) const {
   if (access == Access::kPublic) return Caller{};
-  if (request.from_root) return RootOn(node_tokens_.self());
+  // `sf-node members` sends the token if it is older than the socket, or cannot use it.
+  if (request.from_root ||
+      (request.path == "/members" && auth_.HasLocalToken(request.Header("Authorization"))))
+    return RootOn(node_tokens_.self());
   if (NodeTokens::IsIn(request))
     return node_tokens_.Verify(request, std::chrono::system_clock::now());
   return auth_.Authenticate(request.Header("Authorization"), request.remote_address);

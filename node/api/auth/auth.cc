@@ -194,6 +194,10 @@ Result<Auth::Claims> Auth::Verify(const std::string& token) const {
   }
 }
 
+bool Auth::HasLocalToken(std::string_view authorization) const {
+  return !local_token_.empty() && IsSameSecret(authorization, "Bearer " + local_token_);
+}
+
 // See RFC 7617.
 Result<Caller> Auth::AuthenticateByKey(std::string_view credentials, const std::string& source) {
   const auto text = DecodeBase64(credentials);
@@ -221,10 +225,6 @@ Result<Caller> Auth::Authenticate(std::string_view authorization, const std::str
   }
   if (authorization.size() > kMaxTokenBytes) {
     return Fail(Code::kUnauthorized, "token refused: too long");
-  }
-  if (authorization.size() == local_token_.size() && !local_token_.empty() &&
-      sodium_memcmp(authorization.data(), local_token_.data(), local_token_.size()) == 0) {
-    return Caller{kSystemNamespace, "local"};
   }
   const Claims claims = TRY(Verify(std::string(authorization)));
   const NamespaceKey key = TRY(FindKey(

@@ -33,7 +33,7 @@ class Auth {
   /// The page stores no key with which it could renew its token, so that lasts a working day.
   static constexpr std::chrono::hours kSessionLifetime{10};
 
-  /// `local_token` makes a caller an administrator, without the database. Commands on this host
+  /// `local_token` lets a caller list the members, without the database. Commands on this host
   /// read it from a file that only root may read. It ends with this process.
   Auth(store::CurrentPicture& rows, store::NamespaceStore& namespaces, std::string secret,
        std::string local_token, std::string zone, int login_failures)
@@ -71,6 +71,8 @@ class Auth {
   /// namespace and its key, for clients that cannot log in. `source`: the client's address.
   /// This uses the last rows, so the router checks that the key still exists.
   Result<Caller> Authenticate(std::string_view authorization, const std::string& source);
+
+  bool HasLocalToken(std::string_view authorization) const;
 
   /// Hashes `secret` for storage, and makes a new nonce.
   static Result<NamespaceKey> MakeKey(std::string name, const std::string& secret);

@@ -51,6 +51,9 @@ class Trio(ThreeNodes):
         self.assertGreater(own["since"], LOADED, "the daemon has started after this module was loaded")
         secret = self.nodes[1].storage / "local_api.json"
         self.assertEqual(0o600, secret.stat().st_mode & 0o777)
+        login = {"Authorization": f"Bearer {json.loads(secret.read_text())['token']}"}
+        answers = [self.nodes[1].client().bare("GET", path, headers=login) for path in ("/members", "/instances")]
+        self.assertEqual([200, 401], [answer.status for answer in answers])
 
     def test_figures_of_the_protocol_are_metrics(self):
         text = self.nodes[0].client().bare("GET", "/metrics").text
