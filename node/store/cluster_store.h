@@ -14,10 +14,9 @@ namespace sf::store {
 inline constexpr int kOwnDatabasePort = 13306;
 
 /// Names of settings. The first has the certificate by which nodes verify that database, the second
-/// the number of a net::Encryption. Both need all nodes at this step of the schema.
+/// the number of a net::Encryption.
 inline constexpr const char* kDatabaseAuthority = "database_authority";
 inline constexpr const char* kMeshEncryption = "mesh_encryption";
-inline constexpr int kEncryptionSchema = 31;
 /// The answer to a join has the text of the file SQL_TLS_CA under this name.
 inline constexpr const char* kServerAuthority = "server_authority";
 /// The setting with the ports that may be public, as PortRanges reads them.

@@ -13,9 +13,6 @@ namespace sf::store {
 
 inline constexpr std::string_view kAside = "moved_";  ///< begins the names of renamed tables
 
-/// The schema version of nodes that follow a database.
-inline constexpr int kFollowsMoves = 22;
-
 /// Renames the tables. Does nothing if that was done already, by a move that was interrupted.
 Result<void> SetTablesAside(Database& database);
 /// Undoes it, if the database cannot move.

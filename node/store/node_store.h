@@ -10,26 +10,10 @@
 
 #include "node/model/node_record.h"
 #include "node/store/event_store.h"
+#include "node/store/features.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {
-
-/// The schema that added limits, ends of instances, and published and open ports.
-inline constexpr int kSharingSchema = 20;
-/// The same for lists of what networks reach, and for any_address.
-inline constexpr int kReachSchema = 31;
-/// The one that added groups.
-inline constexpr int kGroupSchema = 21;
-/// The one that added thin snapshots.
-inline constexpr int kThinSchema = 23;
-/// The same for short names of images.
-inline constexpr int kShortNameSchema = 27;
-/// The same for leases, spare disk space and rebuilds.
-inline constexpr int kLeaseSchema = 28;
-/// The one from which on nodes answer public ports, and close their copy of the database.
-inline constexpr int kPublicSchema = 35;
-/// The one from which on nodes set files without a row aside.
-inline constexpr int kLostFoundSchema = 25;
 
 /// The nodes, their capacity and their heartbeats.
 ///

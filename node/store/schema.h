@@ -16,16 +16,6 @@ namespace sf::store {
 /// schema_steps, where they stop no daemon. They must only add what older daemons can ignore.
 inline constexpr int kSchemaVersion = 24;
 
-/// The step that adds instances.replaced_by. Nodes that know it also know lists of tags in an
-/// affinity, disks from sf://artifact, and the side channel sf-agent2.
-inline constexpr int kChangeSchema = 32;
-/// The step from which on nodes know the fields agent and hyperv of an instance.
-inline constexpr int kLoginSchema = 34;
-/// The step from which on nodes give the password of an instance to its guest and its successor.
-inline constexpr int kPasswordSchema = 36;
-/// The step from which on nodes know PCI devices, their limit, and the field windows.
-inline constexpr int kDeviceSchema = 36;
-
 /// The last step that this program knows.
 int NewestStep();
 

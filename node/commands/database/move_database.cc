@@ -25,7 +25,7 @@ Result<void> CheckCanMove(const Config& config, store::Store& store) {
                 "the database is on nodes of the cluster already: see sf-node"
                 " database");
   }
-  const auto known = store.nodes.CheckAllKnow(store::kFollowsMoves);
+  const auto known = store.nodes.CheckAllKnow(store::kMoveSchema);
   // An interrupted move has set the tables aside.
   return known || known.error().code == Code::kUnavailable ? Result<void>() : known;
 }

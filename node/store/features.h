@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// This table says which feature needs which step of the schema on all nodes. An older node would
+// ignore it, so NodeStore::CheckAllKnow() refuses the feature until then.
+#pragma once
+
+namespace sf::store {
+
+/// Limits, lesser keys, ends of instances, and published and open ports.
+inline constexpr int kSharingSchema = 20;
+inline constexpr int kGroupSchema = 21;
+/// Nodes follow a database that has moved.
+inline constexpr int kMoveSchema = 22;
+/// Thin snapshots.
+inline constexpr int kThinSchema = 23;
+/// Nodes set files without a row aside.
+inline constexpr int kLostFoundSchema = 25;
+/// Short names of images.
+inline constexpr int kShortNameSchema = 27;
+/// Leases, spare disk space and rebuilds.
+inline constexpr int kLeaseSchema = 28;
+/// Lists of what networks reach, and any_address.
+inline constexpr int kReachSchema = 31;
+/// TLS to the database, and the encrypted mesh.
+inline constexpr int kEncryptionSchema = 31;
+/// Dry runs of rebuilds, lists of tags in an affinity, disks from sf://artifact, and the side
+/// channel sf-agent2.
+inline constexpr int kChangeSchema = 32;
+/// The fields agent and hyperv of an instance.
+inline constexpr int kLoginSchema = 34;
+/// Nodes answer public ports, and close their copy of the database.
+inline constexpr int kPublicSchema = 35;
+/// Nodes give the password of an instance to its guest and its successor.
+inline constexpr int kPasswordSchema = 36;
+/// PCI devices, their limit, and the field windows.
+inline constexpr int kDeviceSchema = 36;
+
+}  // namespace sf::store
