@@ -10,6 +10,7 @@ sf_library(sf_api
   body.cc
   resources.cc
   router.cc
+  units.cc
   views.cc
   auth/auth.cc
   auth/login_limit.cc

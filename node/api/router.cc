@@ -15,6 +15,7 @@
 #include "node/api/openapi/openapi.h"
 #include "node/api/openapi/unknown_fields.h"
 #include "node/api/rows.h"
+#include "node/api/units.h"
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
@@ -171,6 +172,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
     const ActorScope acting(ActorOf(caller, request));
     json body = TRY(ParseBody(raw ? std::string_view() : request.body));
     if (route.method == "GET") body = WithQuery(request.query, body);
+    ResolveUnits(body);
     Call call{request, std::move(caller), *std::move(names), std::move(body), {}};
     if (!raw) TRY(CheckFieldNames(fields, call));
     const bool uses_rows = route.access != Access::kPublic && !raw;

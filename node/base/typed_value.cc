@@ -10,10 +10,28 @@
 #include "node/base/text.h"
 
 namespace sf {
+namespace {
+
+constexpr double kLargestExact = 1ULL << 53;  // Up to here, a double has every integer.
+
+/// Capital letters are no units, because M may mean months.
+std::optional<double> SecondsIn(std::string_view unit) {
+  constexpr std::pair<std::string_view, double> kUnits[] = {{" s sec secs second seconds ", 1},
+                                                            {" m min mins minute minutes ", 60},
+                                                            {" h hr hrs hour hours ", 3600},
+                                                            {" d day days ", 24 * 3600},
+                                                            {" w week weeks ", 7 * 24 * 3600}};
+  if (unit.find(' ') != std::string_view::npos) return std::nullopt;
+  for (const auto& [names, seconds] : kUnits) {
+    if (names.find(fmt::format(" {} ", unit)) != std::string_view::npos) return seconds;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 std::optional<std::uint64_t> ToSize(std::string_view text, std::uint64_t unit) {
   constexpr std::string_view kLetters = "bkmgt";
-  constexpr double kMost = 1ULL << 53;  // Up to here, a double has every integer.
   text = Trimmed(text);
   const std::size_t digits = std::min(text.find_first_not_of("0123456789."), text.size());
   const auto number = ToNumber<double>(text.substr(0, digits));
@@ -22,14 +40,36 @@ std::optional<std::uint64_t> ToSize(std::string_view text, std::uint64_t unit) {
   if (const std::string suffix = Lowered(Trimmed(text.substr(digits))); !suffix.empty()) {
     const std::size_t power = kLetters.find(suffix[0]);
     const std::string_view rest = std::string_view(suffix).substr(1);
-    if (power == std::string_view::npos || !(rest.empty() || rest == "b" || rest == "ib")) {
+    if (power == std::string_view::npos ||
+        !(rest.empty() || rest == "b" || rest == "i" || rest == "ib")) {
       return std::nullopt;
     }
     factor = std::pow(1024.0, static_cast<double>(power));
   }
   const double units = *number * factor / static_cast<double>(unit);
-  if (units != std::floor(units) || units > kMost) return std::nullopt;
+  if (units != std::floor(units) || units > kLargestExact) return std::nullopt;
   return static_cast<std::uint64_t>(units);
+}
+
+std::optional<std::int64_t> ToSeconds(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789.";
+  constexpr double kRoundingError = 1e-6;  // A double cannot hold 1.1 exactly.
+  text = Trimmed(text);
+  if (text.find_first_not_of(kDigits) == std::string_view::npos)
+    return ToNumber<std::int32_t>(text);
+  double seconds = 0;
+  while (!text.empty()) {
+    const std::size_t digits = std::min(text.find_first_not_of(kDigits), text.size());
+    const std::size_t end = std::min(text.find_first_of(kDigits, digits), text.size());
+    const auto count = ToNumber<double>(text.substr(0, digits));
+    const auto unit = SecondsIn(Trimmed(text.substr(digits, end - digits)));
+    if (!count || !unit) return std::nullopt;
+    seconds += *count * *unit;
+    text.remove_prefix(end);
+  }
+  if (seconds > kLargestExact || std::abs(seconds - std::round(seconds)) > kRoundingError)
+    return std::nullopt;
+  return std::llround(seconds);
 }
 
 std::optional<bool> ToFlag(std::string_view text) {

@@ -65,24 +65,11 @@ const Parameter kNetworkSpec = {"-N,--networkspec",
                                 {},
                                 Type::kMany};
 
-/// "NET" or "NET@ADDRESS". Also with a colon, which other tools use for ports and volumes.
-json Network(const std::string& text, bool floats) {
-  auto [network, address] = Split(text, '@');
-  if (const std::size_t colon = text.rfind(':');
-      address.is_null() && colon != std::string::npos && IpAddress::Parse(text.substr(colon + 1))) {
-    network = text.substr(0, colon);
-    address = text.substr(colon + 1);
-  }
-  json spec = {{"network_uuid", network}};
-  if (!address.is_null()) spec["address"] = address;
-  if (floats) spec["float"] = true;
-  return spec;
-}
-
 Result<json> Networks(const Arguments& given) {
   json networks = json::array();
-  for (const std::string& text : All(given, "floated")) networks.push_back(Network(text, true));
-  for (const std::string& text : All(given, "network")) networks.push_back(Network(text, false));
+  for (const std::string& text : All(given, "floated"))
+    networks.emplace_back(InterfaceOfWord(text))["float"] = true;
+  for (const std::string& text : All(given, "network")) networks.push_back(InterfaceOfWord(text));
   for (const std::string& text : All(given, "networkspec")) {
     json spec = TRY(ParsePairs("--networkspec", text));
     if (spec.contains("float")) {
@@ -95,20 +82,9 @@ Result<json> Networks(const Arguments& given) {
   return networks;
 }
 
-/// "SIZE", "SIZE@BASE", or "BASE" for a disk as large as its image.
-Result<json> Disk(const std::string& text) {
-  json disk = {{"size", nullptr}, {"base", text}, {"bus", nullptr}, {"type", "disk"}};
-  const auto [size, base] = Split(text, '@');  // the first one: a URL may have another
-  const bool is_name = base.is_null() && !LooksLikeSize(text);
-  if (is_name || size.find_first_of(":/") != std::string::npos) return disk;
-  disk["size"] = TRY(Size("the size of a disk", size, kGigabyte));
-  disk["base"] = base;
-  return disk;
-}
-
 Result<json> Disks(const Arguments& given) {
   json disks = json::array();
-  for (const std::string& text : All(given, "disk")) disks.push_back(TRY(Disk(text)));
+  for (const std::string& text : All(given, "disk")) disks.push_back(TRY(DiskOfWord(text)));
   for (const std::string& text : All(given, "diskspec")) {
     json& disk = disks.emplace_back(TRY(ParsePairs("--diskspec", text)));
     if (!disk.contains("size")) continue;
@@ -193,6 +169,29 @@ void AddAgentFields(const Arguments& given, json& body) {
 }
 
 }  // namespace
+
+// The name of a network may contain both separators, so they count only before an address.
+json InterfaceOfWord(const std::string& text) {
+  const std::size_t at = text.find_last_of("@:");
+  if (at == std::string::npos) return {{"network_uuid", text}};
+  const std::string address = text.substr(at + 1);
+  const bool is_address =
+      text[at] == ':'
+          ? IpAddress::Parse(address).has_value()
+          : address == kNoAddress || address.find_first_not_of("0123456789./") == std::string::npos;
+  if (!is_address) return {{"network_uuid", text}};
+  return {{"network_uuid", text.substr(0, at)}, {"address", address}};
+}
+
+Result<json> DiskOfWord(const std::string& text) {
+  json disk = {{"size", nullptr}, {"base", text}, {"bus", nullptr}, {"type", "disk"}};
+  const auto [size, base] = Split(text, '@');  // the first one: a URL may have another
+  const bool is_name = base.is_null() && !LooksLikeSize(text);
+  if (is_name || size.find_first_of(":/") != std::string::npos) return disk;
+  disk["size"] = TRY(Size("the size of a disk", size, kGigabyte));
+  disk["base"] = base;
+  return disk;
+}
 
 std::vector<Parameter> InstanceParameters() {
   return {
@@ -289,7 +288,7 @@ Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) 
     if (!key) Warn(key.error().message);
   }
   if (!body["network"].empty()) return {};
-  body["network"].push_back(Network(kDefaultNetwork, false));
+  body["network"].push_back(InterfaceOfWord(kDefaultNetwork));
   return MakeDefaultNetworkOnOlderNode(client, body.value("namespace", client.name_space()));
 }
 

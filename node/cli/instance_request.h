@@ -5,6 +5,13 @@
 
 namespace sf::cli {
 
+// Flags and lab files share these two readers.
+
+/// Reads "NET" or "NET@ADDRESS". It also takes a colon, which other tools use in such words.
+nlohmann::json InterfaceOfWord(const std::string& text);
+/// Reads "SIZE", "SIZE@IMAGE", or "IMAGE" for a disk as large as its image.
+Result<nlohmann::json> DiskOfWord(const std::string& text);
+
 /// The body of POST /instances for the arguments of `sf instance create`. Reads the files that they
 /// name. kInvalid: wrong arguments.
 Result<nlohmann::json> InstanceRequest(const Arguments& given);

@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
+#include "node/cli/instance_request.h"
 #include "node/cli/ports.h"
 #include "node/cli/terminal.h"
 #include "node/cli/verb.h"
@@ -112,27 +114,29 @@ struct ShortForms {
     return {};
   }
 
-  Result<void> ExpandPorts(const Pointer& owner) const {
-    for (const Pointer& at : EntriesOf(owner / "ports")) {
-      json& port = file.root[at];
-      if (!IsWord(port)) continue;
-      const auto request = PortRequest(port.is_string() ? port.get<std::string>() : port.dump());
-      if (!request) return file.Mistake(at, request.error().message);
-      port = *request;
+  /// Replaces each word in the `list` by the result of `read`, which also reads it in a flag.
+  Result<void> ExpandWords(const Pointer& list,
+                           const std::function<Result<json>(const std::string&)>& read) const {
+    for (const Pointer& at : EntriesOf(list)) {
+      json& entry = file.root[at];
+      if (!IsWord(entry)) continue;
+      const auto fields = read(entry.is_string() ? entry.get<std::string>() : entry.dump());
+      if (!fields) return file.Mistake(at, fields.error().message);
+      entry = *fields;
     }
     return {};
   }
 
   Result<void> ExpandMachine(const Pointer& machine) const {
     (void)EntriesOf(machine / "devices");
-    return ExpandInterfaces(machine);
-  }
-
-  Result<void> ExpandInterfaces(const Pointer& machine) const {
+    // "disk: 20G" is left to Checker, because its author may mean the size of the first disk.
+    if (file.root.contains(machine / "disk") && file.root[machine / "disk"].is_array())
+      TRY(ExpandWords(machine / "disk", &DiskOfWord));
     TRY(Rename(machine, "networks", "network"));
+    TRY(ExpandWords(machine / "network", &InterfaceOfWord));
     for (const Pointer& at : EntriesOf(machine / "network")) {
-      if (IsWord(file.root[at])) file.root[at] = {{"network_uuid", file.root[at]}};
       TRY(Rename(at, "name", "network_uuid"));
+      TRY(ExpandWords(at / "open_ports", &OpenPortOfWord));
     }
     return {};
   }
@@ -145,11 +149,11 @@ struct ShortForms {
     }
     for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
       TRY(ExpandMachine(at));
-      TRY(ExpandPorts(at));
+      TRY(ExpandWords(at / "ports", &PortRequest));
     }
     for (const Pointer& at : EntriesOf(Pointer("/groups"))) {
       TRY(ExpandMachine(at / "instance"));
-      TRY(ExpandPorts(at));
+      TRY(ExpandWords(at / "ports", &PortRequest));
     }
     return {};
   }

@@ -45,10 +45,21 @@ std::optional<Moment> InZone(std::tm parts, const std::string& zone) {
   return std::nullopt;
 }
 
+/// Reads seconds since 1970, as --json prints them. Without "@", a small number is a duration.
+std::optional<Moment> ReadEpoch(std::string_view text) {
+  constexpr double kYear2001 = 1e9, kYear5138 = 1e11;
+  const bool is_marked = text.starts_with('@');
+  const auto seconds = ToNumber<double>(text.substr(is_marked ? 1 : 0));
+  if (seconds && *seconds < kYear5138 && (is_marked ? *seconds >= 0 : *seconds > kYear2001))
+    return Moment{static_cast<std::int64_t>(*seconds)};
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Moment> ReadMoment(std::string_view text, std::time_t now) {
   std::string rest = Lowered(Trimmed(text));
+  if (const auto epoch = ReadEpoch(rest)) return epoch;
   std::tm parts{};
   ::localtime_r(&now, &parts);
   parts.tm_hour = parts.tm_min = parts.tm_sec = 0;

@@ -16,8 +16,8 @@ struct Moment {
 };
 
 /// Reads a date, a time of today, or both, as in ISO 8601 and as sf and the page print them. It
-/// also reads "today" and "yesterday". A zone is Z, UTC, an offset such as +01:00, or the short
-/// name of the local one. Without a zone, the time is local.
+/// also reads "today", "yesterday" and seconds since 1970. A zone is Z, UTC, an offset such as
+/// +01:00, or the short name of the local one. Without a zone, the time is local.
 std::optional<Moment> ReadMoment(std::string_view text, std::time_t now);
 
 }  // namespace sf::cli

@@ -86,13 +86,17 @@ Parameter OpenPortsFlag() {
   return {"--ports", "let in only these, like 22,443; all: open all again"};
 }
 
+Result<json> OpenPortOfWord(const std::string& typed) {
+  return json(TRY(WholeNumber("ports", WithoutProtocol(typed))));
+}
+
 Result<json> OpenPortsRequest(const Arguments& given) {
   if (!Has(given, "ports")) return json::object();
   if (Text(given, "ports") == "all") return json{{"ports", "all"}};
   json request = {{"ports", json::array()}};
   std::istringstream ports(Text(given, "ports"));
   for (std::string port; std::getline(ports, port, ',');) {
-    const std::int64_t number = TRY(WholeNumber("ports", WithoutProtocol(port)));
+    const json number = TRY(OpenPortOfWord(port));
     request["ports"].push_back(number);
   }
   return request;

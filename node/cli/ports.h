@@ -21,6 +21,9 @@ Parameter OpenPortsFlag();
 /// Its field for the API; {} without the flag.
 Result<nlohmann::json> OpenPortsRequest(const Arguments& given);
 
+/// Reads one of these ports: "22" or "22/tcp".
+Result<nlohmann::json> OpenPortOfWord(const std::string& typed);
+
 /// The request for a published port that was typed as "443" or "443:8443".
 Result<nlohmann::json> PortRequest(const std::string& typed);
 

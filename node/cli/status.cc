@@ -182,7 +182,8 @@ Verb EventsCommand() {
       "events", "GET", "/events", "List what has happened and who did it, the newest last.",
       "events web1 --since 2h", Nothing(),
       {{"[name]", "only objects with this name or UUID, also deleted ones"},
-       {"--since", "2h, yesterday, 14:00, 2026-03-01 14:00, or with a zone: 2026-03-01T13:00Z"},
+       {"--since",
+        "1h30m, yesterday, 14:00, 2026-03-01 14:00, 2026-03-01T13:00Z, or seconds since 1970"},
        {"-f,--follow", "go on with new events; with --json, one a line", {}, Type::kSwitch},
        {"-t,--type", "only this type: audit, mutate, status, ..."},
        {"-l,--limit", "maximum number (default: 50, or all with --since)"}});

@@ -180,24 +180,13 @@ Result<std::int64_t> Size(std::string_view what, const std::string& text, std::u
 }
 
 Result<std::int64_t> Seconds(std::string_view what, std::string_view text) {
-  constexpr std::pair<char, std::int64_t> kUnits[] = {
-      {'s', 1}, {'m', 60}, {'h', 3600}, {'d', 24 * 3600}, {'w', 7 * 24 * 3600}};
-  std::string_view digits = text;
-  std::int64_t seconds = 1;
-  for (const auto& [letter, unit] : kUnits) {
-    if (!text.ends_with(letter)) continue;
-    seconds = unit;
-    digits.remove_suffix(1);
-  }
-  constexpr std::int64_t kMost = 1'000'000'000;
-  const auto count = ToNumber<std::int64_t>(digits);
-  if (count && *count > 0 && *count <= kMost) {
-    if (digits == text)
-      Warn(fmt::format("{0} has no unit, and means {0} seconds; write {0}s, {0}m, {0}h or {0}d",
-                       text));
-    return *count * seconds;
-  }
-  return Fail(Code::kInvalid, "{} is a time like 90s, 30m, 2h, 7d or 4w, and not {}", what, text);
+  const auto seconds = ToSeconds(text);
+  if (!seconds || *seconds == 0)
+    return Fail(Code::kInvalid, "{} is a time like 90s, 30m, 2h, 7d or 4w, and not {}", what, text);
+  if (ToNumber<std::int64_t>(Trimmed(text)))
+    Warn(fmt::format("{0} has no unit, and means {0} seconds; write {0}s, {0}m, {0}h or {0}d",
+                     text));
+  return *seconds;
 }
 
 static json ReachList(std::string text) {

@@ -165,7 +165,7 @@ std::string PathOf(const Call& call, const Arguments& arguments);
 Result<std::int64_t> WholeNumber(std::string_view what, const std::string& text);
 /// A size in units of `unit` bytes. `text` may have a unit of its own.
 Result<std::int64_t> Size(std::string_view what, const std::string& text, std::uint64_t unit);
-/// A time in seconds. `text` may have a unit: s, m, h, d or w.
+/// A time in seconds. `text` may have units, as in 1h30m.
 Result<std::int64_t> Seconds(std::string_view what, std::string_view text);
 
 }  // namespace sf::cli

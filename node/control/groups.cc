@@ -131,10 +131,11 @@ Result<void> ReadWholeGroup(const GroupCreate& asked, Group& group) {
   group.wanted = std::move(wanted);
 
   group.published.clear();
-  for (const PortCreate& port : asked.ports) {
+  for (std::size_t i = 0; i < asked.ports.size(); ++i) {
+    const PortCreate& port = asked.ports[i];
+    if (std::ranges::count(group.published, port.published()) > 0) continue;
     if (std::ranges::count(group.published, port.port, &PublishedPort::port) > 0) {
-      return WrongField(fmt::format("ports[{}]", group.published.size()), "names port {} again",
-                        port.port);
+      return WrongField(fmt::format("ports[{}]", i), "names port {} again", port.port);
     }
     group.published.push_back(port.published());
   }

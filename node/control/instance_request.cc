@@ -107,8 +107,13 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
 
 /// Only the short form has defaults for these fields.
 Result<void> CheckHasSize(const json& long_form) {
+  const Fields fields(long_form);
+  if (fields.Any("disk") == nullptr &&
+      (fields.Any("cpus") == nullptr || fields.Any("memory") == nullptr))
+    return WrongField("image", "is missing; name one, or else give cpus, memory and disk");
   for (const char* const field : {"cpus", "memory", "disk"}) {
-    if (Fields(long_form).Any(field) == nullptr) return WrongField(field, "is missing");
+    if (fields.Any(field) == nullptr)
+      return WrongField(field, "is missing; it has a default only if you name an image");
   }
   return {};
 }

@@ -123,6 +123,8 @@ Result<void> AssignPort(const InstancePortCreate& port, const std::string& where
         port.network ? port.network == networks[i].name || port.network == networks[i].uuid.value
                      : networks[i].provide_nat && interfaces[i].with_address;
     if (!fits) continue;
+    // People name a port once for TCP and once for UDP.
+    if (std::ranges::count(interfaces[i].published, port.published()) > 0) return {};
     if (std::ranges::count(interfaces[i].published, port.port, &PublishedPort::port) > 0)
       return WrongField(where, "names port {} again", port.port);
     interfaces[i].published.push_back(port.published());

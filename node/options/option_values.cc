@@ -9,7 +9,9 @@ namespace sf::options {
 
 Setter Seconds(Member<std::chrono::seconds> member, int low, int high) {
   return [=](Config& config, const std::string& text) -> Result<void> {
-    config.*member = std::chrono::seconds(TRY(ParseNumber<int>(text, low, high)));
+    const auto seconds = ToSeconds(text);
+    config.*member = std::chrono::seconds(
+        TRY(ParseNumber<int>(seconds ? std::to_string(*seconds) : text, low, high)));
     return {};
   };
 }

@@ -291,7 +291,7 @@ class Groups(GroupNodes, SfTest):
     def test_what_cannot_be_a_group_is_refused(self):
         member = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
         for status, text, fields in (
-                (400, "cpus is missing", {"instance": {}}),
+                (400, "image is missing", {"instance": {}}),
                 (400, "ready is neither created, agent nor tcp/PORT", {"ready": "tcp/0", "instance": member}),
                 (400, "placed_on is not for groups", {"instance": {**member, "placed_on": "x"}}),
                 (400, "only a group of one", {"keep": 2, "instance": {

@@ -195,7 +195,9 @@ TEST_CASE("Verb: a time may have a unit") {
   CHECK(Seconds("t", "30m").value() == 1800);
   CHECK(Seconds("t", "2h").value() == 7200);
   CHECK(Seconds("t", "7d").value() == 604800);
-  for (const char* const wrong : {"", "h", "0", "-1h", "1.5h", "2 h", "2y", "1h30m"}) {
+  CHECK(Seconds("t", "1h30m").value() == 5400);
+  CHECK(Seconds("t", "1.1 hours").value() == 3960);
+  for (const char* const wrong : {"", "h", "0", "-1h", "1.5s", "1h30", "2y", "1M", "5ms"}) {
     CAPTURE(wrong);
     CHECK_FALSE(Seconds("t", wrong));
   }
