@@ -22,6 +22,7 @@
 #include "node/base/uuid.h"
 #include "node/http/message.h"
 #include "node/http/status.h"
+#include "node/types/error.h"
 
 namespace sf::api {
 namespace {
@@ -134,6 +135,9 @@ http::Response Router::Refuse(const http::Request& request, const Error& error) 
   }
   http::Response failure = http::ErrorResponse(status, error);
   if (error.code == Code::kUnavailable) failure.headers.emplace_back("Retry-After", "5");
+  const bool is_early = error.reason == Reason::kAgentNotReady ||
+                        (error.code == Code::kNotReady && error.reason != Reason::kInError);
+  if (is_early) failure.headers.emplace_back("Retry-After", "1");
   if (error.code == Code::kUnauthorized) failure.headers.emplace_back("WWW-Authenticate", "Bearer");
   return failure;
 }

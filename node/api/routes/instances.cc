@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances: requests become rows, and the reconciler of the chosen node creates the instances.
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <set>
@@ -51,11 +52,31 @@ Answer Create(Context& api, const Call& call) {
   return first && call.caller.Manages(first->spec.name_space) ? Json(View(*first)) : made;
 }
 
+bool HasTag(const Instance& instance, const json& tag) {
+  const auto tags = instance.metadata.find("tags");
+  return tags != instance.metadata.end() &&
+         std::find(tags->begin(), tags->end(), tag) != tags->end();
+}
+
+// An empty name or tag matches nothing, so that an unset variable in a script does not select all.
 Answer List(Context& api, const Call& call) {
+  const Fields fields(call.body);
   store::InstanceFilter filter;
-  filter.with_deleted = TRY(Fields(call.body).Flag("all", false));
+  filter.with_deleted = TRY(fields.Flag("all", false));
   filter.name_space = TRY(ListedNamespace(call));
-  return AnswerWithAll(call, api.store.instances, filter);
+  auto name = TRY(fields.Text("name"));
+  if (name) name = WithoutBlankEnd(*name);
+  const auto tag = TRY(fields.Text("tag"));
+  if (!tag) {
+    filter.name = name;
+    return AnswerWithAll(call, api.store.instances, filter);
+  }
+  // With the name in its filter, ListRows() would need the database if no instance has that name.
+  auto found = TRY(ListRows(call, api.store.instances, filter));
+  std::erase_if(found, [&](const Instance& one) {
+    return !HasTag(one, *tag) || (name && one.spec.name != *name);
+  });
+  return FromRows(call, ViewAll(found));
 }
 
 Answer Show(Context& api, const Call& call) {
