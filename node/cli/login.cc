@@ -54,6 +54,18 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
               "{} has another authority than the fingerprint names; your key was not sent", url);
 }
 
+void WarnOfOverrides(const json& login, const Environment& environment) {
+  constexpr std::pair<const char*, const char*> kVariables[] = {
+      {"SHAKENFIST_API_URL", "apiurl"},
+      {"SHAKENFIST_NAMESPACE", "namespace"},
+      {"SHAKENFIST_KEY", "key"}};
+  for (const auto& [variable, field] : kVariables) {
+    const auto set = environment.find(variable);
+    if (set != environment.end() && !set->second.empty() && set->second != TextAt(login, field))
+      Warn(fmt::format("{0} is set, and wins over this login; to end that: unset {0}", variable));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std::string>& nodes) {
@@ -101,6 +113,7 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
     login["nodes"] = fmt::format("{}", fmt::join(all.begin() + 1, all.end(), ","));
   // The file is opened again, so that no other login waits for the prompt or the server.
   TRY(TRY(LoginFile::Open(environment)).Use(login));
+  WarnOfOverrides(login, environment);
   return fmt::format("Logged in to {} as {}; the settings are in {}\n", settings.url,
                      settings.name_space, path.string());
 }
@@ -110,8 +123,7 @@ Result<std::string> UseLogin(const std::string& name, const Environment& environ
   if (name.empty()) return file.List();
   const json login = TRY(file.Find(name));
   TRY(file.Use(login));
-  if (environment.contains("SHAKENFIST_KEY"))
-    Warn("SHAKENFIST_KEY is set, and wins over this login");
+  WarnOfOverrides(login, environment);
   return fmt::format("Now using {}\n", LoginFile::NameOf(login));
 }
 
@@ -119,7 +131,9 @@ Result<std::string> LogOut(const std::string& name, const Environment& environme
   LoginFile file = TRY(LoginFile::Open(environment));
   const json login = TRY(file.Find(name));
   TRY(file.Forget(login));
-  if (environment.contains("SHAKENFIST_KEY")) Warn("SHAKENFIST_KEY is set, and still logs you in");
+  if (const auto key = environment.find("SHAKENFIST_KEY");
+      key != environment.end() && !key->second.empty())
+    Warn("SHAKENFIST_KEY is set, and still logs you in");
   return fmt::format("Logged out of {}; its key stays valid until it is deleted\n{}",
                      LoginFile::NameOf(login),
                      file.List().empty() ? "" : "sf use chooses among these:\n" + file.List());

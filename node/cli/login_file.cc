@@ -40,15 +40,19 @@ Result<json> ReadObject(const fs::path& path) {
               path.string());
 }
 
+std::vector<std::string> UrlsOf(const json& login) {
+  return SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+}
+
+bool ShareUrl(const json& one, const json& other) {
+  const std::vector<std::string> urls = UrlsOf(one);
+  return std::ranges::find_first_of(urls, UrlsOf(other)) != urls.end();
+}
+
 /// Private addresses repeat between sites, so only the same key proves that it is one cluster.
 bool IsSameLogin(const json& one, const json& other) {
-  const auto urls_of = [](const json& login) {
-    return SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
-  };
-  const std::vector<std::string> urls = urls_of(one);
   return TextAt(one, "namespace") == TextAt(other, "namespace") &&
-         TextAt(one, "key") == TextAt(other, "key") &&
-         std::ranges::find_first_of(urls, urls_of(other)) != urls.end();
+         TextAt(one, "key") == TextAt(other, "key") && ShareUrl(one, other);
 }
 
 }  // namespace
@@ -100,6 +104,21 @@ Result<json> LoginFile::Find(const std::string& name) const {
   if (found.size() == 1 && found[0].is_object()) return found[0];
   return Fail(Code::kInvalid, "{} {}; sf use lists them",
               found.empty() ? "there is no login called" : "several logins are called", name);
+}
+
+json LoginFile::Choose(const std::string& name_space, const std::vector<std::string>& urls) const {
+  std::vector<json> found;
+  for (const json& login : logins_) {
+    const auto is_known = [known = UrlsOf(login)](const std::string& url) {
+      return std::ranges::count(known, url) > 0;
+    };
+    if ((name_space.empty() || TextAt(login, "namespace") == name_space) &&
+        std::ranges::all_of(urls, is_known))
+      found.push_back(login);
+  }
+  if (found.size() > 1)
+    std::erase_if(found, [this](const json& login) { return !ShareUrl(login, present_); });
+  return found.size() == 1 ? found.front() : json();
 }
 
 Result<void> LoginFile::Use(const json& login) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
@@ -25,6 +26,12 @@ class LoginFile {
   static std::string NameOf(const nlohmann::json& login);
 
   const std::filesystem::path& path() const { return path_; }
+  /// Returns an object with all logins, by name.
+  const nlohmann::json& logins() const { return logins_; }
+  /// Returns the login of `name_space` that knows all `urls`. If either is empty, it fits any
+  /// login. Among several, those of the present cluster win. The result is null unless only one is
+  /// left.
+  nlohmann::json Choose(const std::string& name_space, const std::vector<std::string>& urls) const;
   /// Returns a line for each login. The present one has a star.
   std::string List() const;
   /// Returns the only login with this name, namespace or host. Without a name, it returns the

@@ -15,6 +15,7 @@
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/cli/local.h"
+#include "node/cli/login_file.h"
 #include "node/protocols/local_api.h"
 
 namespace sf::cli {
@@ -178,6 +179,26 @@ Result<Settings> ReadGivenSettings(const Flags& flags, const Environment& enviro
   return settings;
 }
 
+/// If the given settings lack a key, their namespace or URL chooses one of the stored logins.
+Result<Settings> ReadGivenOrStored(Flags flags, const Environment& environment,
+                                   const std::vector<std::filesystem::path>& files) {
+  auto given = ReadGivenSettings(flags, environment, files);
+  if (given || !First(flags.key, Variable(environment, "SHAKENFIST_KEY")).empty()) return given;
+  const std::string urls = First(flags.url, Variable(environment, "SHAKENFIST_API_URL"));
+  const std::string name_space =
+      First(flags.name_space, Variable(environment, "SHAKENFIST_NAMESPACE"));
+  if (urls.empty() && name_space.empty()) return given;
+  const auto file = LoginFile::Open(environment);
+  const json login = file ? file->Choose(name_space, SplitUrls(urls)) : json();
+  if (login.is_null()) return given;
+  flags.url = First(urls, TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+  flags.name_space = TextAt(login, "namespace");
+  flags.key = TextAt(login, "key");
+  flags.cacert = First(First(flags.cacert, Variable(environment, "SHAKENFIST_CACERT")),
+                       TextAt(login, "cacert"));
+  return ReadGivenSettings(flags, environment, {});
+}
+
 }  // namespace
 
 Result<Settings> ReadSettings(const Flags& flags, const Environment& environment,
@@ -191,7 +212,7 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
       login->acting = WithoutLineEnd(flags.name_space);
       return login;
     }
-    auto other = ReadGivenSettings(flags, environment, files);
+    auto other = ReadGivenOrStored(flags, environment, files);
     if (other || !login) return other;
     return Fail(Code::kInvalid,
                 "you are logged in to namespace {0}, and have no key for {1}: switch with sf use "
@@ -199,7 +220,7 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
                 "--namespace after the verb, as in sf instance create --namespace {1}",
                 login->name_space, WithoutLineEnd(flags.name_space), login->url);
   }
-  return ReadGivenSettings(flags, environment, files);
+  return ReadGivenOrStored(flags, environment, files);
 }
 
 std::vector<std::filesystem::path> SettingsFiles(const Environment& environment) {

@@ -40,6 +40,7 @@ using Environment = std::map<std::string, std::string, std::less<>>;
 /// Each setting comes from the first of: flags, environment, `files` in their order. A file for
 /// another URL or namespace than already chosen is ignored completely, so that its key is never
 /// sent to a wrong place. The flag for the namespace makes the key of system act in that one.
+/// If that leaves no key, the namespace or the URL chooses among the logins of `sf use`.
 /// With `local`, no URL and no key is used.
 ///
 /// A file that may not be read is also ignored: /etc/sf/shakenfist.json may be only for
