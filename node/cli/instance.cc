@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -181,26 +182,41 @@ std::vector<Verb> FloatVerbs() {
   return {give, take};
 }
 
-/// Also prints hints about a missing network and about names that exist already.
-Result<void> PrepareCreate(ApiClient& client, const Arguments& given, json& body) {
-  TRY(AddDefaults(client, given, body));
-  const std::string& name = Text(given, "name");
+/// Asks a person before a second instance gets a name. A script that reads the output goes on.
+Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
   if (::isatty(STDERR_FILENO) != 1) return {};
+  const std::string& name = Text(given, "name");
+  const json others = client.Ask("GET", "/instances").value_or(json::array());
+  const auto is_twin = [&](const json& other) {
+    return TextAt(other, "name") == name && TextAt(other, "namespace") == client.name_space();
+  };
+  if (std::none_of(others.begin(), others.end(), is_twin)) return {};
+  Hint(fmt::format(
+      "there is an instance called {0} already; sf instance rebuild {0} would replace it", name));
+  if (!MayAsk(given) || TerminalColumns() == 0) return {};
+  return Confirm("This makes a second one, and you must then name both by UUID.");
+}
+
+Result<void> PrepareCreate(ApiClient& client, const Arguments& given, json& body) {
+  TRY(ConfirmTwin(client, given));
+  TRY(AddDefaults(client, given, body));
   if (body["network"].empty()) {
     Hint(
         fmt::format("{} gets no network, and can be reached by its console only; -n NETWORK gives "
                     "it one",
-                    name));
-  }
-  const auto others = client.Ask("GET", "/instances");
-  if (!others || !others->is_array()) return {};
-  for (const json& other : *others) {
-    if (TextAt(other, "name") != name) continue;
-    Hint(
-        fmt::format("there is an instance called {} already; from now on name them by UUID", name));
-    break;
+                    Text(given, "name")));
   }
   return {};
+}
+
+/// Notes whether the name of a new instance is enough to find it.
+void NoteSharedName(ApiClient& client, json& instance) {
+  const json all = client.Ask("GET", "/instances").value_or(json::array());
+  instance["shares_name"] = std::any_of(all.begin(), all.end(), [&instance](const json& other) {
+    const std::string uuid = TextAt(other, "uuid");
+    return TextAt(other, "name") == TextAt(instance, "name") && uuid != TextAt(instance, "uuid") &&
+           uuid != TextAt(instance, "replaces");
+  });
 }
 
 Result<json> DeleteAfterRequest(const Arguments& given) {
@@ -218,7 +234,9 @@ Verb CreateVerb() {
                &InstanceRequest);
   verb.parameters.push_back({"--password", "make a password for the console, and print it once",
                              "password", Type::kSwitch});
+  verb.parameters.push_back(YesFlag());
   verb.prepare = &PrepareCreate;
+  verb.annotate = &NoteSharedName;
   return Waiting(Until::kCreated, std::move(verb));
 }
 
@@ -232,6 +250,7 @@ Verb RebuildVerb() {
                         {"--cpus", "how many", "cpus", Type::kNumber},
                         {"--memory", "in MB, or with a unit: 2G", "memory", Type::kMegabytes},
                         YesFlag()});
+  verb.annotate = &NoteSharedName;
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
     if (body.is_object()) TRY(UploadLocalImages(client, body));
     if (!MayAsk(given)) return {};

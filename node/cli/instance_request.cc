@@ -168,6 +168,16 @@ void AddAgentFields(const Arguments& given, json& body) {
   if (Has(given, "agent") || Has(given, "no-agent")) body["agent"] = !Has(given, "no-agent");
 }
 
+/// In other tools, --disk sets the size of the first disk.
+void HintAtSecondDisk(const Arguments& given, const json& disks) {
+  if (All(given, "image").size() != 1 || All(given, "disk").size() != 1 || disks.size() < 2) return;
+  if (!disks[0].value("size", json()).is_null() || !TextAt(disks[1], "base").empty()) return;
+  Hint(
+      fmt::format("--disk {0} adds a second, blank disk; for one disk of that size, write --disk "
+                  "{0}@{1} in place of both",
+                  Text(given, "disk"), WithoutQueries(Text(given, "image"))));
+}
+
 }  // namespace
 
 // The name of a network may contain both separators, so they count only before an address.
@@ -280,6 +290,7 @@ Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) 
   // An older node would ignore these, and make an ordinary machine.
   if (Has(given, "device") || Has(given, "windows"))
     TRY(client.AskNewerNode("GET", "/devices", nullptr));
+  HintAtSecondDisk(given, body["disk"]);
   TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};
   if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone)) {

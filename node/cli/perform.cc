@@ -206,8 +206,14 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
       known["answer"] = {text.get<std::string>()};
     }
   }
-  if (style.columns > 0 && style == Style::kPretty && !style.uuids)
-    answer = WithNames(client, verb.view, answer);
+  const bool is_for_person = style.columns > 0 && style == Style::kPretty;
+  if (is_for_person && verb.annotate != nullptr) {
+    if (json object = json::parse(answer, nullptr, false); object.is_object()) {
+      verb.annotate(client, object);
+      answer = ToText(object);
+    }
+  }
+  if (is_for_person && !style.uuids) answer = WithNames(client, verb.view, answer);
   View view = verb.view;
   if (!password.empty()) AddPassword(password, view, answer);
   print(Render(view, style, answer));

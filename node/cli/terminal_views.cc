@@ -97,7 +97,7 @@ void DescribeInstance(json& instance) {
 void DescribeNewInstance(json& instance) {
   DescribeInstance(instance);
   if (InstanceStateIn(instance) == InstanceState::kError) return;
-  const std::string name = TextAt(instance, "name");
+  const std::string name = TextAt(instance, instance["shares_name"] == true ? "uuid" : "name");
   const std::string password = TextAt(instance, "password");
   json& lines = instance[kFooterLines];
   if (!password.empty()) lines.push_back("Its password is shown only now: " + password);

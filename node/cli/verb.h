@@ -81,6 +81,7 @@ struct Verb {
   using Prepare = Result<void> (*)(ApiClient&, const Arguments&, nlohmann::json& body);
   using Run = Result<Outcome> (*)(ApiClient&, const Arguments&, Style);
   using Follow = Result<void> (*)(ApiClient&, const Arguments&, const std::string& answer);
+  using Annotate = void (*)(ApiClient&, nlohmann::json& answer);
 
   std::string_view name;
   std::vector<Call> calls;
@@ -88,10 +89,11 @@ struct Verb {
   std::string_view example;  ///< after "sf <noun> "
   View view;
   std::vector<Parameter> parameters = {};
-  BodyOf body = nullptr;      ///< adds to the fields from parameters
-  Prepare prepare = nullptr;  ///< runs before the calls, and can change the body
-  Run run = nullptr;          ///< runs instead of the calls, which are only shown in the help
-  Follow follow = nullptr;    ///< runs after the first call and its wait
+  BodyOf body = nullptr;        ///< adds to the fields from parameters
+  Prepare prepare = nullptr;    ///< runs before the calls, and can change the body
+  Run run = nullptr;            ///< runs instead of the calls, which are only shown in the help
+  Follow follow = nullptr;      ///< runs after the first call and its wait
+  Annotate annotate = nullptr;  ///< looks up further fields for the view on a terminal
 
   int failure = 0;  ///< the exit status of all failures; 0: by their kind
 

@@ -28,6 +28,7 @@ ELSEWHERE = {
     "test_ssh": ("instance ssh --tty",),
     "test_image_names": ("image delete --yes",),
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes"),
+    "test_newcomers": ("instance create --yes",),
     "test_rebuild": ("instance rebuild --yes",),
     "test_tls": ("namespace invite --keyname", "namespace invite --read-only", "namespace invite --expires"),
     "test_invited": ("namespace invite --link",),
