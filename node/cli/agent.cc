@@ -15,6 +15,7 @@
 #include "node/cli/api_client.h"
 #include "node/cli/download.h"
 #include "node/cli/progress.h"
+#include "node/cli/ssh_keys.h"
 #include "node/cli/terminal.h"
 #include "node/cli/upload.h"
 #include "node/types/login.h"
@@ -122,6 +123,25 @@ Verb PasswordVerb() {
   return verb;
 }
 
+Result<Outcome> AddLoginKey(ApiClient& client, const Arguments& given, Style /*style*/) {
+  const SshKey key = TRY(Has(given, "file") ? ReadSshKey(Text(given, "file")) : EnsureOwnKey());
+  // The base64 of every public key begins with the length of its type's name.
+  if (key.text.find(" AAAA") == std::string::npos)
+    return Fail(Code::kInvalid, "{} has no public key in the format of OpenSSH",
+                Has(given, "file") ? Text(given, "file") : key.identity);
+  TRY(AddKeyByAgent(client, Text(given, "instance"), key.text));
+  return Outcome{};
+}
+
+Verb AddLoginKeyVerb() {
+  Verb verb = MakeVerb(
+      "add-key", "POST", "/instances/{instance}/agent/execute",
+      "Let an SSH key log in, by the agent. The key is on the disk, so a rebuild removes it.",
+      "add-key web1", Nothing(), {kAgentOf, {"[file]", "with a public key (default: yours)"}});
+  verb.run = &AddLoginKey;
+  return verb;
+}
+
 /// Copies both streams, and returns the exit status of the command.
 Result<Outcome> Execute(ApiClient& client, const Arguments& given, Style style) {
   const json done = TRY(Do(client, given, "execute", {{"command_line", Text(given, "command")}}));
@@ -198,6 +218,12 @@ Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
   return Fail(Code::kConflict, "{}", TextAt(result, "stderr"));
 }
 
+Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const std::string& key) {
+  std::string lines = key;
+  std::erase(lines, '\r');
+  return ExecuteByAgent(client, instance, CommandToAddKeys({lines}));
+}
+
 std::vector<Verb> AgentVerbs() {
   Verb execute =
       MakeVerb("execute", "POST", "/instances/{instance}/agent/execute",
@@ -220,7 +246,11 @@ std::vector<Verb> AgentVerbs() {
                             {"source", "path in the instance"},
                             {"destination", "local file or folder; - for standard output"}});
   download.run = &Download;
-  return {PasswordVerb(), execute, upload, download,
+  return {PasswordVerb(),
+          AddLoginKeyVerb(),
+          execute,
+          upload,
+          download,
           MakeVerb("operations", "GET", "/instances/{instance}/agentoperations",
                    "List the operations of the agent.", "operations web1 --all",
                    Table({{"UUID", "/uuid"},

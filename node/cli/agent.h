@@ -14,6 +14,9 @@ Result<void> AwaitKey(ApiClient& client, const Arguments& given, const std::stri
 Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
                             const std::string& command);
 
+/// Has the agent add a public `key` for the login user.
+Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const std::string& key);
+
 /// Verbs that use the agent in an instance. Each waits for its operation, and fails if that fails.
 std::vector<Verb> AgentVerbs();
 

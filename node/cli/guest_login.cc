@@ -186,15 +186,20 @@ std::vector<std::string> IdentitiesFor(const Guest& guest) {
   return identities;
 }
 
+bool HasLiveAgent(const Guest& guest) {
+  const std::string state = TextAt(guest.instance, "agent_state");
+  return !state.empty() && state != "not ready (no contact)";
+}
+
 std::string WhyNoKeyFits(const Guest& guest) {
   const std::string keys = TextAt(guest.instance, "ssh_key");
   const std::string name = TextAt(guest.instance, "name");
   if (!OwnKeysIn(keys).empty()) return "";
-  if (!keys.empty())
-    return fmt::format("{} was made with an SSH key that is not in ~/.ssh; name it with -i", name);
-  return fmt::format(
-      "{0} was made without an SSH key; use sf instance execute {0} or sf instance console {0}",
-      name);
+  const std::string remedy = HasLiveAgent(guest) ? "add yours with sf instance add-key " + name
+                                                 : "use sf instance console " + name;
+  if (keys.empty()) return fmt::format("{} was made without an SSH key; {}", name, remedy);
+  return fmt::format("{} was made with an SSH key that is not in ~/.ssh; name it with -i, or {}",
+                     name, remedy);
 }
 
 }  // namespace sf::cli

@@ -53,6 +53,9 @@ Result<Guest> ReachGuest(ApiClient& client, const nlohmann::json& instance);
 /// Returns the files of the user's keys that a login to `guest` offers.
 std::vector<std::string> IdentitiesFor(const Guest& guest);
 
+/// Returns whether an agent has answered in `guest`. It may not be ready for commands yet.
+bool HasLiveAgent(const Guest& guest);
+
 /// Explains why `guest` may have refused the user's keys. The text is empty if the guest should
 /// have one of them.
 std::string WhyNoKeyFits(const Guest& guest);

@@ -6,10 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/file.h"
+#include "node/cli/agent.h"
 #include "node/cli/guest_login.h"
 #include "node/cli/output_relay.h"
 #include "node/cli/program.h"
 #include "node/cli/ssh.h"
+#include "node/cli/ssh_keys.h"
 
 namespace sf::cli {
 namespace {
@@ -38,11 +41,43 @@ Result<int> RunSsh(const std::vector<std::string>& words) {
   return ssh->Wait();
 }
 
+/// Tries a login that asks nothing, because the guest may have keys that the instance does not
+/// show. A server accepts a key before ssh needs its passphrase.
+Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& host) {
+  const SecretFile log_file = TRY(SecretFile::Make());
+  words.insert(words.begin() + 1, {"-E" + log_file.path(), "-oLogLevel=DEBUG1", "-oBatchMode=yes",
+                                   "-oClearAllForwardings=yes", "-T"});
+  words.insert(words.end(), {"--", host, "true"});
+  const auto ssh = TRY(Program::Start(words, NoInput(), STDERR_FILENO));
+  if (TRY(ssh->Wait()) != kSshFailed) return false;
+  const std::string log = ReadWhole(log_file.path()).value_or("");
+  return log.find("Permission denied (") != std::string::npos &&
+         log.find("Server accepts key") == std::string::npos;
+}
+
+/// Offers a person to add their key, if ssh with these `words` is refused. It then adds the key to
+/// the `words`, too.
+Result<void> OfferKey(const ApiClient& client, const Guest& guest,
+                      std::vector<std::string>& words) {
+  const std::string name = TextAt(guest.instance, "name");
+  if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1 || !HasLiveAgent(guest) ||
+      WhyNoKeyFits(guest).empty() || !TRY(RefusesAllKeys(words, name)))
+    return {};
+  // After a no, a password may still work.
+  if (!Confirm(fmt::format("{} accepts none of your SSH keys. Its agent can add yours.", name)))
+    return {};
+  const SshKey key = TRY(EnsureOwnKey());
+  words.push_back(TRY(IdentityOption(key.identity)));
+  // The local port uses `client` in its own thread.
+  ApiClient own(client.settings());
+  return AddKeyByAgent(own, TextAt(guest.instance, "uuid"), key.text);
+}
+
 Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instance) {
   const bool has_identity = Has(given, "identity");
   // The wait for a guest can be long. The login is tried all the same, because the image or the
   // user data may know the user.
-  if (!has_identity && TextAt(instance, "user_data").empty()) {
+  if (!has_identity && !HasLiveAgent(Guest{instance}) && TextAt(instance, "user_data").empty()) {
     if (const std::string why = WhyNoKeyFits(Guest{instance}); !why.empty())
       Hint("the login may fail: " + why);
   }
@@ -65,6 +100,7 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   if (!user.empty()) words.push_back("-l" + user);
   for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
     words.push_back(TRY(IdentityOption(file)));
+  if (!has_identity && user == guest.login.user) TRY(OfferKey(client, guest, words));
   if (Has(given, "tty")) words.emplace_back("-tt");
   words.insert(words.end(), {"--", TextAt(instance, "name")});
   for (const std::string& word : All(given, "command")) words.push_back(word);

@@ -31,7 +31,7 @@ const hasIgnoredPassword = ({ has_agent: hasAgent, login, agent_state: agent }) 
 export function accessTo(instance, tools) {
   if (!["starting", "running", "paused", "off"].includes(instance.status)) return null;
   const floating = instance.interfaces.find((nic) => nic.floating)?.floating;
-  const hasSsh = instance.ssh_key && instance.interfaces.some((nic) => nic.ipv4);
+  const hasSsh = (instance.ssh_key || instance.agent_state.startsWith("ready")) && instance.interfaces.some((nic) => nic.ipv4);
   const user = instance.login?.user;
   const password = !hasIgnoredPassword(instance) && session.passwords.get(instance.uuid);
   return h("section", { class: "card", key: "access" }, h("h2", null, "Log in"),
@@ -40,7 +40,7 @@ export function accessTo(instance, tools) {
       ["User", user ? copyable(user, "the user") : h("span", { class: "none" }, "not reported yet")],
       ["Password", password ? copyable(password, "the password") : null],
       ["With sf", hasSsh ? copyable(`sf ssh ${instance.name}`) : null],
-      ["With ssh", hasSsh && floating && user ? copyable(`ssh ${user}@${floating}`) : null],
+      ["With ssh", instance.ssh_key && floating && user ? copyable(`ssh ${user}@${floating}`) : null],
     ]),
     h("p", { class: "none" }, adviceFor(instance, password)));
 }
