@@ -64,6 +64,8 @@ sf_library(sf_cli
   settings.cc
   ssh.cc
   ssh_command.cc
+  ssh_config.cc
+  ssh_hosts.cc
   ssh_keys.cc
   status.cc
   stored_images.cc

@@ -439,6 +439,7 @@ Noun InstanceNoun() {
   for (const Verb& verb : FloatVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : PortVerbs()) noun.verbs.push_back(verb);
   noun.verbs.push_back(SshCommand());
+  for (const Verb& verb : SshConfigVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : StreamVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : CopyVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : AgentVerbs()) noun.verbs.push_back(verb);

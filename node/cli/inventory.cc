@@ -7,11 +7,9 @@
 #include "node/cli/api_client.h"
 #include "node/cli/guest_login.h"
 #include "node/cli/program.h"
-#include "node/cli/progress.h"
-#include "node/cli/terminal.h"
+#include "node/cli/ssh_hosts.h"
 #include "node/cli/verb.h"
 #include "node/cli/yaml_writer.h"
-#include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
@@ -27,47 +25,6 @@ std::string GroupName(std::string name) {
   return taken || name.empty() || std::isdigit(static_cast<unsigned char>(name.front())) != 0
              ? "_" + name
              : name;
-}
-
-bool IsListed(const json& instance) {
-  const InstanceState state = InstanceStateIn(instance);
-  return !IsEnding(state) && state != InstanceState::kError && !instance["interfaces"].empty();
-}
-
-/// Returns how long the inventory waits for `guest`. One without a sign may never give any.
-std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
-  constexpr std::chrono::seconds kForFirstSign{10};
-  const json& instance = guest.instance;
-  const bool has_login = !instance["ssh_key"].is_null() || !instance["user_data"].is_null();
-  if (!has_login || !guest.login.host_keys.empty() || guest.login.boot == BootState::kComplete)
-    return {};
-  if (IsUnderConstruction(InstanceStateIn(instance))) return client.patience();
-  if (FromName<PowerState>(TextAt(instance, "power_state")) != PowerState::kOn) return {};
-  return guest.login.boot == BootState::kUnknown ? std::min(kForFirstSign, client.patience())
-                                                 : client.patience();
-}
-
-/// Returns the instances of the namespace. All that boot are awaited together.
-Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
-  for (const Backoff waiting;;) {
-    std::vector<Guest> guests;
-    for (const json& instance :
-         TRY(client.Ask("GET", "/instances", {{"namespace", client.name_space()}}))) {
-      if (IsListed(instance)) guests.push_back({instance, LoginOf(client, instance)});
-    }
-    const auto is_awaited = [&](const Guest& guest) {
-      return waiting.elapsed() < PatienceWith(client, guest);
-    };
-    if (std::ranges::none_of(guests, is_awaited)) return guests;
-    TRY(waiting.Pause());
-  }
-}
-
-/// ssh replaces tokens such as %h in a ProxyCommand, before a shell reads it.
-std::string ProxyWord(const std::string& text) {
-  std::string word;
-  for (const char c : ShellQuoted(text)) word.append(c == '%' ? 2 : 1, c);
-  return word;
 }
 
 /// The arguments of ssh contain no key of the API: the sf that ssh starts finds its own.
@@ -95,12 +52,9 @@ Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style s
   for (const json& group : TRY(client.Ask("GET", "/groups", here)))
     groups[group["uuid"]] = group["name"];
   json all = {{"hosts", json::object()}};
-  for (const Guest& guest : TRY(AwaitAll(client))) {
+  for (const auto& [name, guest] : TRY(ListSshHosts(client))) {
     const json& instance = guest.instance;
     const std::string uuid = instance["uuid"];
-    std::string name = instance["name"];
-    if (all["hosts"].contains(name)) name += "-" + uuid.substr(0, 8);
-    if (guest.login.host_keys.empty()) Warn(name + " shows no SSH host keys");
     all["hosts"][name] = HostVariables(client, uuid, guest.login);
     json tags = instance["metadata"].value("tags", json::array());
     tags.push_back(groups[instance.value("group_uuid", json())]);

@@ -101,6 +101,8 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
     words.push_back(TRY(IdentityOption(file)));
   if (!has_identity && user == guest.login.user) TRY(OfferKey(client, guest, words));
+  for (const std::string& forward : All(given, "forward")) words.push_back("-L" + forward);
+  if (Has(given, "no-command")) words.emplace_back("-N");
   if (Has(given, "tty")) words.emplace_back("-tt");
   words.insert(words.end(), {"--", TextAt(instance, "name")});
   for (const std::string& word : All(given, "command")) words.push_back(word);
@@ -133,6 +135,11 @@ Verb SshCommand() {
        {"[command]", "to run instead of a shell", {}, Type::kCommand},
        {"-l,--login", "user (default: the one that the instance shows)"},
        {"-i,--identity", "file with a private key (default: yours that the instance has)"},
+       {"-L,--forward",
+        "lead a local port through the guest, as in ssh: 8080:localhost:80",
+        {},
+        Type::kMany},
+       {"-N,--no-command", "only forward ports", {}, Type::kSwitch},
        {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});
   verb.run = &Ssh;
   return verb;

@@ -158,19 +158,35 @@ Result<std::pair<std::uint16_t, std::string>> SplitPorts(const std::string& text
   return std::pair(*port, there);
 }
 
+/// A stream arrives at the guest's address in its network, where many servers do not listen.
+void HintAtLoopback(const std::string& why, const std::string& instance, std::uint16_t here,
+                    const std::string& there) {
+  if (!why.ends_with("Connection refused")) return;
+  const std::string port = there.substr(0, there.find('@'));
+  Hint(fmt::format(
+      "if the server listens only on the guest's 127.0.0.1, use sf ssh -N -L {}:localhost:{} {}",
+      here == 0 ? port : std::to_string(here), port, instance));
+}
+
 Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
   const std::string& instance = Text(given, "instance");
   const std::string& ports = Text(given, "ports");
   if (Text(given, "stdio") == "-") {
     auto stream = TRY(OpenStream(client, instance, {{"to", "tcp/" + ports}}));
-    TRY(UseStandardStreams(std::move(stream), nullptr));
-    return Outcome{};
+    const auto done = UseStandardStreams(std::move(stream), nullptr);
+    if (done) return Outcome{};
+    if (ports != "22") HintAtLoopback(done.error().message, instance, 0, ports);
+    return tl::unexpected(done.error());
   }
   if (Has(given, "stdio")) {
     return Fail(Code::kInvalid, "{} is not known here", Text(given, "stdio"));
   }
   const auto [here, there] = TRY(SplitPorts(ports));
-  const auto port = TRY(LocalPort::Listen(client, instance, "tcp/" + there, here));
+  const auto report = [&instance, local = here, remote = there](const std::string& why) {
+    fmt::print(stderr, "sf: {}\n", Printable(why));
+    HintAtLoopback(why, instance, local, remote);
+  };
+  const auto port = TRY(LocalPort::Listen(client, instance, "tcp/" + there, here, report));
   fmt::print("127.0.0.1:{} leads to port {} of {} until you end this with Ctrl-C\n", port->port(),
              there, instance);
   std::fflush(stdout);
@@ -242,6 +258,12 @@ Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& insta
     ::poll(&readable, 1, kLookMs);
   }
   return Fail(Code::kNotReady, "no SSH server answers");
+}
+
+Result<void> RelayStandardStreams(GreetedStream server) {
+  if (!WriteAll(STDOUT_FILENO, server.greeting))
+    return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
+  return UseStandardStreams(std::move(server.stream), nullptr);
 }
 
 std::string EscapeFilter::Filter(std::string_view typed) {

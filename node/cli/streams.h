@@ -66,6 +66,9 @@ struct GreetedStream {
 /// Connects to port 22 of an instance. kNotReady: no server answers there.
 Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance);
 
+/// Prints the greeting, and connects standard input and output to the stream until it ends.
+Result<void> RelayStandardStreams(GreetedStream server);
+
 /// Listens on this machine's loopback address. Each connection leads to `to` of an instance, as
 /// in POST /instances/{ref}/ticket. The client is used by a thread of this object.
 class LocalPort {

@@ -81,9 +81,9 @@ const std::vector<Noun>& Nouns() {
 }
 
 const std::vector<Verb>& Commands() {
-  static const std::vector<Verb> commands = {RunCommand(),   BuildCommand(),  SshCommand(),
-                                             CopyCommand(),  StatusCommand(), EventsCommand(),
-                                             ApplyCommand(), ExportCommand(), InventoryCommand()};
+  static const std::vector<Verb> commands = {
+      RunCommand(),    BuildCommand(), SshCommand(),    CopyCommand(),      StatusCommand(),
+      EventsCommand(), ApplyCommand(), ExportCommand(), InventoryCommand(), SshConfigCommand()};
   return commands;
 }
 

@@ -133,6 +133,9 @@ Verb EventsCommand();
 Verb ApplyCommand();
 Verb ExportCommand();
 Verb InventoryCommand();
+Verb SshConfigCommand();
+/// Returns the verbs of an instance that the output of `sf ssh-config` calls.
+std::vector<Verb> SshConfigVerbs();
 
 /// Null if there is none of that name.
 const Noun* FindNoun(std::string_view name);

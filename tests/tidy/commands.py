@@ -14,6 +14,7 @@ FOLLOWED = {
     "sf-client": "tests/functional/command_line/test_manual.py",
     "Its modules for Ansible": "tests/functional/command_line/test_manual.py",
     "Ansible": "tests/functional/command_line/test_apply.py",
+    "ssh, rsync and editors": "tests/functional/command_line/test_ssh_config.py",
     "CI jobs": "tests/functional/instances/test_cloud_init.py",
     "Images by name": "tests/functional/command_line/test_build.py",
     "A class with prepared labs": "tests/functional/command_line/test_apply.py",
