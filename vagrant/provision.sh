@@ -115,7 +115,7 @@ LIST
       functional)
         packages page unit host
         is_amd64 || printf '%s\n' qemu-user-static g++-x86-64-linux-gnu mmdebstrap
-        printf '%s\n' chromium python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq
+        printf '%s\n' chromium python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
       ;;
       # To make a Debian in a folder or on a disk, and to manage it.
       debian)
