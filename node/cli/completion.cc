@@ -15,6 +15,10 @@ using NamesAt = std::function<std::vector<std::string>(std::string_view path)>;
 constexpr std::string_view kBash = R"~(# sf completion for bash: eval "$(sf completion bash)"
 _sf() {
   mapfile -t COMPREPLY < <(sf complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+  # A path follows INSTANCE:, and a local file may stand in its place.
+  [[ ${COMPREPLY[0]-} == *: ]] || return 0
+  compopt -o nospace 2>/dev/null
+  mapfile -t -O ${#COMPREPLY[@]} COMPREPLY < <(compgen -f -- "${COMP_WORDS[COMP_CWORD]}")
 }
 complete -o default -F _sf sf
 )~";
@@ -24,7 +28,12 @@ constexpr std::string_view kZsh = R"~(#compdef sf
 _sf() {
   local -a candidates
   candidates=("${(@f)$(sf complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)}")
-  compadd -- ${candidates:#} || _files
+  if [[ $candidates[1] == *: ]]; then
+    compadd -S '' -- $candidates
+    _files
+  else
+    compadd -- ${candidates:#} || _files
+  fi
 }
 compdef _sf sf
 )~";
@@ -32,7 +41,7 @@ compdef _sf sf
 bool IsPlain(const std::string& name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
-           std::string_view("-_.:").find(c) != std::string_view::npos;
+           std::string_view("-_.:@").find(c) != std::string_view::npos;
   });
 }
 
@@ -43,6 +52,7 @@ struct Given {
   std::size_t places = 0;           ///< parameters before the word, without flags
   const Parameter* flag = nullptr;  ///< the word is the value of this flag
   bool other_value = false;         ///< the word is the value of one of kValueFlags
+  std::string other_command = {};   ///< the only word, if the table of verbs lacks it
   bool lost = false;                ///< there is an unknown noun or verb
 };
 
@@ -64,10 +74,14 @@ void Take(const std::string& word, Given& given) {
     given.other_value = false;
   } else if (word.starts_with('-')) {
     TakeFlag(word, given);
+  } else if (given.lost) {
+    given.other_command.clear();
   } else if (given.noun == nullptr && given.verb == nullptr) {
+    if (word == "help") return;
     given.noun = FindNoun(word);
     given.verb = FindCommand(word);
     given.lost |= given.noun == nullptr && given.verb == nullptr;
+    if (given.lost) given.other_command = word;
   } else if (given.verb == nullptr) {
     given.verb = FindVerb(*given.noun, VerbMeantBy(word));
     given.lost |= given.verb == nullptr;
@@ -76,20 +90,36 @@ void Take(const std::string& word, Given& given) {
   }
 }
 
+std::vector<std::string> PlainNames(std::vector<std::string> names) {
+  std::erase_if(names, [](const std::string& name) { return !IsPlain(name); });
+  return names;
+}
+
+/// Returns "INSTANCE:" for each instance, after the user that `last` may name.
+std::vector<std::string> GuestLocations(std::string_view last, const NamesAt& names_at) {
+  if (last.find_first_of(":/") != std::string_view::npos) return {};
+  std::vector<std::string> names = PlainNames(names_at("/instances"));
+  for (std::string& name : names)
+    name = fmt::format("{}{}:", last.substr(0, last.find('@') + 1), name);
+  return names;
+}
+
 /// The names of a noun's objects, if the parameter is called like the noun.
 std::vector<std::string> NamesOf(const Parameter& parameter, const NamesAt& names_at) {
   const std::string key = parameter.Key();
   const Noun* const noun = FindNoun(key == "floated" ? "network" : key == "from" ? "group" : key);
   const bool is_image = key == "image" || (key == "disk" && parameter.type == Type::kMany);
   if (!is_image && (noun == nullptr || noun->list.empty())) return {};
-  std::vector<std::string> names = names_at(is_image ? "/images?all=true" : noun->list);
-  std::erase_if(names, [](const std::string& name) { return !IsPlain(name); });
-  return names;
+  return PlainNames(names_at(is_image ? "/images?all=true" : noun->list));
 }
 
 std::vector<std::string> Candidates(const Given& given, std::string_view last,
                                     const NamesAt& names_at) {
-  if (given.lost || given.other_value) return {};
+  if (given.other_value) return {};
+  if (given.other_command == "use" || given.other_command == "logout")
+    return PlainNames(names_at(kStoredLogins));
+  if (given.other_command == "completion") return {"bash", "zsh"};
+  if (given.lost) return {};
   if (given.flag != nullptr) {
     auto names = NamesOf(*given.flag, names_at);
     if (given.flag->Key() != "disk") return names;
@@ -97,6 +127,7 @@ std::vector<std::string> Candidates(const Given& given, std::string_view last,
     return names;
   }
   if (last.starts_with('-')) return FlagsOf(given.verb);
+  if (given.verb == FindCommand("cp")) return GuestLocations(last, names_at);
   std::vector<std::string> words;
   if (given.noun == nullptr && given.verb == nullptr) {
     for (const Verb& command : Commands()) words.emplace_back(command.name);

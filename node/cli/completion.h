@@ -16,6 +16,9 @@ inline constexpr std::string_view kValueFlags[] = {"--apiurl", "--namespace", "-
 inline constexpr std::string_view kSwitches[] = {"--json", "--simple", "--pretty", "--uuid",
                                                  "--help"};
 
+/// Complete() asks for this in place of a path, to get the names of the stored logins.
+inline constexpr std::string_view kStoredLogins = "logins";
+
 struct Verb;
 
 /// All flags of `verb`. If it is null, only those of every command.

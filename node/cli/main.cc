@@ -14,6 +14,7 @@
 #include "node/cli/api_client.h"
 #include "node/cli/completion.h"
 #include "node/cli/login.h"
+#include "node/cli/login_file.h"
 #include "node/cli/perform.h"
 #include "node/cli/program.h"
 #include "node/cli/settings.h"
@@ -300,7 +301,16 @@ Result<int> Run(const CommandLine& line, const CommandLine::Typed& typed) {
   return Perform(client, verb, arguments, body, line.style(), &Print);
 }
 
+std::vector<std::string> LoginNames() {
+  std::vector<std::string> names;
+  if (const auto file = LoginFile::Open(ReadEnvironment())) {
+    for (const auto& login : file->logins().items()) names.push_back(login.key());
+  }
+  return names;
+}
+
 std::vector<std::string> NamesAt(const Flags& flags, std::string_view path) {
+  if (path == kStoredLogins) return LoginNames();
   auto settings = ReadSettings(flags);
   if (!settings) return {};
   settings->patience = {};
@@ -370,6 +380,10 @@ int Dispatch(const CLI::App& app, const CommandLine& line) {
 
 int ReportUsage(const CLI::App& app, const std::vector<std::string>& words,
                 const CLI::ParseError& error) {
+  if (words.empty()) {
+    std::fputs(app.help().c_str(), stderr);
+    return kExitUsage;
+  }
   // CLI11 reports a missing verb before an unknown word.
   const std::vector<std::string> unknown = app.remaining(true);
   std::string cause = error.what();

@@ -98,6 +98,8 @@ http::Response RootPage(bool https, std::span<const std::string_view> capabiliti
   page.body =
       "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
       "<meta name=\"viewport\" content=\"width=device-width\">\n"
+      // Clients need a 200 with this text, and some send the Accept header of a browser.
+      "<meta http-equiv=\"refresh\" content=\"0; url=ui\">\n"
       "<title>Shaken Fist</title>\n<style>";
   page.body.append(kStyle).append(kBegin.substr(1)).append(https ? "https" : "http");
   page.body += kMiddle;
