@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the CPU, memory, disk and network usage of all running domains.
 #include <cmath>
+#include <ctime>
 #include <span>
 #include <string_view>
 
@@ -24,17 +25,26 @@ void Add(double& sum, double value) { sum = std::isnan(sum) ? value : sum + valu
 Usage ToUsage(std::span<virTypedParameter> figures) {
   constexpr double kNanosecond = 1e-9;
   constexpr double kKibibyte = 1024;
+  // A domain without a period for its statistics keeps the report of its boot for ever.
+  constexpr double kOldestReportSeconds = 60;
   Usage usage;
+  double size = Usage::kUnknown, usable = Usage::kUnknown, reported_at = 0;
   for (const virTypedParameter& figure : figures) {
     const std::string_view name = figure.field;
     const double number = NumberOf(figure);
     if (name == "cpu.time") usage.cpu_seconds = number * kNanosecond;
     if (name == "balloon.rss") usage.memory_bytes = number * kKibibyte;
+    if (name == "balloon.current") size = number;
+    if (name == "balloon.usable") usable = number;
+    if (name == "balloon.last-update") reported_at = number;
     if (name.starts_with("block.") && name.ends_with(".rd.bytes")) Add(usage.read_bytes, number);
     if (name.starts_with("block.") && name.ends_with(".wr.bytes")) Add(usage.written_bytes, number);
     if (name.starts_with("net.") && name.ends_with(".rx.bytes")) Add(usage.received_bytes, number);
     if (name.starts_with("net.") && name.ends_with(".tx.bytes")) Add(usage.sent_bytes, number);
   }
+  if (usable <= size &&
+      static_cast<double>(std::time(nullptr)) - reported_at < kOldestReportSeconds)
+    usage.guest_memory_bytes = (size - usable) * kKibibyte;
   return usage;
 }
 

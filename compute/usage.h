@@ -16,6 +16,9 @@ struct Usage {
   double written_bytes = kUnknown;  ///< to them
   double received_bytes = kUnknown;
   double sent_bytes = kUnknown;
+  /// This is the part of its memory that a guest cannot give to a new program, by its own report.
+  /// `memory_bytes` also counts QEMU and the guest's caches.
+  double guest_memory_bytes = kUnknown;
 };
 
 }  // namespace sf::compute

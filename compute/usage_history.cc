@@ -44,7 +44,8 @@ void UsageHistory::Add(std::chrono::system_clock::time_point now, const Users& u
          .read_rate = Rate(then.read_bytes, usage.read_bytes, seconds),
          .written_rate = Rate(then.written_bytes, usage.written_bytes, seconds),
          .received_rate = Rate(then.received_bytes, usage.received_bytes, seconds),
-         .sent_rate = Rate(then.sent_bytes, usage.sent_bytes, seconds)});
+         .sent_rate = Rate(then.sent_bytes, usage.sent_bytes, seconds),
+         .guest_memory_bytes = static_cast<float>(usage.guest_memory_bytes)});
   }
   for (auto& [user, samples] : samples_) {
     std::erase_if(samples,

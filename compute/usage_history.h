@@ -21,6 +21,7 @@ struct UsageSample {
   float written_rate = 0;
   float received_rate = 0;
   float sent_rate = 0;
+  float guest_memory_bytes = 0;  ///< NaN if the guest has not reported it
 };
 
 /// Keeps the usage of this host and of each of its instances for an hour, in memory only: it is

@@ -248,8 +248,10 @@
     {{#new_devices}}
     <!-- The guest's pointer follows that of the viewer. -->
     <input type='tablet' bus='virtio'/>
-    <!-- The host gets back the memory that the guest frees. -->
-    <memballoon model='virtio' freePageReporting='on'/>
+    <!-- The host gets back the memory that the guest frees. The guest also reports how much it uses. -->
+    <memballoon model='virtio' freePageReporting='on'>
+      <stats period='10'/>
+    </memballoon>
     {{/new_devices}}
     {{^new_devices}}
     <memballoon model='none'/>

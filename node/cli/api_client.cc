@@ -81,8 +81,8 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view pa
   std::string in_namespace;
   if (!acting_.empty() && path.starts_with("/label/") && path.find("%2F") == std::string::npos)
     path = in_namespace = fmt::format("/label/{}%2F{}", acting_, path.substr(path.rfind('/') + 1));
-  for (const char* const kind :
-       {"/instances", "/networks", "/groups", "/artifacts", "/images", "/events", "/status"}) {
+  for (const char* const kind : {"/instances", "/networks", "/groups", "/artifacts", "/images",
+                                 "/events", "/status", "/usage"}) {
     if (!acting_.empty() && path.starts_with(kind) && !body.contains("namespace"))
       body["namespace"] = acting_;
   }

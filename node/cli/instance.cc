@@ -76,6 +76,29 @@ View InstanceRecord() {
               {"Interfaces", "/interfaces", InterfaceColumns()}}));
 }
 
+Verb ShowInstanceVerb() {
+  Verb verb = MakeVerb("show", "GET", "/instances/{instance}", "Show an instance.", "show web1",
+                       InstanceRecord(), {kInstance});
+  verb.annotate = [](ApiClient& client, json& instance) {
+    instance["ports"] =
+        client.Ask("GET", fmt::format("/instances/{}/ports", TextAt(instance, "uuid")))
+            .value_or(json::array());
+  };
+  return verb;
+}
+
+Verb UsageVerb() {
+  return MakeVerb(
+      "usage", "GET", "/usage", "List what the running instances use, the busiest first.", "usage",
+      OnTerminal(UsageOnTerminal(), Table({{"UUID", "/uuid"},
+                                           {"NAME", "/name"},
+                                           {"NAMESPACE", "/namespace"},
+                                           {"CPUS", "/cpus"},
+                                           {"BUSY", "/busy_cpus"},
+                                           {"MEMORY", "/memory"},
+                                           {"USED", "/guest_memory", Format::kBytes}})));
+}
+
 Verb Power(std::string_view name, std::string_view path, std::string_view help,
            std::string_view example) {
   return MakeVerb(name, "POST", path, help, example, Nothing(), {kInstance});
@@ -401,9 +424,7 @@ Noun InstanceNoun() {
                 {{"-a,--all", "with deleted ones", "all", Type::kSwitch},
                  {"--name", "only those of this name", "name"},
                  {"--tag", "only those with this entry in the metadata tags", "tag"}}),
-       MakeVerb("show", "GET", "/instances/{instance}", "Show an instance.", "show web1",
-                InstanceRecord(), {kInstance}),
-       CreateVerb(), RebuildVerb(),
+       ShowInstanceVerb(), UsageVerb(), CreateVerb(), RebuildVerb(),
        Waiting(Until::kCreated,
                MakeVerb("await", "GET", "/instances/{instance}",
                         "Wait until an instance runs. Fails as soon as it is in error.",

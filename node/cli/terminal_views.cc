@@ -75,6 +75,24 @@ void DescribeMachine(json& request, const char* disks) {
   }
 }
 
+std::string PortsInWords(const json& ports) {
+  std::vector<std::string> words;
+  for (const json& port : ports)
+    words.push_back(fmt::format("{}:{} to {}", TextAt(port, "address"), CountAt(port, "port"),
+                                CountAt(port, "to")));
+  return WithCommas(words);
+}
+
+void DescribeUsage(json& usage) {
+  if (usage["busy_cpus"].is_number())
+    usage["cpus_in_words"] =
+        fmt::format("{:.2f} of {}", usage["busy_cpus"].get<double>(), CountAt(usage, "cpus"));
+  if (usage["guest_memory"].is_number())
+    usage["memory_in_words"] =
+        fmt::format("{} of {}", BytesInWords(usage["guest_memory"].get<double>()),
+                    MemoryInWords(CountAt(usage, "memory")));
+}
+
 void DescribeInstance(json& instance) {
   const auto power = FromName<PowerState>(TextAt(instance, "power_state"));
   const InstanceStatus status =
@@ -82,6 +100,7 @@ void DescribeInstance(json& instance) {
                !TextAt(instance, "error_message").empty());
   instance["status"] = Capitalised(std::string(ToString(status)));
   DescribeMachine(instance, "disk_spec");
+  instance["ports_in_words"] = PortsInWords(instance["ports"]);
   if (const std::int64_t total = CountAt(instance, "disk_total"); total > 0)
     instance["disk_in_words"] = fmt::format("{} GB", total);
   if (instance["uefi"] == true || instance["machine_type"] == "virt")
@@ -208,6 +227,7 @@ std::vector<Column> InstanceSummary() {
           {"State", "/status"},
           {"Error", "/error_message"},
           {"Addresses", "/interfaces", Format::kAddresses},
+          {"Published ports", "/ports_in_words"},
           {"Image", "/image"},
           {"CPUs", "/cpus"},
           {"Memory", "/memory_in_words"},
@@ -256,6 +276,15 @@ TerminalView InstanceOnTerminal() {
 }
 
 TerminalView NewInstanceOnTerminal() { return {&DescribeNewInstance, InstanceSummary()}; }
+
+TerminalView UsageOnTerminal() {
+  return {&DescribeUsage,
+          {{"UUID", "/uuid"},
+           {"NAME", "/name"},
+           {"NAMESPACE", "/namespace"},
+           {"BUSY CPUS", "/cpus_in_words"},
+           {"USED MEMORY", "/memory_in_words"}}};
+}
 
 TerminalView GroupOnTerminal() {
   return {&DescribeGroup,

@@ -10,6 +10,7 @@ TerminalView InstancesOnTerminal();
 TerminalView InstanceOnTerminal();
 /// It is short, and ends with how to log in.
 TerminalView NewInstanceOnTerminal();
+TerminalView UsageOnTerminal();
 TerminalView GroupOnTerminal();
 TerminalView NetworksOnTerminal();
 TerminalView NetworkOnTerminal();
