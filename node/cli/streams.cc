@@ -137,6 +137,11 @@ Result<Outcome> Console(ApiClient& client, const Arguments& given, Style) {
   bool is_terminal = false;
   {
     Hint(fmt::format("connected to {}; to leave, type ~. at the beginning of a line", instance));
+    constexpr std::size_t kSerialColumns = 80;
+    if (const std::size_t columns = TerminalColumns();
+        columns != 0 && columns != SIZE_MAX && columns != kSerialColumns)
+      Hint(fmt::format("if long lines overwrite themselves, type stty cols {} in the guest",
+                       columns));
     const RawTerminal raw;
     is_terminal = raw.is_terminal();
     done = UseStandardStreams(std::move(stream), &escape);

@@ -4,29 +4,27 @@
 
 const ITEM = "shakenfist.session";
 
-function read(storage) {
+function read(name, item = ITEM) {
   try {
-    return JSON.parse(storage.getItem(ITEM));
+    return JSON.parse(window[name].getItem(item));
   } catch {
     return null;
   }
 }
 
 /** A browser may forbid the storage. The login then lasts until a reload. */
-function write(name, login) {
+function write(name, value, item = ITEM) {
   try {
-    if (login) window[name].setItem(ITEM, JSON.stringify(login));
-    else window[name].removeItem(ITEM);
+    if (value) window[name].setItem(item, JSON.stringify(value));
+    else window[name].removeItem(item);
   } catch { /* Nothing is stored. */ }
 }
 
-function stored() {
-  try {
-    return read(sessionStorage) ?? read(localStorage) ?? {};
-  } catch {
-    return {};
-  }
-}
+/** Keeps a `value` until this tab is closed. */
+export const remember = (item, value) => write("sessionStorage", value, item);
+export const recall = (item) => read("sessionStorage", item) ?? undefined;
+
+const stored = () => read("sessionStorage") ?? read("localStorage") ?? {};
 
 let login = stored();
 if (login.token) write("sessionStorage", login);

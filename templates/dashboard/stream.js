@@ -4,8 +4,9 @@
 import { call, get, openStream, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, button, copyable, field, h, morph } from "./dom.js";
+import { makeKeys } from "./keys.js";
 import { loadScreen } from "./screen.js";
-import { session } from "./session.js";
+import { recall, remember, session } from "./session.js";
 import { loadTerminal } from "./terminal.js";
 
 const LOADERS = { console: loadTerminal, screen: loadScreen };
@@ -20,20 +21,22 @@ function helpFor({ uuid, login }, kind) {
   const password = session.passwords.get(uuid);
   return [login?.user && h("span", null, "User ", h("code", null, login.user)),
     password && h("span", null, "Password ", copyable(password, "the password")),
-    kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt.")];
+    kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit uses the whole window.")];
 }
 
 /** The view of `kind`: "console" or "screen". */
 export function showStream(place, { live, rename }, ref, kind) {
   const state = h("div", { class: "connection", role: "status" });
   const surface = h("div", { class: "surface", role: "application", "aria-label": `The ${kind}. Ctrl+Alt+Home leaves it.` });
-  const input = [button("Paste", paste), kind === "screen" && button("Ctrl-Alt-Del", () => use("pressCtrlAltDel"))].filter(Boolean);
+  const input = [button("Paste", paste), kind === "screen" ? button("Ctrl-Alt-Del", () => use("pressCtrlAltDel")) : button("Fit", fit)];
+  const keys = makeKeys((code) => use("press", code), () => use("focus"));
   let connection = {}; // the present one: its stream, and its view, which is a terminal or a screen
   const help = h("p", { class: "help" });
 
   morph(place, state, h("p", { class: "actions", role: "group", "aria-label": "Actions" },
     button("Reconnect", () => connect()), input, document.fullscreenEnabled && button("Full screen", toggleFullScreen),
-    button("Close", () => { location.hash = `#${path("instances", ref)}`; })), help, surface);
+    button("Close", () => { location.hash = `#${path("instances", ref)}`; })),
+  h("div", { class: "above" }, help, kind === "console" && keys.row), surface);
   surface.addEventListener("keydown", leave, true);
   live.atEnd(() => {
     replace({});
@@ -55,7 +58,8 @@ export function showStream(place, { live, rename }, ref, kind) {
       if (!isPresent()) return;
       const stream = openStream(ticket.path);
       present.stream = stream;
-      present.view = open(surface, stream);
+      present.sizeItem = `shakenfist.console.${instance.uuid}`;
+      present.view = open(surface, stream, { size: recall(present.sizeItem), modify: keys.modify });
       let cause = REFUSED;
       stream.addEventListener("open", () => {
         cause = "The connection was lost";
@@ -100,6 +104,13 @@ export function showStream(place, { live, rename }, ref, kind) {
         kind === "screen" && "The page types it, as on a US keyboard"), "Paste", ({ elements }) => { text = elements.text.value; });
     }
     if (text) use("paste", text);
+  }
+
+  async function fit() {
+    const advice = h("p", null, "The page types a command ", h("code", null, "stty"), " that tells the guest the size of this window. ",
+      "So the guest must show the prompt of a shell. Do this again whenever long lines overwrite themselves.");
+    await ask("Fit the console to the window", advice, "Type it", () => remember(connection.sizeItem, connection.view.fit()));
+    use("focus");
   }
 
   async function toggleFullScreen() {

@@ -5,6 +5,11 @@ import { copy, h } from "./dom.js";
 import { library } from "./library.js";
 
 const SCROLLBACK = 10000; // lines
+const FONT = '"DejaVu Sans Mono", monospace';
+const SCROLL_BAR = 16; // pixels, like the sizes of fonts
+const [SMALLEST_FONT, USUAL_FONT, LARGEST_FONT] = [5, 14, 22];
+// A serial line does not tell the guest the terminal's size, and guests assume this one.
+const SERIAL_SIZE = { cols: 80, rows: 24 };
 
 /** Loads xterm.js. Returns openTerminal(). */
 export async function loadTerminal() {
@@ -21,12 +26,15 @@ function addToHead(tag, props) {
   });
 }
 
-/** Fills `place` with a terminal for the bytes of `stream`, which begins with the end of the console's log. */
-function openTerminal(place, stream) {
+/**
+ * Fills `place` with a terminal for the bytes of `stream`, which begins with the end of the console's log. The terminal
+ * keeps the `size` that the guest believes in, and only its font follows the window. `modify` may change typed text.
+ */
+function openTerminal(place, stream, { size = SERIAL_SIZE, modify }) {
   const { color, backgroundColor } = getComputedStyle(place);
   const terminal = new window.Terminal({
     theme: { foreground: color, cursor: color, background: backgroundColor },
-    fontFamily: '"DejaVu Sans Mono", monospace', fontSize: 14, scrollback: SCROLLBACK, screenReaderMode: true,
+    fontFamily: FONT, fontSize: fontFor(size, place), scrollback: SCROLLBACK, screenReaderMode: true, ...size,
   });
   // Without this, version 5 makes <style> elements, which the policy of this page forbids.
   const canvas = window.CanvasAddon && new window.CanvasAddon.CanvasAddon();
@@ -39,8 +47,9 @@ function openTerminal(place, stream) {
   let isFirst = true;
   let isMuted = false;
   const send = (text) => { if (!isMuted && stream.readyState === WebSocket.OPEN) stream.send(encoder.encode(text)); };
-  if (isVersion3) terminal.on("data", send);
-  else terminal.onData(send);
+  const type = (text) => send(modify(text));
+  if (isVersion3) terminal.on("data", type);
+  else terminal.onData(type);
   stream.addEventListener("message", ({ data }) => {
     terminal.write(decoder.decode(data, { stream: true }));
     if (!isFirst) return;
@@ -51,8 +60,8 @@ function openTerminal(place, stream) {
     setTimeout(() => { isMuted = false; });
   });
 
-  const size = new ResizeObserver(([{ contentRect }]) => fit(place, terminal, contentRect.height));
-  size.observe(place);
+  const observer = new ResizeObserver(() => scaleFont(place, terminal));
+  observer.observe(place);
   // As in other terminals, selecting is copying. The mouse button may be released elsewhere.
   const copySelection = () => { if (terminal.hasSelection()) copy(terminal.getSelection()); };
   const select = () => document.addEventListener("mouseup", copySelection, { once: true });
@@ -61,8 +70,21 @@ function openTerminal(place, stream) {
   return {
     focus: () => terminal.focus(),
     paste: (text) => (terminal.paste ? terminal.paste(text) : send(text.replace(/\r?\n/g, "\r"))),
+    // The terminal chooses the bytes, because those of an arrow depend on its mode.
+    press: (keyCode) => terminal.textarea.dispatchEvent(new KeyboardEvent("keydown", { keyCode, cancelable: true })),
+    /** Takes the size of the window, tells it to the guest's shell, and returns it. */
+    fit() {
+      const { cols, rows: allRows } = roomWith(USUAL_FONT, place);
+      // A phone's keyboard covers the lower half of the window.
+      const rows = matchMedia("(pointer: coarse)").matches ? Math.ceil(allRows / 2) : allRows;
+      terminal.resize(cols, rows);
+      scaleFont(place, terminal);
+      // Ctrl+E and Ctrl+U remove a half-typed command, which would run otherwise.
+      send(`\u0005\u0015stty cols ${cols} rows ${rows}\r`);
+      return { cols, rows };
+    },
     close() {
-      size.disconnect();
+      observer.disconnect();
       place.removeEventListener("mousedown", select, true);
       // Without its canvas, version 5 makes <style> elements, so it must not be in the page any more.
       terminal.element.remove();
@@ -86,11 +108,30 @@ function keepCursorAtSoftReset(core) {
   };
 }
 
-/** Gives the terminal as many columns and lines as there is room for. */
-function fit(place, terminal, height) {
-  const cells = place.querySelector(".xterm-screen").getBoundingClientRect();
-  const width = place.querySelector(".xterm-viewport").clientWidth; // without its scroll bar
-  if (cells.width === 0 || width === 0) return;
-  terminal.resize(Math.max(2, Math.floor(width / (cells.width / terminal.cols))),
-    Math.max(1, Math.floor(height / (cells.height / terminal.rows))));
+/** Returns how many columns and rows have room in `place`. A trial in the terminal would draw all glyphs of the font. */
+function roomWith(fontSize, place) {
+  const ruler = h("canvas").getContext("2d");
+  ruler.font = `${fontSize}px ${FONT}`;
+  const { width, fontBoundingBoxAscent: above, fontBoundingBoxDescent: below } = ruler.measureText("W");
+  // The terminal rounds the width of a cell down to the device's pixels, and its height up.
+  const cellWidth = Math.floor(width * devicePixelRatio) / devicePixelRatio;
+  const padding = 2 * parseFloat(getComputedStyle(place).paddingTop);
+  return { cols: Math.max(2, Math.floor((place.clientWidth - padding - SCROLL_BAR) / cellWidth)),
+    rows: Math.max(1, Math.floor((place.clientHeight - padding) / (above + below + 1))) };
+}
+
+/** Returns the size of the largest font with which all columns and rows are visible. */
+function fontFor({ cols, rows }, place) {
+  for (let fontSize = LARGEST_FONT; fontSize > SMALLEST_FONT; fontSize--) {
+    const room = roomWith(fontSize, place);
+    if (room.cols >= cols && room.rows >= rows) return fontSize;
+  }
+  return SMALLEST_FONT;
+}
+
+function scaleFont(place, terminal) {
+  if (terminal.setOption) terminal.setOption("fontSize", fontFor(terminal, place));
+  else terminal.options.fontSize = fontFor(terminal, place);
+  // Version 3 loses its place in the next frame if the height of a row has changed.
+  requestAnimationFrame(() => requestAnimationFrame(() => terminal.element.isConnected && terminal.scrollToBottom()));
 }
