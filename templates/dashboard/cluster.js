@@ -104,7 +104,7 @@ function card(node, usage, { live, say, act }) {
       figures?.host_cpus && share("Load of its cores", Math.round(figures.host_load * 10) / 10, figures.host_cpus),
       share("Memory reserved", used.memory_mb, limit.memory_mb, gib),
       share("Disk reserved", used.disk_gb, limit.disk_gb, gb)),
-    usage?.at.length > 0 && lines(usage),
+    usage?.at.length > 0 && lines(usage, { cpus: figures?.host_cpus, memory: figures?.host_memory_bytes }),
     facts([
       ["Address", node.ip],
       ["Instances", gossip?.instances],

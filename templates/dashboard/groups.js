@@ -10,12 +10,11 @@ import { eventsOf } from "./events.js";
 import { imageOf, sizeOf } from "./instances.js";
 import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
-import { publish } from "./ports.js";
+import { portLink, publish } from "./ports.js";
 
 function reachedAt(group, port) {
-  const isPublic = group.published.some((one) => one.port === port && one.public);
-  const places = isPublic ? group.public_addresses ?? [] : [group];
-  return places.map(({ address }) => `${address ?? ""}:${port}`).join(", ");
+  const places = port.public ? group.public_addresses ?? [] : [group];
+  return places.map(({ address }, index) => [index > 0 && ", ", portLink(address, port)]);
 }
 
 const howMany = (group) => `${group.members_serving} of ${group.keep}` +
@@ -77,9 +76,9 @@ export function showGroup(place, tools, ref) {
 }
 
 function details(group, { act }) {
-  const ports = group.published.map(({ port, to }) => h("span", { class: "line" }, `${reachedAt(group, port)} to ${to} `,
-    action("Close", () => act(() => call("DELETE", path("groups", group.uuid, "ports", port)), `Port ${port} is closed`),
-      { class: "quiet", "aria-label": `Close port ${port}` })));
+  const ports = group.published.map((one) => h("span", { class: "line" }, reachedAt(group, one), ` to ${one.to} `,
+    action("Close", () => act(() => call("DELETE", path("groups", group.uuid, "ports", one.port)), `Port ${one.port} is closed`),
+      { class: "quiet", "aria-label": `Close port ${one.port}` })));
   return h("section", { class: "card" }, h("h2", null, "Details"),
     facts([["Members that serve", howMany(group)], ["Image", imageOf(group.instance.disk)], ["Size", sizeOf(group.instance)],
       ["Namespace", group.namespace], ["Published ports", ports.length > 0 ? ports : null]]),

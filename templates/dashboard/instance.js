@@ -10,7 +10,7 @@ import { addressesOf, imageOf } from "./instances.js";
 import { interfacesOf } from "./interfaces.js";
 import { metadataOf } from "./metadata.js";
 import { consoleOf, screenOf } from "./output.js";
-import { publishedPortsOf } from "./ports.js";
+import { portLink, publishedPortsOf } from "./ports.js";
 import { followRebuild, menuItems, powerButton, streamLink } from "./power.js";
 import { session } from "./session.js";
 import { snapshotsOf } from "./snapshots.js";
@@ -20,8 +20,9 @@ import { usageOf } from "./usage.js";
 // `now` is drawn at each change of the instance. `once` is added when it is built, and keeps itself up to date.
 const TABS = {
   overview: { title: "Overview",
-    now: ({ instance, fetched }, tools) => [bootOf(instance, fetched), accessTo(instance, tools), details(instance)],
-    once: ({ live }, { uuid, name }) => [consoleOf(live, uuid), usageOf(live, uuid), session.mayChange && screenOf(uuid, name)] },
+    now: ({ instance, fetched, ports }, tools) => [bootOf(instance, fetched), accessTo(instance, tools), details(instance, ports)],
+    once: ({ live }, instance) =>
+      [consoleOf(live, instance.uuid), usageOf(live, instance), session.mayChange && screenOf(instance.uuid, instance.name)] },
   network: { title: "Network",
     now: ({ instance, networks }, tools) => interfacesOf(instance, networks, tools),
     once: (tools, { uuid }) => [publishedPortsOf(tools, uuid)] },
@@ -51,7 +52,9 @@ export function showInstance(place, tools, ref, part) {
     const images = artifacts.some((one) => one.state === "initial") ? await get("/images") : [];
     const urls = [...bases, ...images.filter((one) => bases.includes(one.name)).map((one) => one.url.split("#")[0])];
     const fetched = artifacts.filter((one) => one.state === "initial" && urls.includes(one.source_url.split("#")[0]));
-    return { instance, fetched, networks: tab === TABS.network ? await get("/networks") : [],
+    const showsPorts = tab === TABS.overview && instance.interfaces.some((nic) => nic.published.length > 0);
+    const ports = showsPorts ? await get(path("instances", ref, "ports")) : [];
+    return { instance, fetched, ports, networks: tab === TABS.network ? await get("/networks") : [],
       password: session.passwords.get(instance.uuid) };
   }
 
@@ -67,10 +70,12 @@ export function showInstance(place, tools, ref, part) {
   }
 }
 
-function details(instance) {
+function details(instance, ports) {
+  const published = ports.map((one) => h("span", { class: "line" }, portLink(one.address, one), ` to ${one.to}`));
   return h("section", { class: "card", key: "details" }, h("h2", null, "Details"), facts([
     ["Image", imageOf(instance.disk_spec)],
     ["Addresses", addressesOf(instance).join(", ") || "none"],
+    ["Published ports", ports.length > 0 ? published : null],
     ["CPUs", instance.cpus], ["Memory", memory(instance.memory)], ["Disk", instance.disk_total ? `${instance.disk_total} GB` : null],
     ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],
     ["Firmware", instance.uefi || instance.machine_type === "virt" ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],

@@ -8,6 +8,7 @@ import { badge, h, link, memory, plural } from "./dom.js";
 import { firstStep, makeList, namespaceColumn } from "./list.js";
 import { actionsForSeveral, menuItems, streamLink } from "./power.js";
 import { session } from "./session.js";
+import { usageColumns, watchAllUsage } from "./usage.js";
 
 export function showInstances(place, tools) {
   const create = () => action("Create instance", () => createInstance(tools), { class: "main" });
@@ -35,12 +36,23 @@ export function listInstances(place, tools, more, empty) {
     ...more,
     ["Addresses", (one) => addressesOf(one).map((address) => h("span", { class: "line figure" }, address)),
       (one) => addressesOf(one).join(" ")],
-    ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec)],
-    ["Size", sizeOf, (one) => `${one.memory} ${one.cpus}`],
+    ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec), { isMinor: true }],
+    ["Size", sizeOf, (one) => `${one.memory} ${one.cpus}`, { isMinor: true }],
+    ...usageColumns(),
     ...session.isAdmin ? [["Node", (one) => one.node, (one) => one.node]] : [],
   ];
-  return makeList(place, {
+  const show = makeList(place, {
     noun: "instance", columns, empty, key: (one) => one.uuid, name: (one) => one.name,
     actions: (one) => [streamLink("Console", "console", one), menuItems(one, tools, true)], several: actionsForSeveral(tools),
   });
+  let [instances, usage] = [null, new Map()];
+  const draw = () => instances && show(instances.map((one) => ({ ...one, usage: usage.get(one.uuid) })));
+  watchAllUsage(tools.live, (found) => {
+    usage = found;
+    draw();
+  });
+  return (found) => {
+    instances = found;
+    draw();
+  };
 }

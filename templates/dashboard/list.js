@@ -11,6 +11,8 @@ const order = new Intl.Collator(undefined, { numeric: true }).compare;
 /**
  * Fills `place` with a list, and returns the function that gives it its items.
  * `columns` are [title, cell of an item, what it is sorted by]. The filter searches the texts that they are sorted by.
+ * A fourth entry { isMeasured: true } keeps a column out of that search, and sorts its highest figure first.
+ * With { isMinor: true }, a narrow table leaves the column out.
  * `key` and `name` are those of an item. `empty` is shown if there is none. `actions` returns the menu of an item.
  * `several` are [text, function of the chosen items].
  */
@@ -31,7 +33,8 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
 
   function matching() {
     const words = filter.value.toLowerCase().split(/\s+/);
-    const textOf = (item) => [key(item), ...columns.map(([, , value]) => value?.(item))].join(" ").toLowerCase();
+    const searched = columns.filter(([, , , kind]) => !kind?.isMeasured);
+    const textOf = (item) => [key(item), ...searched.map(([, , value]) => value?.(item))].join(" ").toLowerCase();
     const [, , value] = sorting.column;
     return all.filter((item) => words.every((word) => textOf(item).includes(word))).sort((one, other) =>
       sorting.sign * order(value(one) ?? "", value(other) ?? "") || order(name(one), name(other)));
@@ -68,19 +71,22 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
   }
 
   function heading(column) {
-    const [title, , value] = column;
+    const [title, , value, kind] = column;
+    const firstSign = kind?.isMeasured ? -1 : 1;
     const isPresent = column === sorting.column;
     const sort = () => {
-      sorting = { column, sign: isPresent ? -sorting.sign : 1 };
+      sorting = { column, sign: isPresent ? -sorting.sign : firstSign };
       draw();
     };
-    return h("th", { scope: "col", "aria-sort": isPresent && (sorting.sign > 0 ? "ascending" : "descending") },
+    return h("th", { scope: "col", class: kind?.isMinor && "minor",
+      "aria-sort": isPresent && (sorting.sign > 0 ? "ascending" : "descending") },
       value ? button(title, sort, { "aria-label": `Sort by ${title}` }) : h("span", null, title));
   }
 
   function row(item) {
     return h("tr", { key: key(item) }, mayChoose && h("td", { class: "choice" }, box(`Choose ${name(item)}`, [item])),
-      columns.map(([, cell], index) => (index === 0 ? h("th", { scope: "row" }, cell(item)) : h("td", null, cell(item)))),
+      columns.map(([, cell, , kind], index) =>
+        (index === 0 ? h("th", { scope: "row" }, cell(item)) : h("td", { class: kind?.isMinor && "minor" }, cell(item)))),
       h("td", { class: "row-menu" }, menu(actions(item), name(item))));
   }
 }

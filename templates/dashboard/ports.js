@@ -4,9 +4,20 @@
 import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
-import { copyable, field, h, morph, table, tick } from "./dom.js";
+import { copyButton, field, h, morph, table, tick } from "./dom.js";
 
 const PORT = { type: "number", min: 1, max: 65535 };
+const HTTPS_PORTS = [443, 8443];
+// These are the ports of SSH, mail, DNS, databases and remote desktops.
+const NO_WEB_PORTS = [22, 25, 53, 143, 465, 587, 993, 3306, 3389, 5432, 5900, 6379];
+
+/** Shows where a published port is reached. It is a link, unless a browser is known to be of no use there. */
+export function portLink(address, { port, to }) {
+  const place = `${address ?? ""}:${port}`;
+  if (!address || NO_WEB_PORTS.includes(to)) return place;
+  const scheme = HTTPS_PORTS.includes(to) || HTTPS_PORTS.includes(port) ? "https" : "http";
+  return h("a", { href: `${scheme}://${place}/`, target: "_blank", rel: "noreferrer" }, place);
+}
 
 /** A section that keeps up with the published ports of instance `ref`. */
 export function publishedPortsOf(tools, ref) {
@@ -17,7 +28,8 @@ export function publishedPortsOf(tools, ref) {
     action("Publish a port", () => publish(at, tools), { class: "quiet" }),
     table("Published ports", [
       ["Reached at", (one) => (one.public_addresses ?? [one]).map(({ address }) =>
-        h("span", { class: "line" }, copyable(`${address}:${one.port}`)))],
+        h("span", { class: "line copyable" }, portLink(address, one), " ",
+          copyButton("Copy", `${address}:${one.port}`, { class: "quiet", "aria-label": `Copy ${address}:${one.port}` })))],
       ["Leads to port", (one) => one.to],
       ["", (one) => action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Port ${one.port} is closed`),
         { class: "quiet", "aria-label": `Close port ${one.port}` })],
