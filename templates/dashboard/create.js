@@ -5,11 +5,14 @@ import { call, get, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, field, h, morph, tick } from "./dom.js";
 import { leftOf, leftInWords } from "./limits.js";
+import { checkFields, checkRoom, chosenCheck } from "./members.js";
 import { FLOATING } from "./networks.js";
 import { session } from "./session.js";
 
 const USUAL_IMAGE = "debian:13";
 const USUAL_MEMORY = 1024;
+const USUAL_MEMBERS = 3;
+const USUAL_DISK = 12; // GB of a vendor's image with its spare room
 const LEAST_MEMORY = 128;
 const OTHER_IMAGE = "?"; // It is no name of an image.
 
@@ -25,10 +28,17 @@ export function createInstance(tools, image) {
 
 /** The same for a group. */
 export function createGroup(tools) {
-  const more = field("Instances", "keep", { type: "number", required: true, min: 0, max: 500, value: 3 },
-    "They are spread over the nodes, and named after the group: web-1, web-2, …");
+  const more = (left, memory) => {
+    const fitting = [USUAL_MEMBERS, left.instances, left.cpus, left.memory / memory, left.disk / USUAL_DISK].filter(Number.isFinite);
+    return [field("Instances", "keep", { type: "number", required: true, min: 0, max: 500, value: Math.floor(Math.min(...fitting)) || 1 },
+      "They are spread over the nodes, and named after the group: web-1, web-2, …"), checkFields()];
+  };
   return create(tools, { title: "Create a group", kind: "groups", more, keyHint: "Its private key logs in to all members" },
-    ({ name, namespace, ...instance }, { keep }) => call("POST", "/groups", { name, namespace, keep: Number(keep.value), instance }));
+    async ({ name, namespace, ...instance }, elements) => {
+      const request = { name, namespace, keep: Number(elements.keep.value), ready: chosenCheck(elements), instance };
+      await checkRoom(request);
+      return call("POST", "/groups", request);
+    });
 }
 
 async function create({ say }, form, send) {
@@ -93,18 +103,18 @@ function fieldsFor({ more, image, keyHint }, { networks, instances, images, devi
     morph(quota, leftInWords(await spaceOf(target.value)));
   };
   const left = leftOf(space).memory ?? Infinity;
+  const memory = left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left);
   const keys = new Set(instances.filter((one) => one.namespace === session.namespace).map((one) => one.ssh_key?.trim()).filter(Boolean));
   return [
     field("Name", "name", { required: true, maxlength: 63, pattern: "[A-Za-z0-9\\-]+", title: "Letters, digits and hyphens",
       autocomplete: "off", autocapitalize: "none", autofocus: true }, "Letters, digits and hyphens. It is the host name, too"),
     spaces.length > 1 && field("Namespace", "namespace", { tag: "select", onchange,
       options: spaces.map(({ name }) => h("option", { selected: name === session.namespace }, name)) }),
-    more,
+    more?.(leftOf(space), memory),
     imageField(images, image),
     h("div", { class: "row" },
       field("CPUs", "cpus", { type: "number", required: true, min: 1, max: 1024, value: 1 }),
-      field("Memory in MiB", "memory",
-        { type: "number", required: true, min: 16, value: left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left) })),
+      field("Memory in MiB", "memory", { type: "number", required: true, min: 16, value: memory })),
     (session.isAdmin || space.limits.devices > 0) && deviceField(devices),
     quota,
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys" }, keyHint),

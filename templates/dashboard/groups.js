@@ -9,6 +9,7 @@ import { badge, copyable, facts, field, h, link, morph, table } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { imageOf, sizeOf } from "./instances.js";
 import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js";
+import { checkFields, checkInWords, checkRoom, chosenCheck } from "./members.js";
 import { metadataOf } from "./metadata.js";
 import { portLink, publish } from "./ports.js";
 
@@ -50,6 +51,7 @@ function menuItems(group, tools) {
     () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Group ${group.name} is being changed`);
   return [
     action("Publish a port", () => publish(path("groups", group.uuid, "ports"), tools)),
+    action("Change the health check", () => changeCheck(group, tools)),
     action("Change the instances", () => change(group, tools), { class: "danger" }),
     action("Undo the last change", () => replace("Undo", `the last change of ${group.name}`, "undo"), { class: "danger" }),
     action("Replace all", () => replace("Replace", `all instances of ${group.name}`, "roll"), { class: "danger" }),
@@ -81,27 +83,45 @@ function details(group, { act }) {
       { class: "quiet", "aria-label": `Close port ${one.port}` })));
   return h("section", { class: "card" }, h("h2", null, "Details"),
     facts([["Members that serve", howMany(group)], ["Image", imageOf(group.instance.disk)], ["Size", sizeOf(group.instance)],
-      ["Namespace", group.namespace], ["Published ports", ports.length > 0 ? ports : null]]),
+      ["A member is ready when", checkInWords(group.ready)], ["Namespace", group.namespace],
+      ["Published ports", ports.length > 0 ? ports : null]]),
     h("p", { class: "none" }, copyable(group.uuid, "the UUID")));
 }
 
-async function resize({ name, uuid, keep }, { changed }) {
+const wholeRequest = ({ name, keep, surge, ready, instance, metadata, published }) =>
+  ({ name, keep, surge, ready, instance, metadata, ports: published });
+
+async function changeCheck({ name, uuid, ready }, { changed }) {
+  const done = await ask(`Health check of ${name}`, checkFields(ready), "Save", ({ elements }) =>
+    call("POST", path("groups", uuid), { ready: chosenCheck(elements, ready) }));
+  if (done) changed("The health check is saved");
+}
+
+async function resize(group, { changed }) {
+  const { name, uuid, keep } = group;
   const number = field("Instances", "keep", { type: "number", min: 0, max: 500, required: true, autofocus: true, value: keep },
     "A smaller number deletes instances with their disks");
-  const done = await ask(`How many instances of ${name}?`, number, "Save", ({ elements }) =>
-    call("POST", path("groups", uuid), { keep: Number(elements.keep.value) }));
+  const done = await ask(`How many instances of ${name}?`, number, "Save", async ({ elements }) => {
+    const wanted = Number(elements.keep.value);
+    if (wanted > keep) await checkRoom({ ...wholeRequest(group), keep: wanted }, uuid);
+    await call("POST", path("groups", uuid), { keep: wanted });
+  });
   if (done) changed(`Group ${name} is being changed`);
 }
 
-async function change({ name, uuid, instance }, { changed }) {
+async function change(group, { changed }) {
+  const { name, uuid, instance } = group;
   const [first, ...others] = instance.disk;
   const fields = [h("p", null, "They are replaced one by one. All data on their disks is lost."),
     field("Image", "base", { autocomplete: "off", autofocus: true, value: first.base }),
     field("CPUs", "cpus", { type: "number", min: 1, required: true, value: instance.cpus }),
     field("Memory in MiB", "memory", { type: "number", min: 1, required: true, value: instance.memory })];
-  const done = await ask(`Change the instances of ${name}`, fields, "Replace", ({ elements: { base, cpus, memory } }) =>
-    call("POST", path("groups", uuid), { instance: { cpus: Number(cpus.value), memory: Number(memory.value),
-      disk: [{ ...first, base: base.value.trim() || null }, ...others] } }), true);
+  const done = await ask(`Change the instances of ${name}`, fields, "Replace", async ({ elements: { base, cpus, memory } }) => {
+    const disk = [{ ...first, base: base.value.trim() || null }, ...others];
+    const wanted = { cpus: Number(cpus.value), memory: Number(memory.value), disk };
+    await checkRoom({ ...wholeRequest(group), instance: { ...instance, ...wanted } }, uuid);
+    await call("POST", path("groups", uuid), { instance: wanted });
+  }, true);
   if (done) changed(`Group ${name} is being changed`);
 }
 

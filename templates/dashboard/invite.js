@@ -7,34 +7,13 @@ import { copyButton, copyable, field, h, morph, plural, tick } from "./dom.js";
 import { limitFields, setLimits } from "./limits.js";
 import { named } from "./list.js";
 import { linkFor } from "./login.js";
+import { readPeople } from "./people.js";
 
 const DAY = 86400; // A day has this many seconds.
-const LONGEST_NAME = 63;
 const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
-// These letters cannot be split into a plain letter and an accent.
-const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i" };
 
 const randomHex = (bytes) =>
   Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join("");
-
-/** "Zoë Smith" becomes zoe-smith, and ann@example.com becomes ann. */
-function namespaceFor(person) {
-  return person.split("@")[0].toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "")
-    .replace(/./gu, (letter) => LETTERS[letter] ?? letter)
-    .replace(/[^a-z0-9._]+/g, "-").slice(0, LONGEST_NAME).replace(/^[-._]+|[-._]+$/g, "");
-}
-
-/**
- * Finds the people in a list as mail programs and spreadsheets copy it. Only a single line without addresses is split at
- * its commas, because other lines may be "Smith, Ann".
- */
-function peopleIn(text) {
-  const lines = text.split("\n").map((line) => line.replace(/^\s*(\d+[.)]|[-*•])\s/, "").trim()).filter(Boolean);
-  const hasHeading = lines.length > 1 && !lines[0].includes("@") && /\b(e-?)?mail\b|^names?$/i.test(lines[0]);
-  return lines.slice(Number(hasHeading))
-    .flatMap((line) => line.match(/[^\s<,;"]+@[^\s>,;"]+/g) ?? line.split(lines.length > 1 ? ";" : /[,;]/))
-    .map((person) => person.trim()).filter(Boolean).map((person) => ({ person, name: namespaceFor(person) }));
-}
 
 /** A second person with the name of a namespace would get the machines of the first. */
 function checkAreNew(people, spaces) {
@@ -82,15 +61,16 @@ function showLinks(invited) {
 export async function invitePeople({ live }) {
   const preview = h("p", { class: "hint" });
   const oninput = ({ target }) => {
-    const names = peopleIn(target.value).map(({ name }) => name || "?");
-    morph(preview, names.length > 0 && `Their namespaces: ${names.join(", ")}`);
+    const { people, headings } = readPeople(target.value);
+    morph(preview, people.length > 0 && `${plural(people.length, "namespace")}: ${people.map(({ name }) => name || "?").join(", ")}`,
+      headings.length > 0 && `. Left out as a heading: ${headings.join(" ")}`);
   };
   await ask("Invite people", [
     field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput },
-      "One on each line"), preview,
+      "One person on each line, or the rows of a spreadsheet"), preview,
     h("fieldset", null, h("legend", null, "Quota of each"), limitFields(USUAL_QUOTA)), daysField(),
   ], "Invite", async ({ elements }) => {
-    const people = peopleIn(elements.people.value);
+    const { people } = readPeople(elements.people.value);
     checkAreNew(people, await get("/auth/namespaces"));
     const invited = [];
     for (const person of people) invited.push(await inviteOne(person, elements));

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// This module finds the people in a list, as it is typed, or as mail programs and spreadsheets write it.
+
+const LONGEST_NAME = 63;
+// These letters cannot be split into a plain letter and an accent.
+const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i" };
+const ADDRESS = /[^\s<(,;:"]+@[^\s>),;"]+/g;
+// These match the titles of columns, in the spelling of namespaceFor().
+const NAME_TITLE = new RegExp("^(((first|last|given|family|full|sur|fore|student|vor|nach|familien)[-_]?)?names?|first|last|" +
+  "students?|participants?|people|person|teilnehmer|(pre)?nom|nombre|apellidos?|(cog)?nome|(voor|achter)?naam)$");
+const ACCOUNT_TITLE = /(^|[-_])(e?mails?|user[-_]?name|login)($|[-_])/;
+
+/** "Zoë Smith" becomes zoe-smith, and ann@example.com becomes ann. */
+function namespaceFor(person) {
+  return person.split("@")[0].toLowerCase().normalize("NFKD").replace(/\p{M}|['’]/gu, "")
+    .replace(/./gu, (letter) => LETTERS[letter] ?? letter)
+    .replace(/[^a-z0-9._]+/g, "-").slice(0, LONGEST_NAME).replace(/^[-._]+|[-._]+$/g, "");
+}
+
+/** Splits a line at its tabs, or else its semicolons, or else its commas. Those in quotes do not count. */
+function rowOf(line) {
+  const separator = ["\t", ";"].find((one) => line.replace(/"[^"]*"/g, "").includes(one)) ?? ",";
+  const cells = line.split(new RegExp(`${separator}(?=(?:[^"]*"[^"]*")*[^"]*$)`)).map((cell) => cell.replaceAll('"', "").trim());
+  return { line, separator, cells, filled: cells.filter(Boolean), addresses: line.match(ADDRESS) };
+}
+
+const isNameTitle = (cell) => NAME_TITLE.test(namespaceFor(cell));
+const haveOneShape = (one, other) => one.separator === other.separator && one.cells.length === other.cells.length;
+
+/** Returns how many of the first `rows` are headings. A title may stand above those of the columns. */
+function countHeadings(rows) {
+  // "Student" in several rows is a role.
+  const isTitle = (cell) => (isNameTitle(cell) || ACCOUNT_TITLE.test(namespaceFor(cell))) &&
+    rows.filter(({ cells }) => cells.includes(cell)).length === 1;
+  const isHeading = ({ line, cells, addresses }) => !addresses && (/:\s*$/.test(line) || cells.some(isTitle));
+  const tableAt = rows.findIndex(({ filled, addresses }) => filled.length > 1 || addresses);
+  const [first, ...rest] = tableAt < 0 ? [] : rows.slice(tableAt);
+  // In any language, only the heading of a table with addresses has none.
+  const lacksAddress = rest.length > 0 && !first.addresses && first.cells.every(Boolean) &&
+    rest.every((row) => row.addresses && haveOneShape(row, first) && !row.line.includes("<"));
+  if (rest.length > 0 && (isHeading(first) || lacksAddress)) return tableAt + 1;
+  if (rows.length === 1) return rows[0].filled.length > 1 && rows[0].filled.every(isTitle) ? 1 : 0;
+  return rows.length > 1 && isHeading(rows[0]) ? 1 : 0;
+}
+
+/** Returns whether the cells of `row` describe one person. Otherwise each cell is a person. */
+function isOnePerson(row, rows) {
+  if (row.separator === "\t" || rows.some((other) => other !== row && haveOneShape(row, other))) return true;
+  if (!row.addresses) return rows.length > 1 && row.separator === "," && row.filled.length === 2; // Smith, Ann
+  if (row.addresses.length > 1) return false;
+  if (row.separator === "," && row.filled.length === 2 && /\S\s*</.test(row.filled[1])) return true; // Smith, Ann <ann@…>
+  const words = namespaceFor(row.addresses[0]).split(/[-._\d]/);
+  return row.filled.some((cell) => !cell.includes("@") && namespaceFor(cell).split("-").some((word) => words.includes(word)));
+}
+
+/** Joins the cells that are titled as names, or else those without digits, or else all. */
+function nameIn({ cells, filled }, titles) {
+  const titled = titles.length > 1 ? cells.filter((cell, index) => cell && isNameTitle(titles[index] ?? "")) : [];
+  return [titled, filled.filter((cell) => !/\d/.test(cell)), filled].find((some) => some.length > 0).join(" ");
+}
+
+/** Returns the `people`, each with the `name` of their namespace, and the lines that were taken for `headings`. */
+export function readPeople(text) {
+  // A cell in quotes may have several lines.
+  const lines = text.replace(/^\ufeff?(sep=.)?/, "").replace(/"[^"]*"/g, (cell) => cell.replace(/\s+/g, " ")).split(/[\r\n]+/);
+  const all = lines.map((line) => rowOf(line.replace(/^\s*(\d+[.)]|[-*•]) /, ""))).filter(({ filled }) => filled.length > 0);
+  const count = countHeadings(all);
+  const [titles, rows] = [all[count - 1]?.cells ?? [], all.slice(count)];
+  const people = rows.flatMap((row) => (titles.length > 1 || isOnePerson(row, rows)
+    ? row.addresses ?? nameIn(row, titles) : row.filled.flatMap((cell) => cell.match(ADDRESS) ?? cell)));
+  return { people: people.map((person) => ({ person, name: namespaceFor(person) })),
+    headings: all.slice(0, count).map(({ line }) => line) };
+}
