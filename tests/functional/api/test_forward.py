@@ -59,6 +59,13 @@ class Forward(ThreeNodes):
         self.assertEqual(16 << 20, len(self.others[0].console(self.uuid)))
         self.here.call("DELETE", f"/instances/{self.uuid}/consoledata")
 
+    def test_every_node_lists_the_usage_of_the_callers_instances(self):
+        for client in (self.here, *self.others):
+            wait_for(lambda: [one["uuid"] for one in client.call("GET", "/usage") if one["busy_cpus"] is not None]
+                     == [self.uuid], 60, "the instance has figures")
+        for node in self.nodes:
+            self.assertEqual([], node.client("strangers", "secret").call("GET", "/usage"))
+
     def test_every_node_changes_the_power(self):
         for client in self.others:
             for verb, state in (("pause", "paused"), ("unpause", "on"), ("poweroff", "off"),

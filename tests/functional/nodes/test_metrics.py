@@ -185,6 +185,7 @@ class Metrics(NodeTest):
         self.client.call("POST", f"/instances/{self.instance}/reboothard")
         usage = wait_for(used, 60, "it has used something")
         self.assertEqual({len(usage["at"])}, {len(figures) for figures in usage.values()})
+        self.assertEqual({None}, set(usage["guest_memory"]), "a BIOS reports no memory")
         host = self.admin.call("GET", f"/nodes/{self.node.name}/usage")
         self.assertGreater(max(host["cpus"]), 0, host)
         self.assertGreater(min(host["memory"]), max(usage["memory"]))
@@ -193,6 +194,7 @@ class Metrics(NodeTest):
             f"{self.client.namespace}:secret".encode()).decode()}).text
         self.assertEqual("", self.promtool("check", "metrics", text=text))
         families = parse(text)
+        self.assertCountEqual(families, re.findall(r"`(\w*instance_\w+)`", section("What each instance uses")))
         for name, (_, series) in families.items():
             self.assertEqual([{"name": "watched", "namespace": self.client.namespace, "uuid": self.instance}],
                              series[name])

@@ -5,11 +5,12 @@ to the daemons' logs."""
 import json
 
 from support.case import NodeTest, guest, user_data
-from support.cluster import BOOT, slow
+from support.cluster import BOOT, SYSTEM_KEY, slow, wait_for
 from support.in_browser import TERMINAL_ROWS, InBrowser
 
 # A shell for the keyboard and the screen.
 USER_DATA = "#!/bin/sh\nsetsid sh -c 'exec sh -i </dev/tty1 >/dev/tty1 2>&1' &\n"
+PORTS = [{"port": 8080, "to": 80}, {"port": 2222, "to": 22}]
 CONNECTED = "document.querySelector('.connection')?.innerText === 'Connected'"
 STATE = "(document.querySelector('.connection')?.innerText ?? '')"
 PICTURE = "document.querySelector('.surface canvas')?.toDataURL()"
@@ -22,7 +23,8 @@ class Consoles(InBrowser, NodeTest):
     def setUpClass(cls):
         super().setUpClass()
         image = cls.images.offer("/console-page/tiny", guest("tiny"))
-        cls.guest = cls.client.create("web1", image, memory=128, user_data=user_data(USER_DATA))["uuid"]
+        cls.guest = cls.client.create("web1", image, memory=128, user_data=user_data(USER_DATA),
+                                      network=[{"network_uuid": "default"}], ports=PORTS)["uuid"]
         cls.client.wait_console(cls.guest, "TINY BOOTED", BOOT)
 
     def setUp(self):
@@ -94,11 +96,61 @@ class Consoles(InBrowser, NodeTest):
         browser.click("Close")
         browser.wait_text("Console output")
 
+    def rows(self):
+        return [row.strip() for row in self.browser.js(f"{TERMINAL_ROWS}.map((one) => one.textContent)")]
+
+    def open_console(self):
+        self.view("instances", self.guest, "console")
+        self.browser.wait(CONNECTED)
+        self.wait_surface("#")
+
+    def test_the_console_has_the_size_that_the_guest_believes_in(self):
+        browser = self.browser
+        self.open_console()
+        browser.press_keys(f"echo {'x' * 90}\n")
+        wait_for(lambda: f"{'x' * 80} {'x' * 10} " in " ".join(self.rows()), 10, "a row has 80 columns", browser.text)
+        self.assertEqual(24, len(self.rows()))
+        self.look_on_both("console-80")
+        wait_for(lambda: "x" * 10 in self.rows(), 10, "the end stays in view with another font", browser.text)
+        browser.press_keys("echo half-typed")
+        browser.click("Fit")
+        browser.click("Type it")
+        browser.wait("!document.querySelector('dialog')")
+        browser.call("Page.reload")
+        browser.wait(f"performance.getEntriesByType('navigation')[0]?.type === 'reload' && {CONNECTED}")
+        self.wait_surface("#")
+        browser.press_keys("stty size\n")
+        rows, columns = map(int, self.client.wait_console(self.guest, r"\n(\d+) (\d+)\r", 30).groups())
+        self.assertGreater(columns, 150)
+        self.assertEqual(rows, len(self.rows()))
+        self.assertTrue(browser.js("""(({right, bottom}) => right <= innerWidth && bottom <= innerHeight)(
+          document.querySelector(".xterm-screen").getBoundingClientRect())"""))
+        self.look("console-fitted", "light", 1440)
+        browser.press_keys("stty cols 80 rows 24\nfactor 77\n")
+        self.wait_surface("77: 7 11")
+
+    @slow
+    def test_phones_get_the_keys_that_they_lack(self):
+        browser = self.browser
+        browser.screen(390)
+        self.open_console()
+        self.assertIn("Ctrl", browser.texts("button"))
+        browser.press_keys("wrong")
+        browser.click("Ctrl")
+        browser.press_keys("ufacto")
+        browser.click("Tab")
+        browser.press_keys("35\n")
+        self.wait_surface("35: 5 7")
+        browser.click("Up")
+        browser.click("Left")
+        browser.press_keys("8\n")
+        self.wait_surface("385: 5 7 11")
+
     def test_output_goes_on_below_after_the_reset_that_systemd_sends_before_a_login(self):
         browser = self.browser
         self.view("instances", self.guest, "console")
         browser.wait(CONNECTED)
-        self.wait_surface("TINY BOOTED")
+        self.wait_surface("#")
         browser.click("Paste")
         browser.fill("text", r"factor 15; printf '\033[!p\033]104\007\033[?7h'; factor 21" + "\n")
         browser.click("Paste", "dialog button")
@@ -185,6 +237,43 @@ class Consoles(InBrowser, NodeTest):
         }})()""")
         self.view("instances", self.guest, "screen")
         browser.wait(f"{STATE}.includes('The node has refused the connection')")
+
+    # ---- what it uses and serves -----------------------------------------------------------------
+
+    def test_use_is_shown_against_size_and_ports_are_links(self):
+        browser = self.browser
+        used = wait_for(lambda: self.client.call("GET", "/usage")[0]["guest_memory"], 60, "the guest has reported")
+        self.assertTrue(16 << 20 < used < 128 << 20, used)
+        self.view("instances", self.guest)
+        browser.wait_text("MiB of 128 MiB")
+        self.assertRegex(browser.texts(".lines .share")[0], r"\ACPUs\d\.\d\d of 1\d\d:\d\d\d\d:\d\d\Z")
+        gateway = self.client.call("GET", "/networks/default")["floating_gateway"]
+        browser.wait_text(f"{gateway}:2222 to 22")
+        self.assertEqual([f"http://{gateway}:8080/"],
+                         browser.js("[...document.querySelectorAll('.facts a')].map((one) => one.href)"))
+        self.look_on_both("overview")
+
+        idle = self.client.create("asleep", self.empty)["uuid"]
+        self.addCleanup(self.client.delete, idle)
+        self.client.wait(idle, "created")
+        self.client.call("POST", f"/instances/{idle}/poweroff")
+        self.view("instances")
+        browser.wait_texts(".list tbody th", ["asleep", "web1"])
+        browser.click("Sort by CPU use")
+        browser.wait_texts(".list tbody th", ["web1", "asleep"])
+        self.assertRegex(" ".join(browser.texts(".use")), r"\A\d+% \d+%\Z")
+
+    @slow
+    def test_use_has_room_among_the_columns_of_an_administrator(self):
+        browser = self.browser
+        self.view("instances")
+        browser.click("Log out")
+        self.log_in("system", SYSTEM_KEY)
+        browser.wait("!!document.querySelector('.use')")
+        self.look_on_both("use")
+        for width in (1024, 1280):
+            browser.screen(width)
+            self.look("use", "light", width)
 
     # ---- how it looks ----------------------------------------------------------------------------
 

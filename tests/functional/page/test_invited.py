@@ -4,6 +4,7 @@
 import base64
 import json
 import math
+import tempfile
 import time
 import uuid
 
@@ -209,6 +210,14 @@ class Invited(InBrowser, SfTest):
             browser.wait(console_ends_with(answer), 180)
         return password
 
+    def check_long_command(self, word):
+        """Types 200 characters. The shell draws them while they are typed, and the program prints them again."""
+        text = "".join(f"{word}{number:08}" for number in range(15))
+        self.browser.wait(console_ends_with("debian@box:~$"), 180)
+        self.browser.press_keys(f"echo {text}\n")
+        shown = f"{TERMINAL_ROWS}.map((one) => one.textContent).join('').replace(/\\s/g, '')"
+        self.browser.wait(f"{shown}.endsWith('debian@box:~$echo{text}{text}debian@box:~$')", 180)
+
     def ask_for_prompt(self):
         """Presses Enter every ten seconds until the prompt is there. cloud-init's last output may bury the first."""
         pressed = -math.inf
@@ -230,6 +239,8 @@ class Invited(InBrowser, SfTest):
         self.add_image("debian13", self.offer("debian13.qcow2", guest("debian13")))
         self.sf("image", "share", "debian13", client=self.admin)
         link = self.invite(student, "--link")
+        # Without a graphics card, the animation of the boot takes as much processor time as the guest.
+        browser.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-reduced-motion", "value": "reduce"}])
 
         self.follow(link)  # This is the first click.
         browser.click("Create instance")
@@ -242,7 +253,18 @@ class Invited(InBrowser, SfTest):
         self.look("booted", "light", 1280)
         browser.click("Console", "a.main")
         first = self.log_in_at_console()
-        self.look("shell", "light", 1280)
+        self.check_long_command("abcde")
+        self.look_on_both("shell")
+        browser.click("Fit")
+        browser.click("Type it")
+        browser.wait("!document.querySelector('dialog')")
+        browser.press_keys("factor 77\n")
+        browser.wait(f"{TERMINAL_ROWS}.some((one) => one.textContent.startsWith('77:'))", 180)
+        self.check_long_command("vwxyz")
+        self.look("shell-fitted", "light", 1440)
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        status, shown = self.typed("ssh", "box", "id", keys="y\n", client=student, HOME=home)
+        self.assertRegex(f"{status} {shown}", r"(?s)\A0 .*Its agent can add yours.*uid=1000")
         self.assertEqual("ready", student.show("box")["agent_state"])
 
         browser.press_keys("exit\n")

@@ -113,3 +113,9 @@ class InBrowser:
             if AXE:
                 browser.js(pathlib.Path(AXE).read_text() + ";" + RUN_AXE)
                 self.assertEqual([], browser.wait("window.violations && {all: window.violations}")["all"])
+
+    def look_on_both(self, name):
+        """Looks at the page on a phone, and then on a desk."""
+        for width in (390, 1440):
+            self.browser.screen(width)
+            self.look(name, "light", width)

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The page takes what a newcomer gives it, and refuses in the form what cannot work."""
+
+from support import disk_images
+from support.case import NodeTest
+from support.cluster import SYSTEM_KEY, Node
+from support.image_server import Held
+from support.in_browser import InBrowser
+
+# Each list of people has the namespaces that it gives.
+LISTS = {
+    "eva@example.org, finn, gus": "eva, finn, gus",
+    "eva@example.org, finn, gus\nhal": "eva, finn, gus, hal",
+    "Eva Berg; Finn Dahl": "eva-berg, finn-dahl",
+    "Berg;Eva\r\nDahl;Finn\r\n;\r\n": "berg-eva, dahl-finn",
+    "Berg, Eva\nFinn Dahl": "berg-eva, finn-dahl",
+    "Berg;Eva;eva@example.org": "eva",
+    "Berg, Eva <eb@example.org>": "eb",
+    "Berg, Eva <eb@example.org>; Dahl, Finn <fd@example.org>; gus": "eb, fd, gus",
+    "Students\n1. Eva\n2. Finn": "eva, finn",
+    "Tuesday's course:\n- Eva\n- Finn": "eva, finn",
+    "\ufeffsep=;\nCourse 7;;\n\nNachname;Vorname;Raum\nBerg;Eva;Nord\nDahl;Finn;": "berg-eva, dahl-finn",
+    'ID,Full name\n17,"Berg,\nEva"': "berg-eva",
+    "17\tEva\tBerg\n18\tFinn\tDahl": "eva-berg, finn-dahl",
+    "First name,Last name,Email\nEva,Berg,eb@example.org\nFinn,Dahl,": "eb, finn-dahl",
+    "Nimi;Osoite\nEva;eb@example.org\nFinn;fd@example.org": "eb, fd",
+    "Eva;\nFinn;fd@example.org": "eva, fd",
+    "Eva;Student\nFinn;Student": "eva-student, finn-student",
+    "Ismail\nstudent1\nstudent2": "ismail, student1, student2",
+}
+
+
+class Forms(InBrowser, NodeTest):
+    def asked(self) -> Node:
+        return self.node
+
+    def test_the_bare_address_leads_a_browser_to_the_page(self) -> None:
+        self.browser.call("Page.navigate", url=self.node.url)
+        self.browser.wait("location.pathname === '/ui' && !!document.querySelector('[name=key]')", 10)
+        answer = self.client.bare("GET", "/", headers={"Accept": "text/html"})
+        self.assertEqual((200, True), (answer.status, "instance-execute" in answer.text))
+
+    def test_lists_of_people_are_read_as_they_are_typed_and_saved(self) -> None:
+        self.log_in("system", SYSTEM_KEY)
+        self.browser.click("Namespaces")
+        self.browser.click("Invite people")
+        read = {}
+        for text in LISTS:
+            self.browser.fill("people", text)
+            read[text] = self.browser.texts("dialog p.hint")[0].partition(": ")[2].partition(". Left out")[0]
+        self.assertEqual(LISTS, read)
+        self.browser.fill("people", "Surname;First name\nBerg;Eva")
+        self.browser.wait_text("1 namespace: berg-eva. Left out as a heading: Surname;First name")
+        self.look_on_both("people")
+
+    def test_a_group_fits_its_quota_and_has_a_health_check(self) -> None:
+        browser = self.browser
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 2, "memory": 2048})
+        self.log_in(self.client.namespace, "secret")
+        browser.click("Groups")
+        browser.click("Create group")
+        self.assertEqual("2", browser.wait("document.querySelector('[name=keep]')?.value"))
+        browser.choose("image", "Another one")
+        browser.choose("ready", "it answers")
+        with Held(disk_images.qcow2()) as held:
+            for name, value in (("name", "web"), ("keep", "3"), ("memory", "64"), ("ready_port", "8080"),
+                                ("url", self.offer("slow.qcow2", held))):
+                browser.fill(name, value)
+            browser.click("Create")
+            browser.wait_text("This group does not fit")
+        self.look_on_both("group-form")
+        self.assertEqual([], self.client.call("GET", "/groups"))
+        browser.fill("keep", "0")
+        browser.click("Create")
+        browser.wait_text("it answers on port 8080")
+        browser.click("Change the number")
+        browser.fill("keep", "3")
+        browser.click("Save")
+        browser.wait_text("This group does not fit")
+        browser.click("Cancel")
+        browser.pick("Change the health check")
+        browser.choose("ready", "its agent")
+        browser.click("Save")
+        browser.wait_text("The health check is saved")
+        group = self.client.call("GET", "/groups/web")
+        self.assertEqual((0, "agent"), (group["keep"], group["ready"]))
