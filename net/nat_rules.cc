@@ -14,6 +14,7 @@ using nlohmann::json;
 constexpr std::size_t kClusterIdLetters = 8;
 /// See the chain "cap" of gateway_guard.nft.
 constexpr int kFlowsOfShare = 128;
+constexpr int kIpAndTcpHeaderBytes = 40;
 
 std::string RulesTable(const std::string& cluster_id) {
   return fmt::format("shakenfist_{:.{}}", cluster_id, kClusterIdLetters);
@@ -123,6 +124,7 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
   if (egress.publish_address) own.push_back(ToString(*egress.publish_address));
   const int shares = std::max(1, network.flows / kFlowsOfShare);
   const json values = {{"network", network.uuid.value},
+                       {"mss", network.mtu - network.tunnel_overhead - kIpAndTcpHeaderBytes},
                        {"shares", shares},
                        {"flows_of_share", network.flows / shares},
                        {"restricted", network.restricted},

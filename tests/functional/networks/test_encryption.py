@@ -7,6 +7,7 @@ import subprocess
 
 from support import stand_ins
 from support.cluster import slow, wait_for
+from support.deaf_server import BYTES, deaf_server
 from support.three_nodes import ThreeNodes
 
 MARK = "5345435245542121"  # These bytes spell SECRET!!
@@ -59,6 +60,16 @@ class Encryption(ThreeNodes):
             answered = self.pings()
         return answered, b"SECRET!!" in capture.stdout.read()
 
+    def check_large_segments(self):
+        """Each guest has an MTU of 1500, as a container does. One is not on the network node. The long header
+        makes the request large, too. Offloads would hide its size."""
+        with deaf_server(self.bed) as url:
+            for host, guest in zip(self.hosts, "ab"):
+                fetch = f"""ip -n {guest} link set eth0 mtu 1500 gso_max_segs 1
+                    ip netns exec {guest} curl -s -m 5 -H 'Filler: {'x' * 4000}' {url} | wc -c
+                    ip -n {guest} link set eth0 mtu 1450"""
+                wait_for(lambda: int(self.bed.run(host, "sh", "-ec", fetch)) == BYTES, 30, f"{guest} gets the file")
+
     def encrypt(self, *words, status=0):
         done = self.nodes[0].tool("encrypt", "mesh", *words)
         self.assertEqual(status, done.returncode, done)
@@ -67,6 +78,7 @@ class Encryption(ThreeNodes):
     def test_a_running_cluster_is_switched_and_never_falls_back(self):
         wait_for(self.pings, 30, "they reach each other")
         self.assertEqual((True, True), self.line())
+        self.check_large_segments()
         self.assertIn("no frame is sent or accepted in clear", self.encrypt())
         self.assertEqual((True, False), self.line())
         link = self.bed.run("h1", "ip", "address", "show", self.link)
@@ -77,6 +89,7 @@ class Encryption(ThreeNodes):
         self.assertIn("mtu = 1390", told, "a packet that must not be split teaches its sender the new size")
         self.bed.run("h1", "ip", "netns", "exec", "a", "ip", "route", "flush", "cache")
         self.assertIn("Mesh:       encrypted", self.nodes[0].status()[1])
+        self.check_large_segments()
 
         first = self.nodes[0]
         first.kill()
