@@ -8,6 +8,7 @@ import subprocess
 import threading
 
 from support.cluster import slow, wait_for
+from support.folder_guest import FolderGuestTest
 from support.run_case import FAILED, RunTest
 
 SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "templates/ci"
@@ -15,12 +16,17 @@ LASTING, FOR_ONE_JOB = "lasting-token", "one-job-token"
 BUILD_FAILURE, SYSTEM_FAILURE = 41, 42
 GITHUB_RUNNERS, FORGEJO_RUNNERS = "/repos/ann/app/actions/runners", "/api/v1/repos/ann/app/actions/runners"
 
-# Each stand-in runner prints what it has got, and all that a job could read about processes. GitHub's never ends.
+# Each stand-in runner prints what it has got, and all that a job could read about processes. GitHub's never ends,
+# unless its configuration says how. Like the real one, it exits with 0 after a crash.
 STAND_IN_RUNNERS = r"""
 mkdir -p /opt/actions-runner
 cat >/opt/actions-runner/run.sh <<'END'
 #!/bin/sh
 exec 2>/dev/null
+case $ACTIONS_RUNNER_INPUT_JITCONFIG in
+  crash) exit 0 ;;
+  job) mkdir -p "${0%/*}/_diag"; exec touch "${0%/*}/_diag/Worker_1.log" ;;
+esac
 echo "$ACTIONS_RUNNER_INPUT_JITCONFIG $(cat /boot/built) $(cat /proc/*/environ /proc/*/cmdline | tr '\0\n' '  ')"
 sleep 600
 END
@@ -29,7 +35,7 @@ cat >/bin/forgejo-runner <<'END'
 echo "$(cat "${4#file://}") $*"
 cat /proc/*/environ /proc/*/cmdline | tr '\0' ' '
 END
-printf '#!/bin/sh\nexec sh\n' >/bin/bash
+printf '#!/bin/sh\nexec sh "$@"\n' >/bin/bash
 chmod +x /opt/actions-runner/run.sh /bin/forgejo-runner /bin/bash
 """
 
@@ -52,7 +58,7 @@ class StandInService(http.server.BaseHTTPRequestHandler):
             return self.answer(401, {"message": "wrong token"})
         runners, answer = {
             f"{GITHUB_RUNNERS}/generate-jitconfig": (
-                GITHUB_RUNNERS, {"runner": {"id": 7}, "encoded_jit_config": FOR_ONE_JOB}),
+                GITHUB_RUNNERS, {"runner": {"id": 7}, "encoded_jit_config": self.server.configuration}),
             FORGEJO_RUNNERS: (FORGEJO_RUNNERS, {"id": 7, "uuid": "uuid-7", "token": FOR_ONE_JOB})}[self.path]
         self.server.requests.append(request)
         self.server.registered.add(f"{runners}/7")
@@ -68,11 +74,26 @@ class StandInService(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class GitLabStages(FolderGuestTest):
+    """The guest is a folder with the real bash. test_docker runs a job in a Debian."""
+
+    def test_a_stage_has_the_profile_and_its_own_status_whatever_the_logout_does(self):
+        (self.there / ".profile").write_text("greet() { echo hello; }\n")
+        (self.there / ".bash_logout").write_text("false\n")
+        self.assertEqual((0, ""), self.shell("mkdir job.sf; echo box >job.sf/name; touch job.sf/key"))
+        for command, status in (("greet", 0), ("greet; exit 3", BUILD_FAILURE)):
+            (self.here / "stage").write_text(f"set -eo pipefail\n: | eval '{command}'\nexit 0\n")
+            self.assertEqual((status, "hello\n"), self.outcome(
+                SCRIPTS / "gitlab", "run", "stage", "step_script", HOME=self.there, JOB_RESPONSE_FILE="job",
+                BUILD_FAILURE_EXIT_CODE=str(BUILD_FAILURE), BUILD_EXIT_CODE_FILE="status"))
+        self.assertEqual("3\n", (self.here / "status").read_text())
+
+
 class WithStandIns(RunTest):
     def setUp(self):
         super().setUp()
         self.service = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), StandInService))
-        self.service.requests, self.service.registered = [], set()
+        self.service.requests, self.service.registered, self.service.configuration = [], set(), FOR_ONE_JOB
         threading.Thread(target=self.service.serve_forever).start()
         self.addCleanup(self.service.shutdown)
         self.url = f"http://127.0.0.1:{self.service.server_port}"
@@ -129,14 +150,14 @@ class WithStandIns(RunTest):
         self.check_gitlab()
 
     def check_github(self):
-        script = self.launch(SCRIPTS / "github", f"{self.url}/repos/ann/app", "ci")
+        script = self.launch(SCRIPTS / "github", f"{self.url}/repos/ann/app", "ci", RUNNER_LABELS="x64, Linux")
         seen = script.stdout.readline()
         self.assertRegex(seen, rf"\A{FOR_ONE_JOB} tonight ")
         for secret in (LASTING, self.client.key):
             self.assertNotIn(secret, seen)
         self.assertNotIn("-token", pathlib.Path(f"/proc/{script.pid}/cmdline").read_text())
         request = self.service.requests[-1]
-        self.assertEqual((["self-hosted", "ci"], 1), (request["labels"], request["runner_group_id"]))
+        self.assertEqual((["ci", "linux", "self-hosted", "x64"], 1), (request["labels"], request["runner_group_id"]))
         self.assertTrue(self.service.registered and self.named(request["name"]))
         script.terminate()
         self.wait_gone(request["name"])
@@ -174,6 +195,17 @@ class WithStandIns(RunTest):
         self.assertRegex(f"{status} {said}", rf"\A{SYSTEM_FAILURE} sf: .*none")
         self.assertEqual(SYSTEM_FAILURE, self.gitlab_stage("true")[0])
         self.assertEqual(FAILED, self.ci("nightly", "other", "no-such-image", "--", "true")[0])
+
+    @slow
+    def test_a_stand_in_for_githubs_runner_fails_after_a_pause_unless_it_has_done_a_job(self):
+        self.create_group(self.tiny)
+        words = "github", f"{self.url}/repos/ann/app", "ci"
+        self.service.configuration = "crash"
+        self.assertEqual((1, "the runner has ended without a job; this script fails in 1 s\n"),
+                         self.ci(*words, RUNNER_FAILURE_PAUSE="1"))
+        self.wait_unregistered()
+        self.service.configuration = "job"
+        self.assertEqual((0, ""), self.ci(*words))
 
     @slow
     def test_nothing_is_left_two_minutes_after_sigkill_of_scripts_and_a_stand_in_runner(self):

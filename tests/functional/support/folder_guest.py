@@ -26,6 +26,7 @@ INSTANCE = {"uuid": "0" * 32, "name": "box", "state": "created", "power_state": 
 
 # With CUT_INPUT or CUT_OUTPUT, the connection breaks after this number of bytes.
 SSH = """#!/bin/dash
+log=/dev/null
 for word; do case $word in -E*) log=${word#-E} ;; -i*) test -e "${word#-i}" || exit 255 ;; esac; done
 echo "debug1: Entering interactive session." >"$log"
 guest() { setsid env --default-signal -C "$GUEST" PATH="$GUEST_PATH" sh -c "$word"; }
