@@ -164,6 +164,7 @@ Result<void> UnpackEntry(Output& output, const std::filesystem::path& path) {
 }
 
 /// Each entry is written to the same path of ours. Its name appears only in messages.
+/// An ISO counts only if there is no other disk, because appliances often come with a CD of tools.
 Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::path& destination) {
   constexpr std::size_t kMostEntries = 1000;
   const Archive owned(archive_read_new());
@@ -173,7 +174,7 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
   if (archive_read_open(handle, &output.plain, nullptr, &ReadPlain, nullptr) != ARCHIVE_OK)
     return output.Broken(handle);
   const std::filesystem::path part = destination.string() + ".entry";
-  std::vector<std::string> names, disks;
+  std::vector<std::string> names, disks, isos;
   archive_entry* entry = nullptr;
   for (int status = 0; (status = archive_read_next_header(handle, &entry)) != ARCHIVE_EOF;) {
     if (status != ARCHIVE_OK && status != ARCHIVE_WARN) return output.Broken(handle);
@@ -186,9 +187,11 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
     TRY(CopyEntry(handle, entry, output, part));
     if (!LooksLikeDisk(part)) TRY(UnpackEntry(output, part));
     if (!LooksLikeDisk(part)) continue;
-    disks.push_back(names.back());
-    TRY(ReplaceFile(part, destination));
+    const bool is_iso = LooksLikeIso(part);
+    (is_iso ? isos : disks).push_back(names.back());
+    if (!is_iso || disks.empty()) TRY(ReplaceFile(part, destination));
   }
+  if (disks.empty()) disks = std::move(isos);
   while (!TRY(output.plain.Next()).empty()) {  // A compression has its checksum at the end.
   }
   if (disks.size() == 1) return RemoveAll(part);

@@ -70,6 +70,8 @@ bool Has(std::string_view head, const Magic& magic) {
          head.substr(magic.offset, magic.bytes.size()) == magic.bytes;
 }
 
+bool IsOfIso(const Magic& magic) { return magic.name == "ISO9660" || magic.name == "UDF"; }
+
 Result<DiskFormat> FormatOf(const File& file, std::string_view head) {
   if (IsQcow2(head)) return DiskFormat::kQcow2;
   for (const auto& [magic, format] : kFormats) {
@@ -130,11 +132,18 @@ bool LooksLikeDisk(const std::filesystem::path& path) {
   return file && FormatOf(*file, head) && !Has(head, {"Linux kernel", 514, "HdrS"sv});
 }
 
+bool LooksLikeIso(const std::filesystem::path& path) {
+  const auto file = File::OpenForReading(path);
+  const std::string head = file ? file->ReadAt(0, kHeadBytes).value_or("") : "";
+  return std::ranges::any_of(
+      kRawDisk, [&](const Magic& magic) { return IsOfIso(magic) && Has(head, magic); });
+}
+
 bool IsCd(const std::filesystem::path& qcow2) {
   const std::string head = ReadFirstCluster(qcow2).value_or("");
   const auto* const first =
       std::ranges::find_if(kRawDisk, [&](const Magic& magic) { return Has(head, magic); });
-  return first != kRawDisk.end() && (first->name == "ISO9660" || first->name == "UDF");
+  return first != kRawDisk.end() && IsOfIso(*first);
 }
 
 Result<DiskImage> IdentifyDiskImage(const std::filesystem::path& path, const DiskLimits& limits) {

@@ -40,6 +40,9 @@ std::uint64_t AllocatedBytes(const std::filesystem::path& path);
 /// Whether a file from an archive begins like a disk image. It is not checked.
 bool LooksLikeDisk(const std::filesystem::path& path);
 
+/// Whether such a file is an ISO, with or without the boot sector of a disk.
+bool LooksLikeIso(const std::filesystem::path& path);
+
 /// Whether a cached image is an ISO without the boot sector of a disk.
 bool IsCd(const std::filesystem::path& qcow2);
 

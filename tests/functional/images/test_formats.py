@@ -26,6 +26,7 @@ RECIPES = {
     "libvirt.box": "echo {} >metadata.json; tar -I 'gzip -1' -cf $1 ./metadata.json ./box.img",
     "installer.iso": "cp /usr/lib/ISOLINUX/isolinux.bin /usr/lib/syslinux/modules/bios/ldlinux.c32 cd;"
                      "genisoimage -quiet -R -o $1 -b isolinux.bin -no-emul-boot -boot-load-size 4 -boot-info-table cd",
+    "tools.ova": "genisoimage -quiet -o a.iso notes; cp a.iso b.iso; tar -cf $1 disk.ovf a.iso stream.vmdk b.iso",
 }
 
 
@@ -73,7 +74,8 @@ class Formats(SfTest):
         self.boot({"base": f"sf://upload/{self.client.namespace}/ova"})
 
     def test_an_iso_boots_as_a_cd(self):
-        made = self.boot({"base": self.offer("x.iso", self.files["installer.iso"]), "type": "disk"}, {"size": 1})
+        archive = self.make("iso.tar", "tar -cf $1 installer.iso notes")
+        made = self.boot({"base": self.offer("x.tar", archive), "type": "disk"}, {"size": 1})
         self.assertEqual([("hda", "cdrom"), ("vdc", "disk")], [(one["device"], one["type"]) for one in made["disks"]])
 
     def bad_files(self):
@@ -91,6 +93,7 @@ class Formats(SfTest):
         parameters, = struct.unpack_from("<I", files["disk.vhdx"], metadata + 48)
         yield "child.vhdx", patched(files["disk.vhdx"], metadata + parameters + 4, b"\2"), "refers to a parent"
         yield "two.tar", self.make("two.tar", "tar -cf $1 box.img stream.vmdk"), "2 disks: box.img, stream.vmdk"
+        yield "cds.tar", self.make("cds.tar", "tar -cf $1 a.iso b.iso"), "2 disks: a.iso, b.iso"
         yield "link.tar", self.make("link.tar", "ln -s disk.raw link; tar -cf $1 link notes"), "only: link, notes"
         yield "locked.zip", self.make("locked.zip", "zip -q1 -P secret $1 stream.vmdk"), "has a password"
         deflate64 = patched(self.make("windows.zip", "zip -q1 $1 dynamic.vhd"), 8, b"\x09")
