@@ -152,14 +152,15 @@ Result<ShortNames> ReadShortNames(const Templates& templates, Architecture archi
     std::string name, url, rest;
     std::istringstream(line) >> name >> url >> rest;
     if (name.empty() || name[0] == '#') continue;
+    const bool is_fallback = rest == "fallback";
     const auto image = ParseImageUrl(url);
     if (!image) return Fail(Code::kInvalid, "images.conf:{}: {}", number, image.error().message);
     if (!std::holds_alternative<ShortName>(ParseImageRef(name).value_or(BlankDisk())) ||
-        (!rest.empty() && rest[0] != '#')) {
+        (!rest.empty() && rest[0] != '#' && !is_fallback)) {
       return Fail(Code::kInvalid, "images.conf:{}: a line has a name without a slash, and a URL",
                   number);
     }
-    names[Lowered(name)] = *image;
+    names[Lowered(name)] = {*image, is_fallback};
   }
   return names;
 }

@@ -41,8 +41,13 @@ struct ShortName {};
 
 using ImageRef = std::variant<BlankDisk, ImageUrl, StoredImage, ShortName>;
 
+struct VendorImage : ImageUrl {
+  /// A stored image of the same name comes first. Users may have had one before the name was added.
+  bool is_fallback = false;
+};
+
 /// The URLs of images.conf, by names in lower case.
-using ShortNames = std::map<std::string, ImageUrl>;
+using ShortNames = std::map<std::string, VendorImage>;
 Result<ShortNames> ReadShortNames(const Templates& templates, Architecture architecture);
 
 /// Parses the `base` of a disk. The error says what is wrong with it (kInvalid).

@@ -6,6 +6,7 @@
 #include "compute/platform.h"
 #include "images/image_ref.h"
 #include "node/base/number.h"
+#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/control/image_names.h"
 #include "node/types/codec.h"
@@ -20,7 +21,7 @@ using Kind = images::StoredImage::Kind;
 /// blank disk has neither.
 struct FoundImage {
   std::optional<Blob> blob = {};
-  std::string full_name = {};  ///< Only labels and uploads have one.
+  std::string full_name = {};  ///< Labels and uploads have one. That of a fallback is its URL.
   std::string url = {};
 };
 
@@ -89,14 +90,18 @@ Result<FoundImage> FindBaseFor(Context& context, const Caller& caller, const Nam
 Result<FoundImage> FindNamedBase(Context& context, const Caller& caller, const NamespaceId& owner,
                                  const std::string& name) {
   auto image = FindImageByName(context, owner, name);
-  if (!image && image.error().code == Code::kNotFound && caller.name_space != owner) {
+  const bool owner_has_none =
+      image ? image->kind == ImageKind::kShortName : image.error().code == Code::kNotFound;
+  if (owner_has_none && caller.name_space != owner) {
     if (auto callers = FindImageByName(context, caller.name_space, name))
       image = std::move(callers);
   }
   // The API has always answered an unknown word with 400.
   if (!image && image.error().code == Code::kNotFound) image.error().code = Code::kInvalid;
   if (!image) return tl::unexpected(image.error());
-  return FindListed(context, caller, *image);
+  if (image->kind != ImageKind::kShortName) return FindListed(context, caller, *image);
+  const std::string url = ToString(context.short_names.at(image->name));
+  return FoundImage{.full_name = url, .url = url};
 }
 
 /// For a disk without a size: that of the last image from its URL. 0 if that is unknown; the node
@@ -130,13 +135,18 @@ Result<FoundImage> FindImage(Context& context, const Caller& caller, const Names
   if (std::holds_alternative<images::BlankDisk>(ref)) return FoundImage();
   if (const auto* const image = std::get_if<images::StoredImage>(&ref))
     return FindBaseFor(context, caller, owner, *image);
-  if (const auto url = images::ParseImageUrl(word, context.short_names))
+  if (const auto* const url = std::get_if<images::ImageUrl>(&ref))
     return FoundImage{.url = ToString(*url)};
+  if (const auto vendors = context.short_names.find(Lowered(word));
+      vendors != context.short_names.end() && !vendors->second.is_fallback)
+    return FoundImage{.url = ToString(vendors->second)};
   return FindNamedBase(context, caller, owner, word);
 }
 
+/// Returns whether a name has led to nothing, or only to a fallback of images.conf.
 bool IsUnknown(const Result<FoundImage>& found) {
-  return !found && (found.error().code == Code::kNotFound || found.error().code == Code::kInvalid);
+  if (found) return !found->blob && !found->full_name.empty();
+  return found.error().code == Code::kNotFound || found.error().code == Code::kInvalid;
 }
 
 /// In a rebuild, a label without a namespace is the owner's, unless only the caller has one.
@@ -181,8 +191,9 @@ Result<FoundImage> FindImageAgain(Context& context, const Request& request,
         "{} gets the same image as before, because that image's name is not found", old.name));
     return former;
   }
+  if (found && found->url == former.full_name && !found->blob) found->full_name = former.full_name;
   // An older release has stored only the word, which may have meant something else then.
-  if (found && !found->full_name.empty() && found->full_name != word &&
+  if (found && found->blob && !found->full_name.empty() && found->full_name != word &&
       found->blob->uuid != disk.blob)
     request.warnings.push_back(
         fmt::format("{} gets another file than before, from {}", old.name, found->full_name));

@@ -36,6 +36,18 @@ bool IsBareName(const std::string& text) {
 
 std::string LastPartOf(const std::string& url) { return url.substr(url.rfind('/') + 1); }
 
+/// Returns whether `word` is a short name that no stored image can take.
+bool IsReserved(const Context& context, const std::string& word) {
+  const auto found = context.short_names.find(Lowered(word));
+  return found != context.short_names.end() && !found->second.is_fallback;
+}
+
+/// Returns an empty text if `word` is no short name.
+std::string VendorUrlOf(const Context& context, const std::string& word) {
+  const auto found = context.short_names.find(Lowered(word));
+  return found == context.short_names.end() ? "" : ToString(found->second);
+}
+
 std::optional<ImageKind> KindOf(const Artifact& artifact) {
   if (artifact.versions.empty()) return std::nullopt;
   const bool is_disk = artifact.versions.back().blob.virtual_size > 0;
@@ -47,6 +59,13 @@ std::optional<ImageKind> KindOf(const Artifact& artifact) {
     return ImageKind::kUpload;
   return is_disk && artifact.source_url.starts_with("http") ? std::optional(ImageKind::kUrl)
                                                             : std::nullopt;
+}
+
+/// Only labels and uploads have a name.
+std::string BareNameOf(const Artifact& artifact) {
+  const auto kind = KindOf(artifact);
+  return kind == ImageKind::kLabel || kind == ImageKind::kUpload ? LastPartOf(artifact.source_url)
+                                                                 : "";
 }
 
 void AddArtifact(NamedImage& image, const Artifact& artifact) {
@@ -85,16 +104,18 @@ Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceI
 }
 
 Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& name_space) {
+  const std::vector<Artifact> artifacts = TRY(UsableArtifacts(context, name_space));
   std::vector<NamedImage> named;
   std::multimap<std::string, std::size_t> short_names_by_url;
   for (const auto& [name, image] : context.short_names) {
+    if (image.is_fallback && std::ranges::count(artifacts, name, BareNameOf) > 0) continue;
     short_names_by_url.emplace(ToString(image), named.size());
     ImageView& view = named.emplace_back().view;
     view.name = name;
     view.origin = view.url = WithoutQueries(ToString(image));
   }
   std::set<std::string> taken;
-  for (const Artifact& artifact : TRY(UsableArtifacts(context, name_space))) {
+  for (const Artifact& artifact : artifacts) {
     const auto [first, end] = short_names_by_url.equal_range(artifact.source_url);
     for (auto one = first; one != end; ++one) {
       if (!named[one->second].view.artifact_uuid) AddArtifact(named[one->second], artifact);
@@ -109,10 +130,8 @@ Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& 
     view.name = view.url = view.kind == ImageKind::kSnapshot
                                ? "sf://snapshot/" + artifact.uuid.value
                                : artifact.source_url;
-    const std::string bare = LastPartOf(view.url);
-    const bool has_name = view.kind == ImageKind::kLabel || view.kind == ImageKind::kUpload;
-    if (has_name && IsBareName(bare) && !context.short_names.contains(Lowered(bare)) &&
-        taken.insert(bare).second)
+    const std::string bare = BareNameOf(artifact);
+    if (IsBareName(bare) && !IsReserved(context, bare) && taken.insert(bare).second)
       view.name = bare;
   }
   return named;
@@ -199,31 +218,34 @@ std::vector<json*> BasesIn(json& member) {
 }
 
 /// Returns what `word` means in the present request of `group`, if its owner wrote it there.
-std::optional<std::string> FormerMeaning(const Group& group, const std::string& word) {
+std::optional<std::string> FormerMeaning(const Context& context, const Group& group,
+                                         const std::string& word) {
   for (const json& disk : group.wanted.value("disk", json::array())) {
     std::string base = TextAt(disk, "base");
     const bool was_bare =
         base.starts_with("sf://") && std::ranges::count(group.named_in_full, base) == 0;
     if (base == word || (was_bare && LastPartOf(base) == word)) return base;
+    if (!base.empty() && !IsReserved(context, word) && base == VendorUrlOf(context, word))
+      return base;
   }
   return std::nullopt;
 }
 
-/// Returns the full name of the stored image that `word` means, if another image could take that
+/// Returns the full name of the image that `word` means, if another image could take that
 /// word away. Otherwise, returns an empty text.
 Result<std::string> FullNameOf(Context& context, const NamespaceId& owner,
                                const std::string& word) {
   const bool is_label = word.starts_with(kLabelPrefix);
-  if (!is_label && (!IsBareName(word) || context.short_names.contains(Lowered(word)))) return "";
+  if (!is_label && (!IsBareName(word) || IsReserved(context, word))) return "";
   const auto image = FindImageByName(context, owner, word);
   if (!image && image.error().code != Code::kNotFound) return tl::unexpected(image.error());
   if (!image || (is_label && image->name_space == owner.value)) return "";
-  return image->url;
+  return image->kind == ImageKind::kShortName ? VendorUrlOf(context, word) : image->url;
 }
 
 /// Describes what `word` means if that is no stored image. Otherwise, returns an empty text.
 std::string FixedMeaning(const Context& context, const std::string& word) {
-  if (context.short_names.contains(Lowered(word))) return "the image of a vendor";
+  if (IsReserved(context, word)) return "the image of a vendor";
   return Lowered(word) == "none" ? "a blank disk" : "";
 }
 
@@ -250,9 +272,11 @@ Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& n
 }
 
 Result<ImageView> FindImageIn(const std::vector<ImageView>& images, const std::string& text) {
+  if (const auto exact = std::ranges::find(images, text, &ImageView::name); exact != images.end())
+    return *exact;
   for (const ImageView& image : images) {
     const NamespaceId owner(image.name_space.value_or(""));
-    if (image.name == text || Means(text, owner, image)) return image;
+    if (Means(text, owner, image)) return image;
   }
   return Fail(Code::kNotFound, "image '{:.200}' not found{}", text,
               NearNames(images, text.substr(0, 200)));
@@ -310,7 +334,7 @@ Result<std::vector<std::string>> UseFullImageNames(Context& context, const Reque
   }
   for (json* const base : BasesIn(member)) {
     const std::string word = *base;
-    if (const auto former = keeps_meanings ? FormerMeaning(group, word) : std::nullopt) {
+    if (const auto former = keeps_meanings ? FormerMeaning(context, group, word) : std::nullopt) {
       *base = *former;
     } else {
       const std::string full_name = TRY(FullNameOf(context, group.name_space, word));

@@ -49,7 +49,7 @@ export function showInstance(place, tools, ref, part) {
     const bases = instance.disk_spec.map((disk) => disk.base?.split("#")[0]);
     const artifacts = instance.status === "starting" ? await get("/artifacts") : [];
     // The artifact of a short name has its URL, which the list of images knows.
-    const images = artifacts.some((one) => one.state === "initial") ? await get("/images") : [];
+    const images = artifacts.some((one) => one.state === "initial") ? await get("/images?all=true") : [];
     const urls = [...bases, ...images.filter((one) => bases.includes(one.name)).map((one) => one.url.split("#")[0])];
     const fetched = artifacts.filter((one) => one.state === "initial" && urls.includes(one.source_url.split("#")[0]));
     const showsPorts = tab === TABS.overview && instance.interfaces.some((nic) => nic.published.length > 0);

@@ -18,13 +18,15 @@ Result<NamespaceId> OwnerOf(const Call& call) {
   return owner;
 }
 
-// Released clients take each entry for a short name, so the other images come only with `all`.
+// Released clients take each entry for a short name that no image may have. So the other images
+// and the fallbacks come only with `all`.
 Answer List(Context& api, const Call& call) {
   const NamespaceId owner = TRY(OwnerOf(call));
   if (TRY(Fields(call.body).Flag("all", false)))
     return Json(ToApi(TRY(control::ListImages(api.control, owner))));
   std::vector<ImageView> images;
   for (const auto& [name, image] : api.control.short_names) {
+    if (image.is_fallback) continue;
     ImageView& view = images.emplace_back();
     view.name = name;
     view.origin = view.url = WithoutQueries(ToString(image));

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 from support import disk_images
-from support.cluster import SF, wait_for
+from support.cluster import SF, Node, cluster, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
 
@@ -59,6 +59,46 @@ class ImageNames(SfTest):
         self.assertIn("cirros means the image of a vendor", self.run_sf("label", "set", "cirros", name).stderr)
         self.assertEqual(("short_name", "label"),
                          tuple(self.listed()[one]["kind"] for one in ("cirros", f"sf://label/{own}/cirros")))
+
+    def test_the_newer_short_names_leave_a_stored_image_its_name(self):
+        for name in ("ubuntu:26.04", "alma:10", "Rocky:10"):
+            self.assertEqual("short_name", self.listed()[name.lower()]["kind"])
+            self.sf("image", "add", name, self.file())
+            image = self.listed()[name]
+            self.assertEqual(("label", image["blob_uuid"]), (image["kind"], self.blob_of_disk(name)))
+
+    def test_instances_and_groups_keep_what_the_name_of_a_fallback_meant(self):
+        self.node = Node(self.bed, "h3", name="fallback", port=19800, storage="/srv/fallback", TEMPLATE_PATH="/srv/new")
+        cluster().nodes.append(self.node)
+        self.bed.run("h3", "sh", "-ec", f"mkdir /srv/new; echo 'new:1 {self.empty} fallback' >/srv/new/images.conf")
+        self.node.bootstrap()
+        self.node.start()
+        self.addCleanup(self.node.stop)
+        self.client = self.node.client()
+        machine = {"image": "new:1", "memory": 64, "network": [], "spare_disk": 0}
+        group = {"name": "web", "keep": 0, "instance": machine}
+
+        def blob_of(name):
+            return self.client.wait(self.client.show(name)["uuid"], "created")["disks"][0]["blob_uuid"]
+
+        def create(name):
+            self.client.call("POST", "/instances", {"name": name, **machine})
+            self.addCleanup(self.sf, "instance", "delete", name)
+            return blob_of(name)
+
+        def rebuild(name):
+            self.run_sf("instance", "rebuild", name, "--yes").check_returncode()
+            return blob_of(name)
+
+        vendors = create("vendors")
+        self.assertEqual(self.empty, self.client.call("POST", "/groups", group)["instance"]["disk"][0]["base"])
+        self.sf("image", "add", "new:1", self.file())
+        own = create("own")
+        self.assertNotEqual(vendors, own)
+        self.assertEqual([vendors] * 2, [rebuild("vendors"), rebuild("vendors")])
+        self.assertEqual("unchanged", self.client.call("PUT", "/groups/web", group)["verdict"])
+        self.run_sf("image", "rm", "new:1").check_returncode()
+        self.assertEqual(own, rebuild("own"))
 
     def test_add_list_show_download_and_their_refusals(self):
         url = self.offer("disk.qcow2", pathlib.Path(self.file()).read_bytes())
