@@ -24,9 +24,9 @@ constexpr IpAddress kFormerAddress{0xa9fe0002};  // This is 169.254.0.2.
 constexpr std::time_t kHandshakeAge = 200;
 constexpr std::size_t kKeyBytes = 32;
 
-Result<std::string> Wg(std::vector<std::string> words) {
+Result<std::string> Wg(std::vector<std::string> words, std::string_view input = {}) {
   words.insert(words.begin(), "wg");
-  auto said = RunChild(words, {.deadline = std::chrono::seconds(20)});
+  auto said = RunChild(words, {.deadline = std::chrono::seconds(20)}, {}, input);
   if (said) return said;
   return Fail(Code::kInternal, "wg (package wireguard-tools): {}", said.error().message);
 }
@@ -89,6 +89,24 @@ Result<void> WireGuard::MakeLink() const {
   return netlink.Do(always);
 }
 
+Result<std::string> WireGuard::InterfaceSection() const {
+  const std::string key = TRY(PrivateKey());
+  return fmt::format("[Interface]\nPrivateKey={}\nListenPort={}\n", EncodeBase64(key), port());
+}
+
+Result<void> WireGuard::Configure(std::string_view text) const {
+  TRY(MakeLink());
+  // AppArmor may let wg open only the files in /etc/wireguard. It allows a pipe, as wg-quick needs.
+  TRY(Wg({"syncconf", link(), "/dev/stdin"}, text));
+  return {};
+}
+
+Result<void> WireGuard::Try() const {
+  auto configured = Configure(TRY(InterfaceSection()));
+  if (!configured) (void)RemoveLink();
+  return configured;
+}
+
 Result<void> WireGuard::RemoveLink() const {
   TRY(SetRules(false));
   Netlink netlink = TRY(Netlink::Open());
@@ -107,8 +125,8 @@ Result<std::set<IpAddress>> WireGuard::Keep(Encryption stage,
     return silent;
   }
   TRY(SetRules(true));
-  std::string text = fmt::format("{}{}\n[Interface]\nPrivateKey={}\nListenPort={}\n", kStage,
-                                 static_cast<int>(stage), EncodeBase64(TRY(PrivateKey())), port());
+  std::string text =
+      fmt::format("{}{}\n{}", kStage, static_cast<int>(stage), TRY(InterfaceSection()));
   if (!peers) text += before.substr(std::min(before.find("[Peer]"), before.size()));
   for (const auto& [address, peer] : peers.value_or(std::map<IpAddress, Peer>())) {
     silent.insert(address);
@@ -118,8 +136,7 @@ Result<std::set<IpAddress>> WireGuard::Keep(Encryption stage,
         peer.key, ToString(address), peer.port);
   }
   if (text != before) TRY(WriteWhole(path, text, Readable::kByOwner, Durability::kLasting));
-  TRY(MakeLink());
-  TRY(Wg({"syncconf", link(), path}));
+  TRY(Configure(text));
   std::istringstream lines(TRY(Wg({"show", link(), "latest-handshakes"})));
   std::map<std::string, std::time_t> handshakes;
   for (std::string key; lines >> key;) lines >> handshakes[key];

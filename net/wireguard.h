@@ -53,11 +53,15 @@ class WireGuard {
   Result<std::set<IpAddress>> Keep(Encryption stage,
                                    const std::optional<std::map<IpAddress, Peer>>& peers);
 
-  /// Reuses an existing link of the same name, whatever program drives it.
-  Result<void> MakeLink() const;
+  /// Makes the link and gives it a key and a port, as Keep() would. A failure leaves no link.
+  Result<void> Try() const;
   Result<void> RemoveLink() const;  ///< Also removes the routing rules.
 
  private:
+  /// Reuses an existing link of the same name, whatever program drives it.
+  Result<void> MakeLink() const;
+  Result<void> Configure(std::string_view text) const;
+  Result<std::string> InterfaceSection() const;
   Result<std::string> PrivateKey() const;
   Result<void> SetRules(bool present) const;
 

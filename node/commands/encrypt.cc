@@ -72,7 +72,7 @@ Result<void> Encrypt(const Invocation& invocation) {
 }
 
 Result<void> EncryptNewMesh(const Config& config, store::Store& store) {
-  const auto can = net::WireGuard(ToMeshSettings(config, "")).MakeLink();
+  const auto can = net::WireGuard(ToMeshSettings(config, "")).Try();
   if (can) TRY(store.cluster.GetOrMake(store::kMeshEncryption, std::to_string(kLast)));
   if (!can)
     fmt::print("Frames of guests cross the line in clear: {}. Later: sudo sf-node encrypt mesh\n",

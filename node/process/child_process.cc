@@ -51,6 +51,15 @@ struct Pipe {
     write_end = ends[1];
     return true;
   }
+  /// Writes all that the reader will get, without waiting for it.
+  bool Fill(std::string_view text) {
+    const int size = static_cast<int>(text.size());
+    if (::fcntl(write_end, F_GETPIPE_SZ) < size && ::fcntl(write_end, F_SETPIPE_SZ, size) < 0)
+      return false;
+    if (::write(write_end, text.data(), text.size()) != size) return false;
+    CloseWrite();
+    return true;
+  }
   void CloseRead() { Close(read_end); }
   void CloseWrite() { Close(write_end); }
   static void Close(int& descriptor) {
@@ -64,9 +73,10 @@ struct SpawnSettings {
   posix_spawnattr_t attributes;
   std::vector<FileDescriptor> copies;
 
-  SpawnSettings(const Pipe& output, const Pipe& errors, const std::vector<int>& files) {
+  SpawnSettings(const Pipe& input, const Pipe& output, const Pipe& errors,
+                const std::vector<int>& files) {
     SF_CHECK(posix_spawn_file_actions_init(&actions) == 0);
-    SF_CHECK(posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0) == 0);
+    SF_CHECK(posix_spawn_file_actions_adddup2(&actions, input.read_end, 0) == 0);
     SF_CHECK(posix_spawn_file_actions_adddup2(&actions, output.write_end, 1) == 0);
     SF_CHECK(posix_spawn_file_actions_adddup2(&actions, errors.write_end, 2) == 0);
     int next = STDERR_FILENO + 1;
@@ -149,7 +159,7 @@ int Reap(pid_t child) {
 }
 
 Result<pid_t> Spawn(const std::vector<std::string>& command, const ChildLimits& limits,
-                    const Pipe& output, const Pipe& errors) {
+                    const Pipe& input, const Pipe& output, const Pipe& errors) {
   std::vector<std::string> words = {"prlimit", fmt::format("--as={}", limits.address_space),
                                     fmt::format("--cpu={}", limits.deadline.count()), "--core=0"};
   if (limits.file_bytes > 0) words.push_back(fmt::format("--fsize={}", limits.file_bytes));
@@ -170,7 +180,7 @@ Result<pid_t> Spawn(const std::vector<std::string>& command, const ChildLimits& 
   std::string heaps = "MALLOC_ARENA_MAX=1";
   std::array<char*, 4> environment = {path.data(), locale.data(), heaps.data(), nullptr};
 
-  const SpawnSettings settings(output, errors, limits.only_files);
+  const SpawnSettings settings(input, output, errors, limits.only_files);
   pid_t child = 0;
   const int failure = ::posix_spawnp(&child, words[0].c_str(), &settings.actions,
                                      &settings.attributes, arguments.data(), environment.data());
@@ -190,17 +200,18 @@ std::string Tail(std::string_view text) {
 }  // namespace
 
 Result<std::string> RunChild(const std::vector<std::string>& command, const ChildLimits& limits,
-                             const std::stop_token& stop) {
+                             const std::stop_token& stop, std::string_view input) {
+  Pipe given;
   Pipe output;
   Pipe errors;
-  if (!output.Open() || !errors.Open()) {
+  if (!given.Open() || !given.Fill(input) || !output.Open() || !errors.Open()) {
     return Fail(Code::kUnavailable, "cannot open a pipe: {}",
                 std::generic_category().message(errno));
   }
   // Landlock confines a thread for good, so that needs a new one.
   const auto thread = limits.only_files.empty() ? std::launch::deferred : std::launch::async;
   const pid_t child =
-      TRY(std::async(thread, [&] { return Spawn(command, limits, output, errors); }).get());
+      TRY(std::async(thread, [&] { return Spawn(command, limits, given, output, errors); }).get());
   output.CloseWrite();
   errors.CloseWrite();
 

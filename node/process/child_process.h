@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/base/result.h"
@@ -24,10 +25,11 @@ struct ChildLimits {
   std::uint64_t file_bytes = 0;  ///< of each file that it writes; 0: any
 };
 
-/// Runs `command` to its end and returns its standard output. There is no shell and no input, and
+/// Runs `command` to its end and returns its standard output. There is no shell, and
 /// PATH and environment are fixed. A failure contains the end of its standard error. The child has
-/// always ended when this returns. Thread: worker (blocks); any number at once.
+/// always ended when this returns. `input` must fit into a pipe, which can have 1 MiB.
+/// Thread: worker (blocks); any number at once.
 Result<std::string> RunChild(const std::vector<std::string>& command, const ChildLimits& limits,
-                             const std::stop_token& stop = {});
+                             const std::stop_token& stop = {}, std::string_view input = {});
 
 }  // namespace sf
