@@ -98,8 +98,10 @@ Result<void> AddTlsOptions(const DatabaseOptions& options, sql::ConnectOptionsMa
   if (!verifies && !options.unverified_without_file)
     return Fail(Code::kUnavailable, "the file {} (SQL_TLS_CA) does not exist", options.authority);
   // With a list of ciphers alone, the connector uses TLS if the server offers it.
-  map[verifies ? "sslCA" : "sslCipher"] = sql::SQLString(verifies ? options.authority : "DEFAULT");
+  map[verifies ? "sslCA" : "sslCipher"] = sql::SQLString(verifies ? options.authority : "HIGH");
   map["sslVerify"] = verifies;
+  // With Oracle's client library, only this option checks the name. MariaDB's build ignores it.
+  map["OPT_SSL_MODE"] = int{verifies ? sql::SSL_MODE_VERIFY_IDENTITY : sql::SSL_MODE_PREFERRED};
   return {};
 }
 
