@@ -65,6 +65,7 @@ if(NOT SF_CLIENT_ONLY)
   install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(TARGETS sf-services RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
   install(PROGRAMS ../wsrep_sst_shakenfist ../stop-guests ../forget-broken-starts
+          ../load-database-profile ../in-database-profile
           DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
   install(FILES ../sf-node.service ../sf-database.service ../sf-guests.service ../sf-ports.service DESTINATION lib/systemd/system)
   install(FILES ../shakenfist.slice DESTINATION lib/systemd/system)
@@ -93,10 +94,8 @@ string(STRIP "${page_packages}" page_packages)
 string(REPLACE "\n" ";" page_packages "${page_packages}")
 list(REMOVE_ITEM page_packages novnc)
 list(APPEND recommended ${page_packages})
-# Earlier versions recommended these. Without this, apt would call them unused.
-set(suggested ${packages})
-list(FILTER suggested INCLUDE REGEX "^mariadb-(server|client)$")
-list(APPEND suggested novnc)
+# Earlier versions recommended the whole of MariaDB. Without this, apt would call it unused.
+set(suggested mariadb-server mariadb-client novnc)
 list(FILTER packages EXCLUDE REGEX "^(mariadb-.*|galera-4|socat|wireguard-tools|swtpm.*|pci.ids)$")
 list(TRANSFORM packages REPLACE "^docker.io$" "docker.io | docker-ce")
 list(JOIN packages ", " CPACK_DEBIAN_NODE_PACKAGE_DEPENDS)

@@ -3,7 +3,6 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <pwd.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -19,6 +18,7 @@
 
 #include "tests/catch.h"
 #include "tests/host/freeze.h"
+#include "tests/paths.h"
 #include "tests/waiting.h"
 
 namespace sf::test {
@@ -35,10 +35,13 @@ const passwd& Mysql() {
 
 /// Starts a program as the user mysql. It is killed when this process ends, for any reason.
 pid_t Spawn(std::vector<std::string> words, const fs::path& log) {
+  // A change of the user resets the signal for the parent's death, so setpriv sets it again.
+  words.insert(words.begin(),
+               {std::string(SourceFolder()) + "/templates/in-database-profile", "setpriv",
+                "--reuid=mysql", "--regid=mysql", "--clear-groups", "--pdeathsig=keep"});
   std::vector<char*> argv;
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
-  const passwd& user = Mysql();
   const pid_t parent = getpid();
   const pid_t pid = fork();
   if (pid < 0) FAIL("MariaDB: no process");
@@ -46,9 +49,6 @@ pid_t Spawn(std::vector<std::string> words, const fs::path& log) {
   const int out = open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   const int none = open("/dev/null", O_RDONLY | O_CLOEXEC);
   if (dup2(none, 0) < 0 || dup2(out, 1) < 0 || dup2(out, 2) < 0) _exit(126);
-  if (setgroups(0, nullptr) != 0 || setgid(user.pw_gid) != 0 || setuid(user.pw_uid) != 0)
-    _exit(126);
-  // after setuid(), which resets it
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(126);
   execv(argv[0], argv.data());

@@ -23,6 +23,8 @@ namespace fs = std::filesystem;
 constexpr const char* kService = "sf-database";  // Its user has this name, too.
 constexpr const char* kName = "shakenfist";
 constexpr const char* kGalera = "/usr/lib/galera/libgalera_smm.so";
+constexpr const char* kLoadProfile = "/usr/libexec/shakenfist/load-database-profile";
+constexpr const char* kInProfile = "/usr/libexec/shakenfist/in-database-profile";
 constexpr std::string_view kIdentitySetting = "database_identity";
 constexpr std::size_t kPasswordBytes = 24;
 /// A database reserves much more address space than it uses.
@@ -98,13 +100,14 @@ Result<void> Install(const Config& config) {
   fs::remove_all(partial, ignored);
   fs::create_directory(partial, ignored);
   TRY(GiveToService(partial));
+  TRY(RunChild({kLoadProfile}, {}));
   TRY(WriteWhole(statements, FirstStatements(config.sql), Readable::kByOwner,
                  Durability::kOrdinary));
-  const auto installed =
-      RunChild({"mariadb-install-db", "--no-defaults", fmt::format("--user={}", kService),
-                "--datadir=" + partial.string(), "--extra-file=" + statements.string(),
-                "--skip-test-db", "--auth-root-authentication-method=socket"},
-               kInstallLimits);
+  const auto installed = RunChild(
+      {kInProfile, "mariadb-install-db", "--no-defaults", fmt::format("--user={}", kService),
+       "--datadir=" + partial.string(), "--extra-file=" + statements.string(), "--skip-test-db",
+       "--auth-root-authentication-method=socket"},
+      kInstallLimits);
   fs::remove(statements, ignored);
   if (!installed) {
     return Fail(installed.error().code, "cannot make a database (package mariadb-server-core): {}",

@@ -6,10 +6,11 @@ import subprocess
 import unittest
 
 from support import stand_ins
-from support.cluster import Node, cluster, slow, wait_for
+from support.cluster import ROOT, Node, cluster, slow, wait_for
 from database.test_mysql import MySqlBed
 
 REQUEST = "openssl req -x509 -newkey rsa:2048 -nodes -days 2"
+REFUSED = "FAILED .*(TLS|SSL connection error)"  # in the words of MariaDB's client library, or of Oracle's
 
 
 class OwnServer(unittest.TestCase):
@@ -31,28 +32,34 @@ class OwnServer(unittest.TestCase):
         return next(line for line in said.splitlines() if line.startswith("MySQL"))
 
     def try_certificates(self, serving, url):
-        for authority, address, verdict in (("ours", self.infra, "ok"), ("theirs", self.infra, "FAILED .*TLS"),
-                                            ("ours", "192.0.2.1", "FAILED .*TLS")):
+        for authority, address, verdict in (("ours", self.infra, "ok"), ("theirs", self.infra, REFUSED),
+                                            ("ours", "192.0.2.1", REFUSED)):
             with self.subTest(authority=authority, address=address), serving(authority, address):
                 self.assertRegex(self.verdict(url), f"^MySQL +{verdict}")
 
     @contextlib.contextmanager
-    def mariadb(self, authority, address):
+    def mariadb(self, authority, address, port=3308):
         self.issue(authority, address, "/srv/tls/data")
         words = f"""mariadbd --no-defaults --user=mysql --datadir=/srv/tls/data --socket=/srv/tls/data/socket
-            --port=3308 --bind-address={self.infra} --skip-grant-tables --innodb-log-file-size=8M
+            --port={port} --bind-address={self.infra} --skip-grant-tables --innodb-log-file-size=8M
             --ssl-cert=server-cert.pem --ssl-key=server-key.pem""".split()
         create = ("mariadb --no-defaults --skip-ssl -S /srv/tls/data/socket -e 'CREATE DATABASE IF NOT EXISTS own'"
                   " && echo up; :")
-        with stand_ins.running(self.bed, "infra", *words, stderr=subprocess.DEVNULL):
+        in_profile = str(ROOT / "templates/in-database-profile")
+        with stand_ins.running(self.bed, "infra", in_profile, *words, stderr=subprocess.DEVNULL):
             wait_for(lambda: self.bed.run("infra", "sh", "-c", create), 60, "MariaDB answers")
             yield
 
     def test_mariadb(self):
         self.try_certificates(self.mariadb, f"mysql://sf:sfpass@{self.infra}:3308/own")
 
+    def test_the_clusters_own_database_is_trusted_at_the_first_contact(self):
+        with self.mariadb("theirs", self.infra, port=13306):
+            done = self.node.tool("check", options={"SQL_URL": f"mysql://sf:sfpass@{self.infra}:13306/own"})
+        self.assertRegex(done.stdout, "(?m)^MySQL +ok")
+
     def test_a_server_without_tls_is_refused(self):
-        self.assertRegex(self.verdict(self.node.options["SQL_URL"]), "^MySQL +FAILED .*TLS")
+        self.assertRegex(self.verdict(self.node.options["SQL_URL"]), f"^MySQL +{REFUSED}")
 
     def test_a_missing_authority_is_named(self):
         self.bed.disk("h1").joinpath("srv/ours.pem").unlink()
