@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Functions that make a Debian from packages, for the box of Vagrant and for tests.
 
-# host_suite: the name of this machine's Debian, like trixie.
+# host_suite: the name of this machine's release, like trixie or noble.
 host_suite() { (. /etc/os-release && echo "$VERSION_CODENAME"); }
 
 # kernel_name ARCHITECTURE: Linux's name for Debian's amd64 or arm64.
@@ -24,23 +24,41 @@ emulate() {
     exec "$@"' "$name" "${@:2}"
 }
 
-# debian_sources SUITE: the lines of sources.list of a Debian for mmdebstrap, from wherever this machine gets
-# its own packages.
-debian_sources() {
-  ls /var/lib/apt/lists/*_Packages* >/dev/null 2>&1 || apt-get -qq update
+# host_sources ORIGIN: the lines of sources.list by which this machine gets its release from Debian or Ubuntu.
+host_sources() {
+  ls /var/lib/apt/lists/*_Packages* >/dev/null 2>&1 || apt-get -qq update >&2
   # shellcheck disable=SC2016  # these are apt's variables
-  apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) main' \
-    'Created-By: Packages' 'Origin: Debian' 'Component: main' | sort -u |
-    sed -nE "s/ $(host_suite)(-[a-z]+)? main\$/ $1\1 main/p"
+  apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' "Origin: $1" |
+    sort -u | sed -nE "/ $(host_suite)(-updates|-security)? (main|universe)\$/p"
 }
 
-# make_debian SUITE FOLDER PACKAGES [OPTION...]: makes a Debian with apt and these packages, separated by commas.
-# The options are mmdebstrap's. Its output is shown only if it fails.
+# guest_suite: this machine's release if that is one of Debian, and otherwise Debian 13.
+guest_suite() { if [ -n "$(host_sources Debian)" ]; then host_suite; else echo trixie; fi; }
+
+# debian_sources SUITE: this machine's sources of Debian, changed to that release. sid has no suites for updates.
+debian_sources() { host_sources Debian | sed -E "s/ $(host_suite)(\S* main)\$/ $1\1/; / sid-/d"; }
+
+# mirrors_for SUITE: prints mmdebstrap's mirrors, one a line. With none, mmdebstrap uses its default.
+mirrors_for() {
+  if [[ $1 = "$(host_suite)" && $1 != "$(guest_suite)" ]]; then
+    host_sources "$(. /etc/os-release && echo "${ID^}")"
+  elif [ -n "${SF_DEBIAN_MIRROR-}" ]; then
+    echo "$SF_DEBIAN_MIRROR"
+  else
+    debian_sources "$1"
+  fi
+}
+
+# make_debian SUITE FOLDER PACKAGES [OPTION...]: makes a system with apt and these packages, separated by commas. SUITE
+# is a release of Debian, or this machine's own. The options are mmdebstrap's. Its output is shown only if it fails.
 make_debian() {
-  local said
+  local said mirrors options=("${@:4}")
+  mapfile -t mirrors < <(mirrors_for "$1")
+  # The index of sid expires within days, if the mirror is a snapshot.
+  [ "$1" != sid ] || options+=(--aptopt='Acquire::Check-Valid-Until "false"')
   said=$(mmdebstrap --mode=root --variant=apt --include="$3" --dpkgopt=force-unsafe-io \
-    --aptopt='Acquire::Languages "none"' --aptopt='Acquire::Retries "3"' "${@:4}" \
-    "$1" "$2" - <<<"$(debian_sources "$1")" 2>&1) || { tail -n 30 <<<"$said" >&2; return 1; }
+    --aptopt='Acquire::Languages "none"' --aptopt='Acquire::Retries "3"' "${options[@]}" \
+    "$1" "$2" "${mirrors[@]}" 2>&1 </dev/null) || { tail -n 30 <<<"$said" >&2; return 1; }
 }
 
 # packages_in FILE.deb FIELD: the packages in Depends or Recommends, for make_debian.

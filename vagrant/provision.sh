@@ -6,7 +6,7 @@
 #   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
 #                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked, libc++;
 #                                      and of their parts: clang, hosts, format, tidy, unit, sanitizers, host,
-#                                      functional, debian, systemd
+#                                      functional, mariadb, bootstrap, debian, systemd
 #   provision.sh missing [GROUP...]    print those that are not installed; any Docker counts as Debian's
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
@@ -38,7 +38,15 @@ need_root() { [ "$(id -u)" = 0 ] || die "this changes the machine: run it with s
 
 # ---- packages --------------------------------------------------------------------------------
 
-is_debian_12() { [ "$(. /etc/os-release && echo "$VERSION_ID")" = 12 ]; }
+# version_of PACKAGE: prints the installed version, or else the one that apt offers. A virtual package has none.
+version_of() {
+  dpkg-query -W -f '${db:Status-Abbrev} ${Version}\n' "$1" 2>/dev/null | sed -n '1s/^.i  *//p' | grep . ||
+    LC_ALL=C apt-cache -o APT::Cmd::Pattern-Only=true policy "$1" 2>/dev/null | sed -n 's/^  Candidate: \([0-9]\)/\1/p'
+}
+
+exists() { [ -n "$(version_of "$1")" ]; }
+if_exists() { ! exists "$1" || echo "$1"; }
+is_older() { dpkg --compare-versions "$(version_of "$1")" lt-nl "$2"; }
 
 # SF_ARCHITECTURE asks for the packages of another machine.
 is_amd64() { [ "${SF_ARCHITECTURE:-$(dpkg --print-architecture)}" = amd64 ]; }
@@ -65,19 +73,18 @@ LIST
 LIST
       ;;
       run)
-        # Debian 12 has it in qemu-system-common.
-        is_debian_12 || echo qemu-system-modules-spice
+        is_older qemu-system-common 1:8 || echo qemu-system-modules-spice
         if is_amd64; then printf '%s\n' qemu-system-x86 ovmf; else printf '%s\n' qemu-system-arm qemu-efi-aarch64 ipxe-qemu; fi
         tr -s ' \n' '\n' <<'LIST'
-        ca-certificates mariadb-server mariadb-server-core mariadb-client mariadb-client-core galera-4 socat
+        ca-certificates mariadb-server-core mariadb-client-core galera-4 socat
         libvirt-daemon-system libvirt-clients qemu-utils swtpm swtpm-tools pci.ids
         docker.io apparmor dnsmasq-base iproute2 iputils-ping nftables kmod procps wireguard-tools
 LIST
       ;;
       # JavaScript libraries for the consoles and screens on the web page. The page works without them.
       page)
-        # Debian 12 has a broken xterm.js in libjs-xterm, and the parts of a working one here.
-        ! is_debian_12 || echo node-xterm
+        # An old libjs-xterm is broken, and node-xterm has the parts of a working one.
+        ! is_older libjs-xterm 5 || echo node-xterm
         tr -s ' \n' '\n' <<'LIST'
         libjs-xterm novnc
 LIST
@@ -91,8 +98,8 @@ LIST
       clang) printf '%s\n' clang lld ;;
       # For several hosts on one machine, and the small guest.
       hosts)
-        # Debian 12 has it in docker.io.
-        is_debian_12 || echo docker-cli
+        if_exists docker-cli # Otherwise it is a part of docker.io.
+        packages bootstrap
         if is_amd64; then echo syslinux; else echo systemd-boot-efi; fi
         tr -s ' \n' '\n' <<'LIST'
         python3 curl util-linux busybox-static cpio dosfstools kmod mtools
@@ -109,29 +116,37 @@ LIST
       unit) printf '%s\n' qemu-utils genisoimage libxml2-utils bzip2 xz-utils zstd zip zsh openssl openssh-client python3 ;;
       sanitizers) printf '%s\n' libclang-rt-dev llvm ;;
       host)
+        packages mariadb
         # Most tests have x86 guests on any machine. QEMU emulates them in either case.
         printf '%s\n' qemu-system-x86 ovmf isc-dhcp-client iputils-arping iptables
       ;;
       functional)
         packages page unit host
-        is_amd64 || printf '%s\n' qemu-user-static g++-x86-64-linux-gnu mmdebstrap
-        printf '%s\n' chromium python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
+        is_amd64 || printf '%s\n' qemu-user-static g++-x86-64-linux-gnu
+        # The tests of the page are skipped without it. Ubuntu has only a snap.
+        if_exists chromium
+        printf '%s\n' python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
       ;;
-      # To make a Debian in a folder or on a disk, and to manage it.
+      # The machine's own server, which no node needs. The tests use its service, and its scripts for Galera.
+      mariadb) printf '%s\n' mariadb-server mariadb-client ;;
+      # To make a Debian in a folder. With gpg, mmdebstrap finds out whether apt lacks Debian's keys.
+      bootstrap) printf '%s\n' mmdebstrap debian-archive-keyring gpg ;;
+      # To make a Debian on a disk, and to manage it.
       debian)
+        packages bootstrap
         ! is_amd64 || echo grub-pc-bin
-        printf '%s\n' mmdebstrap e2fsprogs fdisk grub-common ansible-core
+        printf '%s\n' e2fsprogs fdisk grub-common ansible-core
       ;;
       # To try our Debian packages on machines with systemd.
-      systemd) printf '%s\n' systemd dbus lintian mmdebstrap openssl wireguard-go ;;
+      systemd) packages bootstrap mariadb && printf '%s\n' systemd dbus lintian openssl wireguard-go ;;
       # tests/package/client installs these in a root of sid.
       libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
       lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
       # To make the box of Vagrant, also without root.
       box) printf '%s\n' mmdebstrap uidmap fakeroot e2fsprogs fdisk grub-pc-bin grub-common qemu-utils ;;
-      # In that box: a system, and all that building and running a node needs. A node starts its own MariaDB.
+      # In that box: a system, and all that building and running a node needs.
       machine)
-        packages build package run page | grep -vxE 'mariadb-(server|client)|novnc'
+        packages build package run page | grep -vx novnc
         tr -s ' \n' '\n' <<'LIST'
         linux-image-cloud-amd64 initramfs-tools systemd-sysv udev dbus ifupdown isc-dhcp-client netbase
         openssh-server sudo rsync curl python3
@@ -145,20 +160,21 @@ LIST
       ;;
       # With these an amd64 machine builds for arm64, and emulates it.
       arm64) printf '%s\n' g++-aarch64-linux-gnu qemu-user-static qemu-system-arm qemu-efi-aarch64 ipxe-qemu ;;
-      # These are not installed: tests/promtool and tests/mysql unpack them, and use parts.
+      # These are not installed: tests/promtool, tests/mysql and test_sites unpack them, and use parts.
       unpacked)
-        echo mysql-server-core
-        # Debian 12 has promtool in prometheus.
-        if is_debian_12; then echo prometheus; else echo promtool; fi
+        printf '%s\n' mysql-server-core caddy pebble
+        if exists promtool; then echo promtool; else echo prometheus; fi
       ;;
       *) die "no such group of packages: $group (provision.sh --help lists them)" ;;
     esac
   done | awk 'NF && !seen[$0]++'
 }
 
-# Held packages count as well. Debian's Docker would replace the one from another source.
+# Held packages count as well, and so do the names that a package provides.
+# Debian's Docker would replace the one from another source.
 installed() {
-  dpkg-query -W -f '${db:Status-Abbrev} ${Package}\n' | sed -n 's/^.i  *//p'
+  dpkg-query -W -f '${db:Status-Abbrev} ${Package}, ${Provides}\n' | sed -n 's/^.i  *//p' | tr , '\n' |
+    awk 'NF { print $1 }'
   ! has_program dockerd || echo docker.io
   ! has_program docker || echo docker-cli
 }
@@ -190,10 +206,11 @@ install_missing() {
   "$(dirname "${BASH_SOURCE[0]}")/require" apt >&2
   missing=$(missing "$@")
   [ -n "$missing" ] || { echo "provision: every package is there"; return; }
-  echo "provision: installing" "${missing//$'\n'/ }"
   export DEBIAN_FRONTEND=noninteractive
   ls /var/lib/apt/lists/*_Packages* >/dev/null 2>&1 || apt-get -qq update || true
   for attempt in 1 2 3; do
+    missing=$(missing "$@") # The names depend on apt's lists, which may be new.
+    echo "provision: installing" "${missing//$'\n'/ }"
     refuse_conflicts $missing
     # Debian installs updates soon after it has booted. So wait for apt's lock instead of failing.
     if apt-get -qq -y --no-install-recommends --no-remove --no-auto-remove -o DPkg::Lock::Timeout=300 \
@@ -211,6 +228,7 @@ state=/run/shakenfist-services # NAME.pid: "pid start-time"; NAME.unit: a system
 
 # shellcheck disable=SC2016  # the probes are expanded by the shell that runs them
 start_services() {
+  [ -z "$(missing mariadb)" ] || install_missing mariadb
   mkdir -p "$state"
   if [ -d /run/systemd/system ]; then
     start_unit mariadb; start_unit virtlogd; start_unit libvirtd; start_unit docker

@@ -5,6 +5,7 @@ tests/package/client sets SF_BARE_ROOT. The commands then run in that folder's D
 
 import os
 import pathlib
+import platform
 import re
 import subprocess
 import tempfile
@@ -87,9 +88,10 @@ class GetSf(InBrowser, ThreeNodes):
 
     def test_the_page_says_where_it_runs_and_another_key_is_refused(self):
         download, _ = self.commands()
-        version = re.search(r'(?m)^VERSION_ID="(\d+)"', pathlib.Path("/etc/os-release").read_text())[1]
+        release = platform.freedesktop_os_release()
+        system = f"{release['NAME'].removesuffix(' GNU/Linux')} {release['VERSION_ID']}"
         machine = ELF_MACHINES[int.from_bytes(SF.read_bytes()[18:20], "little")]
-        self.assertEqual([f"Debian {version} or later", machine], self.browser.texts(".facts dd")[:2])
+        self.assertEqual([f"{system} or later", machine], self.browser.texts(".facts dd")[:2])
         for scheme, width in (("light", 1280), ("dark", 360)):
             self.browser.screen(width, scheme=scheme)
             self.look("client", scheme, width)
