@@ -17,6 +17,11 @@ import unittest
 from support.client import DEADLINE
 from support.cluster import HOSTS, wait_for
 
+# A snap needs its daemon, which test hosts lack. tests/run repeats the reason in its last lines.
+CHROMIUM = shutil.which("chromium")
+HAS_CHROMIUM = bool(CHROMIUM) and os.path.basename(os.path.realpath(CHROMIUM)) != "snap"
+NEEDS_CHROMIUM = "the tests of the page need a program chromium that is no snap"
+
 # Keys that are not letters -> their key code, and the text that they produce.
 KEYS = {"Tab": (9, ""), "Enter": (13, "\r"), "Escape": (27, "")}
 
@@ -39,8 +44,8 @@ class Browser:
     """One page in one browser. Records all requests, failures and complaints of the page."""
 
     def __init__(self, bed, host):
-        if not shutil.which("chromium"):
-            raise unittest.SkipTest("chromium is not installed: vagrant/provision.sh install test")
+        if not HAS_CHROMIUM:
+            raise unittest.SkipTest(NEEDS_CHROMIUM)
         self.folder = tempfile.mkdtemp(prefix="browser.")
         hears, self.to = pipe()
         self.answers, says = pipe()

@@ -4,8 +4,9 @@ and checks of every page."""
 
 import os
 import pathlib
+import unittest
 
-from support.browser import Browser
+from support.browser import HAS_CHROMIUM, NEEDS_CHROMIUM, Browser
 from support.cluster import LOGS
 
 # Debian has no axe-core. If SF_AXE names its file axe.min.js, each screenshot comes with its checks.
@@ -61,6 +62,7 @@ TOO_PALE = """(() => {
 TERMINAL_ROWS = "[...document.querySelectorAll('.surface [role=listitem]')]"
 
 
+@unittest.skipUnless(HAS_CHROMIUM, NEEDS_CHROMIUM)
 class InBrowser:
     """One browser for a class of tests. Its requests and complaints are checked after each test."""
 
