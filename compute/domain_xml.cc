@@ -6,6 +6,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "compute/libvirt_link.h"
 #include "compute/platform.h"
 #include "compute/xml_document.h"
 
@@ -13,6 +14,14 @@ namespace sf::compute {
 namespace {
 
 using nlohmann::json;
+
+/// libvirt 9.0 refuses the type of a loader that it is to choose itself. The firmware that makes
+/// the type necessary came after libvirt 11.
+bool KnowsLoaderType() {
+  constexpr unsigned long kLibvirt11 = 11'000'000;
+  unsigned long version = 0;
+  return virGetVersion(&version, nullptr, nullptr) == 0 && version >= kLibvirt11;
+}
 
 /// A value for an optional section, in which it is "."; without a value, the section is left out.
 template <class T>
@@ -179,6 +188,7 @@ Result<std::string> DomainXml(const DomainSpec& spec, const Templates& templates
       {"machine", ToString(spec.machine)},
       {"uefi", uefi},
       {"secure_boot", spec.secure_boot ? "yes" : "no"},
+      {"knows_loader_type", uefi && KnowsLoaderType()},
       {"nvram", uefi ? spec.nvram : ""},
       {"disks", Disks(spec)},
       {"has_scsi", HasBus(spec, Bus::kScsi)},

@@ -29,6 +29,10 @@
       <feature enabled='{{secure_boot}}' name='secure-boot'/>
       <feature enabled='{{secure_boot}}' name='enrolled-keys'/>
     </firmware>
+    {{#knows_loader_type}}
+    <!-- This excludes firmware without variables, such as that for AMD SEV. -->
+    <loader type='pflash'/>
+    {{/knows_loader_type}}
     <nvram>{{nvram}}</nvram>
   </os>
   {{/uefi}}
