@@ -21,6 +21,7 @@ sf_library(sf_compute
   probe_guest.cc
   process_usage.cc
   screen.cc
+  secure_boot.cc
   tpm.cc
   usage_history.cc
   xml_document.cc)

@@ -19,6 +19,7 @@
 #include "compute/hypervisor.h"
 #include "compute/kvm_probe.h"
 #include "compute/platform.h"
+#include "compute/secure_boot.h"
 #include "compute/tpm.h"
 #include "images/image_ref.h"
 #include "net/docker.h"
@@ -216,7 +217,7 @@ Finding CheckTemplates(const Config& config) {
           "mend the copy in TEMPLATE_PATH, or remove it to use the built-in text"};
 }
 
-/// A node runs without both, so these are only notes.
+/// A node runs without these parts, so the findings are only notes.
 std::vector<Finding> CheckHardware(const Config& config) {
   const auto templates = Templates::Load(config.template_path);
   if (!templates) return {};
@@ -248,6 +249,11 @@ std::vector<Finding> CheckHardware(const Config& config) {
     findings.push_back(
         {"Windows", Verdict::kNote, hardware.windows_problem,
          compute::HasTpmEmulator() ? kLines : "install them if instances need --windows"});
+  }
+  if (const auto variables = compute::FindSecureBootVariables();
+      variables && compute::HasOnlyOldCertificates(*variables)) {
+    findings.push_back({"firmware", Verdict::kNote, compute::kOldCertificatesProblem,
+                        compute::kOldCertificatesAdvice});
   }
   return findings;
 }

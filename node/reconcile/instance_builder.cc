@@ -8,6 +8,7 @@
 #include "compute/capacity.h"
 #include "compute/domain_xml.h"
 #include "compute/platform.h"
+#include "compute/secure_boot.h"
 #include "compute/tpm.h"
 #include "images/config_drive.h"
 #include "images/image_file.h"
@@ -137,7 +138,13 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   if (instance.spec.has_config_drive()) {
     TRY(steps.Run("config_drive", [&] { return WriteConfigDrive(instance, nics); }));
   }
-  return Start(instance, nics, steps);
+  TRY(Start(instance, nics, steps));
+  // libvirt makes the file at the first start.
+  if (!instance.spec.secure_boot || !compute::HasOnlyOldCertificates(files.nvram())) return {};
+  return store_.events.Add({.object_type = "instance",
+                            .object = instance.uuid.value,
+                            .message = fmt::format("{}; {}", compute::kOldCertificatesProblem,
+                                                   compute::kOldCertificatesAdvice)});
 }
 
 Result<std::vector<InstanceBuilder::Nic>> InstanceBuilder::JoinMeshes(
