@@ -16,12 +16,12 @@ namespace sf::reconcile {
 namespace {
 
 /// Tells the readers of a file that it will not be complete, unless it is by then.
-class Ending {
+class EndGuard {
  public:
-  explicit Ending(images::GrowingFile& file) : file_(file) {}
-  ~Ending() { file_.End(/*complete=*/false); }
-  Ending(const Ending&) = delete;
-  Ending& operator=(const Ending&) = delete;
+  explicit EndGuard(images::GrowingFile& file) : file_(file) {}
+  ~EndGuard() { file_.End(/*complete=*/false); }
+  EndGuard(const EndGuard&) = delete;
+  EndGuard& operator=(const EndGuard&) = delete;
 
  private:
   images::GrowingFile& file_;
@@ -95,7 +95,7 @@ Result<void> BlobCopier::CopyFrom(const BlobLocation& holder, const BlobId& blob
   const auto total = static_cast<std::uint64_t>(holder.bytes);
   File file = TRY(File::Create(path));
   const auto arriving = arriving_.Begin(blob.value, TRY(File::OpenForReading(path)), total);
-  const Ending ending(arriving->growing);
+  const EndGuard ending(arriving->growing);
   images::Digest digest(images::DigestKind::kSha256);
   std::uint64_t done = 0;
   TRY(peers_.read(
