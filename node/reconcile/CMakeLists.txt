@@ -15,6 +15,7 @@ sf_library(sf_reconcile
   group_plan.cc
   image_fetcher.cc
   instance_builder.cc
+  instance_power.cc
   instance_removal.cc
   job_places.cc
   lost_nodes.cc
