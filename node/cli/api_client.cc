@@ -10,7 +10,7 @@
 #include "node/base/uuid.h"
 #include "node/cli/local.h"
 #include "node/cli/older_nodes.h"
-#include "node/cli/terminal.h"
+#include "node/cli/output/terminal.h"
 #include "node/protocols/http_tunnel.h"
 #include "node/protocols/local_api.h"
 #include "node/protocols/web_socket.h"

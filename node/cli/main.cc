@@ -12,15 +12,15 @@
 #include "node/base/line_end.h"
 #include "node/base/release.h"
 #include "node/cli/api_client.h"
-#include "node/cli/completion.h"
-#include "node/cli/login.h"
+#include "node/cli/args/completion.h"
+#include "node/cli/args/typed_words.h"
+#include "node/cli/args/verb.h"
 #include "node/cli/login_file.h"
+#include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
-#include "node/cli/program.h"
 #include "node/cli/settings.h"
-#include "node/cli/terminal.h"
-#include "node/cli/typed_words.h"
-#include "node/cli/verb.h"
+#include "node/cli/ssh/program.h"
+#include "node/cli/verbs/login.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 

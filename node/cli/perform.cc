@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "node/base/json_text.h"
-#include "node/cli/progress.h"
-#include "node/cli/terminal.h"
+#include "node/cli/output/progress.h"
+#include "node/cli/output/terminal.h"
 
 namespace sf::cli {
 namespace {

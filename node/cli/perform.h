@@ -5,7 +5,7 @@
 #include <string>
 
 #include "node/cli/api_client.h"
-#include "node/cli/verb.h"
+#include "node/cli/args/verb.h"
 
 namespace sf::cli {
 

@@ -3,10 +3,10 @@
 #include "node/api/api.h"
 #include "node/api/openapi/openapi.h"
 #include "node/base/check.h"
-#include "node/cli/lab_file.h"
-#include "node/cli/lab_plan.h"
-#include "node/cli/yaml_reader.h"
-#include "node/cli/yaml_writer.h"
+#include "node/cli/lab/lab_file.h"
+#include "node/cli/lab/lab_plan.h"
+#include "node/cli/lab/yaml_reader.h"
+#include "node/cli/lab/yaml_writer.h"
 #include "tests/fuzz/target.h"
 
 namespace sf::fuzz {

@@ -73,8 +73,8 @@ INCLUDES = (
 EVERYWHERE = ("compute/", "images/", "net/", "node/", "templates/", "gossip/transport")
 DOORS = {
     "CLI/": ("node/options/command_line.", "node/cli/main."),
-    "archive": ("images/archive.", "net/services_image.", "node/cli/unpack."),
-    "yaml.h": ("node/cli/yaml_reader.", "node/cli/yaml_writer."),
+    "archive": ("images/archive.", "net/services_image.", "node/cli/files/unpack."),
+    "yaml.h": ("node/cli/lab/yaml_reader.", "node/cli/lab/yaml_writer."),
     "cppconn/": ("node/store/sql/connection.",),
     "curl/": ("node/protocols/curl_handle.",),
     "fmt/": EVERYWHERE,

@@ -6,7 +6,7 @@
 
 #include "node/base/text.h"
 #include "node/cli/api_client.h"
-#include "node/cli/yaml_reader.h"
+#include "node/cli/lab/yaml_reader.h"
 
 int main() try {
   for (std::string line; std::getline(std::cin, line);) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/completion.h"
+#include "node/cli/args/completion.h"
 
 #include "tests/catch.h"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/lab_plan.h"
+#include "node/cli/lab/lab_plan.h"
 
 #include <string>
 #include <vector>
 
-#include "node/cli/lab_report.h"
+#include "node/cli/lab/lab_report.h"
 #include "node/cli/older_nodes.h"
 #include "node/types/codec.h"
 #include "tests/catch.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/moment.h"
+#include "node/cli/args/moment.h"
 
 #include <cstdlib>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/output.h"
+#include "node/cli/output/output.h"
 
-#include "node/cli/progress.h"
+#include "node/cli/output/progress.h"
 #include "tests/catch.h"
 
 namespace sf::cli {

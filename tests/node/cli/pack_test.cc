@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/pack.h"
+#include "node/cli/files/pack.h"
 
 #include <fstream>
 
-#include "node/cli/program.h"
+#include "node/cli/ssh/program.h"
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/ssh.h"
+#include "node/cli/verbs/ssh.h"
 
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
 
 #include "node/base/file.h"
-#include "node/cli/environment.h"
-#include "node/cli/ssh_keys.h"
+#include "node/cli/run/environment.h"
+#include "node/cli/ssh/ssh_keys.h"
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/streams.h"
+#include "node/cli/verbs/streams.h"
 #include "tests/catch.h"
 
 namespace sf::cli {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/typed_words.h"
+#include "node/cli/args/typed_words.h"
 
 #include "tests/catch.h"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/unpack.h"
+#include "node/cli/files/unpack.h"
 
 #include <fstream>
 
 #include "node/base/file.h"
-#include "node/cli/program.h"
+#include "node/cli/ssh/program.h"
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/upload.h"
+#include "node/cli/files/upload.h"
 
 #include <fstream>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/verb.h"
+#include "node/cli/args/verb.h"
 
 #include <algorithm>
 #include <fstream>

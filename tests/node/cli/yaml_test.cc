@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <string>
 
-#include "node/cli/yaml_reader.h"
-#include "node/cli/yaml_writer.h"
+#include "node/cli/lab/yaml_reader.h"
+#include "node/cli/lab/yaml_writer.h"
 #include "tests/catch.h"
 
 namespace sf::cli {

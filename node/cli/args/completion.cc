@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/args/completion.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "node/cli/args/typed_words.h"
+#include "node/cli/args/verb.h"
+
+namespace sf::cli {
+namespace {
+
+using NamesAt = std::function<std::vector<std::string>(std::string_view path)>;
+
+constexpr std::string_view kBash = R"~(# sf completion for bash: eval "$(sf completion bash)"
+_sf() {
+  mapfile -t COMPREPLY < <(sf complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+  # A path follows INSTANCE:, and a local file may stand in its place.
+  [[ ${COMPREPLY[0]-} == *: ]] || return 0
+  compopt -o nospace 2>/dev/null
+  mapfile -t -O ${#COMPREPLY[@]} COMPREPLY < <(compgen -f -- "${COMP_WORDS[COMP_CWORD]}")
+}
+complete -o default -F _sf sf
+)~";
+
+constexpr std::string_view kZsh = R"~(#compdef sf
+# sf completion for zsh: eval "$(sf completion zsh)", after compinit
+_sf() {
+  local -a candidates
+  candidates=("${(@f)$(sf complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)}")
+  if [[ $candidates[1] == *: ]]; then
+    compadd -S '' -- $candidates
+    _files
+  else
+    compadd -- ${candidates:#} || _files
+  fi
+}
+compdef _sf sf
+)~";
+
+bool IsPlain(const std::string& name) {
+  return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
+           std::string_view("-_.:@").find(c) != std::string_view::npos;
+  });
+}
+
+/// The command line before the word to complete.
+struct Given {
+  const Noun* noun = nullptr;
+  const Verb* verb = nullptr;
+  std::size_t places = 0;           ///< parameters before the word, without flags
+  const Parameter* flag = nullptr;  ///< the word is the value of this flag
+  bool other_value = false;         ///< the word is the value of one of kValueFlags
+  std::string other_command = {};   ///< the only word, if the table of verbs lacks it
+  bool lost = false;                ///< there is an unknown noun or verb
+};
+
+void TakeFlag(const std::string& word, Given& given) {
+  if (given.verb != nullptr) {
+    for (const Parameter& parameter : given.verb->parameters) {
+      if (!parameter.IsFlag() || !parameter.HasName(word)) continue;
+      if (parameter.type != Type::kSwitch) given.flag = &parameter;
+      return;
+    }
+  }
+  given.other_value =
+      std::find(std::begin(kValueFlags), std::end(kValueFlags), word) != std::end(kValueFlags);
+}
+
+void Take(const std::string& word, Given& given) {
+  if (given.flag != nullptr || given.other_value) {
+    given.flag = nullptr;
+    given.other_value = false;
+  } else if (word.starts_with('-')) {
+    TakeFlag(word, given);
+  } else if (given.lost) {
+    given.other_command.clear();
+  } else if (given.noun == nullptr && given.verb == nullptr) {
+    if (word == "help") return;
+    given.noun = FindNoun(word);
+    given.verb = FindCommand(word);
+    given.lost |= given.noun == nullptr && given.verb == nullptr;
+    if (given.lost) given.other_command = word;
+  } else if (given.verb == nullptr) {
+    given.verb = FindVerb(*given.noun, VerbMeantBy(word));
+    given.lost |= given.verb == nullptr;
+  } else {
+    ++given.places;
+  }
+}
+
+std::vector<std::string> PlainNames(std::vector<std::string> names) {
+  std::erase_if(names, [](const std::string& name) { return !IsPlain(name); });
+  return names;
+}
+
+/// Returns "INSTANCE:" for each instance, after the user that `last` may name.
+std::vector<std::string> GuestLocations(std::string_view last, const NamesAt& names_at) {
+  if (last.find_first_of(":/") != std::string_view::npos) return {};
+  std::vector<std::string> names = PlainNames(names_at("/instances"));
+  for (std::string& name : names)
+    name = fmt::format("{}{}:", last.substr(0, last.find('@') + 1), name);
+  return names;
+}
+
+/// The names of a noun's objects, if the parameter is called like the noun.
+std::vector<std::string> NamesOf(const Parameter& parameter, const NamesAt& names_at) {
+  const std::string key = parameter.Key();
+  const Noun* const noun = FindNoun(key == "floated" ? "network" : key == "from" ? "group" : key);
+  const bool is_image = key == "image" || (key == "disk" && parameter.type == Type::kMany);
+  if (!is_image && (noun == nullptr || noun->list.empty())) return {};
+  return PlainNames(names_at(is_image ? "/images?all=true" : noun->list));
+}
+
+std::vector<std::string> Candidates(const Given& given, std::string_view last,
+                                    const NamesAt& names_at) {
+  if (given.other_value) return {};
+  if (given.other_command == "use" || given.other_command == "logout")
+    return PlainNames(names_at(kStoredLogins));
+  if (given.other_command == "completion") return {"bash", "zsh"};
+  if (given.lost) return {};
+  if (given.flag != nullptr) {
+    auto names = NamesOf(*given.flag, names_at);
+    if (given.flag->Key() != "disk") return names;
+    for (std::string& name : names) name.insert(0, last.substr(0, last.find('@') + 1));
+    return names;
+  }
+  if (last.starts_with('-')) return FlagsOf(given.verb);
+  if (given.verb == FindCommand("cp")) return GuestLocations(last, names_at);
+  std::vector<std::string> words;
+  if (given.noun == nullptr && given.verb == nullptr) {
+    for (const Verb& command : Commands()) words.emplace_back(command.name);
+    for (const Noun& noun : Nouns()) words.emplace_back(noun.name);
+    words.insert(words.end(), {"login", "logout", "use", "version", "completion"});
+  } else if (given.verb == nullptr) {
+    for (const Verb& verb : given.noun->verbs) words.emplace_back(verb.name);
+  } else {
+    std::size_t place = 0;
+    for (const Parameter& parameter : given.verb->parameters) {
+      if (!parameter.IsFlag() && place++ == given.places) return NamesOf(parameter, names_at);
+    }
+  }
+  return words;
+}
+
+}  // namespace
+
+std::vector<std::string> FlagsOf(const Verb* verb) {
+  std::vector<std::string> flags(std::begin(kValueFlags), std::end(kValueFlags));
+  flags.insert(flags.end(), std::begin(kSwitches), std::end(kSwitches));
+  // It is none of kSwitches, so a guest's command keeps it: instance execute web1 git config
+  // --local.
+  flags.emplace_back("--local");
+  if (verb == nullptr) return flags;
+  for (const Parameter& parameter : verb->parameters) {
+    if (parameter.IsFlag()) flags.push_back("--" + parameter.Key());
+  }
+  return flags;
+}
+
+Result<std::string> CompletionScript(std::string_view shell) {
+  if (shell == "bash") return std::string(kBash);
+  if (shell == "zsh") return std::string(kZsh);
+  return Fail(Code::kInvalid, "completion exists for bash and zsh, not for {}", shell);
+}
+
+std::vector<std::string> Complete(const std::vector<std::string>& pieces, const NamesAt& names_at) {
+  // bash splits 8@debian:13 into five pieces. It replaces only the text from "@" on, or after ":".
+  std::vector<std::string> words;
+  std::size_t kept = 0;
+  for (bool joins = false; const std::string& piece : pieces) {
+    const bool is_break = !words.empty() && (piece == "@" || piece == ":");
+    if (!std::exchange(joins, is_break) && !is_break) kept = words.emplace_back().size();
+    if (is_break) kept = words.back().size() + (piece == ":" ? 1 : 0);
+    words.back() += piece;
+  }
+  if (words.empty()) return {};
+  Given given;
+  for (std::size_t i = 0; i + 1 < words.size(); ++i) Take(words[i], given);
+  std::vector<std::string> candidates = Candidates(given, words.back(), names_at);
+  std::erase_if(candidates, [&](const std::string& c) { return !c.starts_with(words.back()); });
+  for (std::string& candidate : candidates) candidate.erase(0, kept);
+  std::sort(candidates.begin(), candidates.end());
+  candidates.erase(std::unique(candidates.begin(), candidates.end()), candidates.end());
+  return candidates;
+}
+
+}  // namespace sf::cli

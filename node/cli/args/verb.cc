@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/args/verb.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <sstream>
+
+#include "node/base/number.h"
+#include "node/base/text.h"
+#include "node/base/typed_value.h"
+#include "node/cli/output/terminal.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+/// Escapes everything that is special in a path, also slashes (RFC 3986, section 2.3).
+std::string Escaped(const std::string& text) {
+  // These would be resolved as folders on the way.
+  if (text == ".") return "%2E";
+  if (text == "..") return "%2E%2E";
+  return PercentEncoded(text);
+}
+
+/// The value for "soft|hard" or "instance" in a path.
+std::string ValueOf(std::string_view capture, const Arguments& arguments) {
+  const std::size_t bar = capture.find('|');
+  if (capture == "port")
+    return Escaped(
+        Text(arguments, capture).substr(0, Text(arguments, capture).find('/')));  // 53/udp
+  if (bar == std::string_view::npos) return Escaped(Text(arguments, capture));
+  const std::string_view other = capture.substr(bar + 1);
+  return std::string(Has(arguments, other) ? other : capture.substr(0, bar));
+}
+
+}  // namespace
+
+std::string Parameter::Key() const {
+  std::string_view key = name.substr(name.rfind(',') + 1);  // npos + 1 is 0
+  key.remove_prefix(std::min(key.find_first_not_of("-["), key.size()));
+  return std::string(key.substr(0, key.find_first_of("] ")));
+}
+
+bool Parameter::HasName(std::string_view flag) const {
+  return flag == "--" + Key() || (flag.size() == 2 && name.starts_with(std::string(flag) + ","));
+}
+
+bool Verb::TakesSeveral() const {
+  const auto places = std::ranges::count_if(parameters, std::not_fn(&Parameter::IsFlag));
+  return places == 1 && !parameters.front().IsFlag() && parameters.front().IsRequired() &&
+         view.kind == View::Kind::kNothing && run == nullptr;
+}
+
+bool Has(const Arguments& arguments, std::string_view key) { return arguments.contains(key); }
+
+const std::string& Text(const Arguments& arguments, std::string_view key) {
+  static const std::string none;
+  const auto& all = All(arguments, key);
+  return all.empty() ? none : all.back();
+}
+
+const std::vector<std::string>& All(const Arguments& arguments, std::string_view key) {
+  static const std::vector<std::string> none;
+  const auto found = arguments.find(key);
+  return found == arguments.end() ? none : found->second;
+}
+
+const std::vector<Noun>& Nouns() {
+  const auto rare = [](Noun noun) {
+    noun.is_rare = true;
+    return noun;
+  };
+  static const std::vector<Noun> nouns = {
+      InstanceNoun(),  ImageNoun(), GroupNoun(),          NetworkNoun(),    InterfaceNoun(),
+      NamespaceNoun(), NodeNoun(),  rare(ArtifactNoun()), rare(BlobNoun()), rare(LabelNoun())};
+  return nouns;
+}
+
+const std::vector<Verb>& Commands() {
+  static const std::vector<Verb> commands = {
+      RunCommand(),    BuildCommand(), SshCommand(),    CopyCommand(),      StatusCommand(),
+      EventsCommand(), ApplyCommand(), ExportCommand(), InventoryCommand(), SshConfigCommand()};
+  return commands;
+}
+
+const Verb* FindCommand(std::string_view name) {
+  const auto found = std::ranges::find(Commands(), name, &Verb::name);
+  return found == Commands().end() ? nullptr : &*found;
+}
+
+const Noun* FindNoun(std::string_view name) {
+  const auto found = std::ranges::find(Nouns(), name, &Noun::name);
+  return found == Nouns().end() ? nullptr : &*found;
+}
+
+const Verb* FindVerb(const Noun& noun, std::string_view name) {
+  const auto found = std::ranges::find(noun.verbs, name, &Verb::name);
+  return found == noun.verbs.end() ? nullptr : &*found;
+}
+
+Verb MakeVerb(std::string_view name, std::string_view method, std::string_view path,
+              std::string_view help, std::string_view example, View view,
+              std::vector<Parameter> parameters, Verb::BodyOf body) {
+  return {name, {{method, path}}, help, example, std::move(view), std::move(parameters), body};
+}
+
+Verb Waiting(Until until, Verb verb) {
+  verb.calls.front().until = until;
+  return verb;
+}
+
+Parameter NamespaceFlag() {
+  return {"--namespace", "use this namespace instead of your own; for administrators", "namespace"};
+}
+
+Parameter ConfirmFlag() {
+  return {"-y,--yes,--confirm", "delete all of them; required", "confirm", Type::kSwitch};
+}
+
+Parameter YesFlag() { return {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}; }
+
+bool MayAsk(const Arguments& given) { return !Has(given, "yes") && ::isatty(STDIN_FILENO) == 1; }
+
+Verb EventsVerb(std::string_view noun, std::string_view path, std::string_view example) {
+  return MakeVerb("events", "GET", path,
+                  "List events, the newest first; --json prints more details.", example,
+                  Table({{"TIME", "/timestamp", Format::kTime},
+                         {"NODE", "/fqdn"},
+                         {"TYPE", "/type"},
+                         {"SECONDS", "/duration"},
+                         {"MESSAGE", "/message"}}),
+                  {{noun, "its name or UUID"},
+                   {"-t,--type", "only this type: audit, mutate, status, usage, ...", "event_type"},
+                   {"-l,--limit", "maximum number (default 100)", "limit", Type::kNumber}});
+}
+
+Verb SetMetadataVerb(std::string_view noun, std::string_view path, std::string_view example) {
+  return MakeVerb("set-metadata", "PUT", path,
+                  "Set an entry of the metadata. The values of tags and affinity are JSON.",
+                  example, Nothing(),
+                  {{noun, "its name or UUID"}, {"key", "of the entry"}, {"value", "of the entry"}},
+                  [](const Arguments& given) -> Result<json> {
+                    json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
+                    return json{{"value", std::move(value)}};
+                  });
+}
+
+Verb DeleteMetadataVerb(std::string_view noun, std::string_view path, std::string_view example) {
+  return MakeVerb("delete-metadata", "DELETE", path, "Delete an entry of the metadata.", example,
+                  Nothing(), {{noun, "its name or UUID"}, {"key", "of the entry"}});
+}
+
+Result<json> MetadataValue(const std::string& key, const std::string& text) {
+  if (key != "tags" && key != "affinity") return json(text);
+  json value = json::parse(text, nullptr, false);
+  if (value.is_discarded()) {
+    return Fail(Code::kInvalid, "the value of {} is JSON, like {}", key,
+                key == "tags" ? R"(["web", "db"])" : R"({"web": -10})");
+  }
+  return value;
+}
+
+Result<std::int64_t> WholeNumber(std::string_view what, const std::string& text) {
+  // Programs that use floating point write 2.0.
+  const std::size_t point = std::min(text.find('.'), text.size());
+  const bool is_whole = text.find_first_not_of('0', point + 1) == std::string::npos;
+  const auto value = ToNumber<std::int64_t>(text.substr(0, is_whole ? point : text.size()));
+  if (value) return *value;
+  return Fail(Code::kInvalid, "{} is a whole number, and not {}", what, text);
+}
+
+Result<std::int64_t> Size(std::string_view what, const std::string& text, std::uint64_t unit) {
+  if (const auto size = ToSize(text, unit)) return static_cast<std::int64_t>(*size);
+  return Fail(Code::kInvalid, "{} is a whole number of {}, or a size like 8G, and not {}", what,
+              unit == kGigabyte ? "GB" : "MB", text);
+}
+
+Result<std::int64_t> Seconds(std::string_view what, std::string_view text) {
+  const auto seconds = ToSeconds(text);
+  if (!seconds || *seconds == 0)
+    return Fail(Code::kInvalid, "{} is a time like 90s, 30m, 2h, 7d or 4w, and not {}", what, text);
+  if (ToNumber<std::int64_t>(Trimmed(text)))
+    Warn(fmt::format("{0} has no unit, and means {0} seconds; write {0}s, {0}m, {0}h or {0}d",
+                     text));
+  return *seconds;
+}
+
+static json ReachList(std::string text) {
+  std::ranges::replace(text, ',', ' ');
+  std::istringstream stream(Lowered(text));
+  std::vector<std::string> words(std::istream_iterator<std::string>(stream), {});
+  if (words == std::vector<std::string>{"all"}) return nullptr;
+  std::erase(words, "none");
+  return words;
+}
+
+Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
+  constexpr std::pair<const char*, const char*> kOverridden[] = {
+      {"sshkey", "sshkeydata"}, {"userdata", "encodeduserdata"},
+      {"soft", "hard"},         {"dhcp", "no-dhcp"},
+      {"nat", "no-nat"},        {"agent", "no-agent"}};
+  for (const auto& [flag, by] : kOverridden) {
+    if (Has(arguments, flag) && Has(arguments, by))
+      Warn(fmt::format("--{} has no effect together with --{}", flag, by));
+  }
+  json body;
+  for (const Parameter& parameter : verb.parameters) {
+    const std::string key = parameter.Key();
+    const bool off = Has(arguments, Negated(key));
+    if (parameter.field.empty() || !(off || Has(arguments, key))) continue;
+    json& field = body[std::string(parameter.field)];
+    switch (parameter.type) {
+      case Type::kText:
+      case Type::kSecret: field = Text(arguments, key); break;
+      case Type::kNumber: field = TRY(WholeNumber(key, Text(arguments, key))); break;
+      case Type::kSeconds: field = TRY(Seconds(key, Text(arguments, key))); break;
+      case Type::kMegabytes: field = TRY(Size(key, Text(arguments, key), kMegabyte)); break;
+      case Type::kSwitch: field = !off; break;
+      case Type::kReach: field = ReachList(Text(arguments, key)); break;
+      case Type::kCommand:
+      case Type::kVariable:
+      case Type::kMany: field = All(arguments, key); break;
+    }
+  }
+  if (verb.body != nullptr) body.update(TRY(verb.body(arguments)));
+  return body;
+}
+
+std::string PathOf(const Call& call, const Arguments& arguments) {
+  std::string path;
+  std::string_view rest = call.path;
+  for (std::size_t open = rest.find('{'); open != std::string_view::npos; open = rest.find('{')) {
+    const std::size_t close = rest.find('}', open);
+    path += rest.substr(0, open);
+    path += ValueOf(rest.substr(open + 1, close - open - 1), arguments);
+    rest.remove_prefix(close + 1);
+  }
+  return path.append(rest);
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/result.h"
+#include "node/cli/output/output.h"
+
+namespace sf::cli {
+
+class ApiClient;
+
+inline constexpr std::uint64_t kMegabyte = 1 << 20;
+
+enum class Type {
+  kText,
+  kNumber,
+  kMegabytes,  ///< a number of megabytes, or a size with a unit: 8G
+  kSeconds,    ///< a number of seconds, or a time with a unit: 2h
+  kSwitch,
+  kMany,      ///< a flag that may be given several times
+  kReach,     ///< a list with commas; all is null, and none is an empty list
+  kVariable,  ///< as kMany, but NAME=VALUE: the value is erased from the command line of sf
+  kSecret,    ///< "-" reads it from standard input, so that no list of processes shows it
+  kCommand,   ///< the words after "--", as they were typed
+};
+
+/// A parameter of a verb. Its name determines its kind: "network" is required, "[length]" is
+/// optional, and "-a,--all" is a flag.
+struct Parameter {
+  std::string_view name;
+  std::string_view help;
+  std::string_view field = {};  ///< of the request's body, if it is copied there
+  Type type = Type::kText;
+
+  bool IsFlag() const { return name.starts_with('-'); }
+  bool IsRequired() const { return !IsFlag() && !name.starts_with('['); }
+  /// Whether `flag` is one of "-n,--network".
+  bool HasName(std::string_view flag) const;
+  /// Its key in Arguments: "network", "length", "all".
+  std::string Key() const;
+};
+
+/// The given values, by Parameter::Key(). A switch has no values.
+using Arguments = std::map<std::string, std::vector<std::string>, std::less<>>;
+
+bool Has(const Arguments& arguments, std::string_view key);
+/// The key of a switch that was given as false: --nat=false is --no-nat.
+inline std::string Negated(const std::string& key) { return "no-" + key; }
+/// The last value; empty if there is none.
+const std::string& Text(const Arguments& arguments, std::string_view key);
+const std::vector<std::string>& All(const Arguments& arguments, std::string_view key);
+
+/// kSnapshots: until the snapshots in the answer are finished, as a GET of the same path shows.
+enum class Until { kNow, kCreated, kDeleted, kSnapshots };
+
+/// One request. In `path`, "{instance}" stands for that argument, "{soft|hard}" for "hard" if that
+/// switch was given, otherwise for "soft", and "{answer}" for the answer of the previous call.
+struct Call {
+  std::string_view method;
+  std::string_view path;
+  Until until = Until::kNow;  ///< for the object whose uuid is in the answer
+  std::string_view of = {};   ///< where that object is; empty: where `path` begins
+};
+
+/// The output and the exit status of a verb with a `run` function.
+struct Outcome {
+  std::string text = {};
+  int status = 0;
+};
+
+/// A verb of a noun: its requests, its parameters and help, and how its answer is shown. `calls`
+/// are made in their order, all with the same body. The answer of the last one is shown.
+struct Verb {
+  using BodyOf = Result<nlohmann::json> (*)(const Arguments&);
+  using Prepare = Result<void> (*)(ApiClient&, const Arguments&, nlohmann::json& body);
+  using Run = Result<Outcome> (*)(ApiClient&, const Arguments&, Style);
+  using Follow = Result<void> (*)(ApiClient&, const Arguments&, const std::string& answer);
+  using Annotate = void (*)(ApiClient&, nlohmann::json& answer);
+
+  std::string_view name;
+  std::vector<Call> calls;
+  std::string_view help;
+  std::string_view example;  ///< after "sf <noun> "
+  View view;
+  std::vector<Parameter> parameters = {};
+  BodyOf body = nullptr;        ///< adds to the fields from parameters
+  Prepare prepare = nullptr;    ///< runs before the calls, and can change the body
+  Run run = nullptr;            ///< runs instead of the calls, which are only shown in the help
+  Follow follow = nullptr;      ///< runs after the first call and its wait
+  Annotate annotate = nullptr;  ///< looks up further fields for the view on a terminal
+
+  int failure = 0;  ///< the exit status of all failures; 0: by their kind
+
+  /// Whether it accepts several objects, one after the other. It does if it needs only an object,
+  /// and shows nothing.
+  bool TakesSeveral() const;
+};
+
+/// A noun, where its objects are listed, and its verbs.
+struct Noun {
+  std::string_view name;
+  std::string_view help;
+  std::string_view list;  ///< the path that lists its objects, for completion; empty: none
+  std::vector<Verb> verbs;
+  bool is_rare = false;  ///< The help lists it at the end.
+};
+
+Noun InstanceNoun();
+Noun GroupNoun();
+Noun ImageNoun();
+Noun NetworkNoun();
+Noun InterfaceNoun();
+Noun NamespaceNoun();
+Noun ArtifactNoun();
+Noun BlobNoun();
+Noun LabelNoun();
+Noun NodeNoun();
+const std::vector<Noun>& Nouns();
+/// The verbs without a noun, such as `sf run`.
+const std::vector<Verb>& Commands();
+Verb RunCommand();
+Verb BuildCommand();
+Verb SshCommand();
+Verb CopyCommand();
+Verb StatusCommand();
+Verb EventsCommand();
+Verb ApplyCommand();
+Verb ExportCommand();
+Verb InventoryCommand();
+Verb SshConfigCommand();
+/// Returns the verbs of an instance that the output of `sf ssh-config` calls.
+std::vector<Verb> SshConfigVerbs();
+
+/// Null if there is none of that name.
+const Noun* FindNoun(std::string_view name);
+const Verb* FindCommand(std::string_view name);
+const Verb* FindVerb(const Noun& noun, std::string_view name);
+
+/// A verb of one call.
+Verb MakeVerb(std::string_view name, std::string_view method, std::string_view path,
+              std::string_view help, std::string_view example, View view,
+              std::vector<Parameter> parameters = {}, Verb::BodyOf body = nullptr);
+/// Makes `verb` wait until the work that its first call has started is done.
+Verb Waiting(Until until, Verb verb);
+
+/// Verbs that several nouns have. `path` is that of the events or of one metadata entry.
+Verb EventsVerb(std::string_view noun, std::string_view path, std::string_view example);
+Verb SetMetadataVerb(std::string_view noun, std::string_view path, std::string_view example);
+Verb DeleteMetadataVerb(std::string_view noun, std::string_view path, std::string_view example);
+inline constexpr std::string_view kReachHelp =
+    "names and netblocks that guests may reach outside, with commas; or all, or none";
+Parameter NamespaceFlag();
+Parameter ConfirmFlag();
+Parameter YesFlag();
+/// Whether a person is there to answer a question, and has not given YesFlag().
+bool MayAsk(const Arguments& given);
+
+/// Converts a typed value of the metadata. `tags` and `affinity` are JSON, all others are text.
+Result<nlohmann::json> MetadataValue(const std::string& key, const std::string& text);
+
+/// kInvalid: wrong arguments.
+Result<nlohmann::json> BodyOf(const Verb& verb, const Arguments& arguments);
+std::string PathOf(const Call& call, const Arguments& arguments);
+Result<std::int64_t> WholeNumber(std::string_view what, const std::string& text);
+/// A size in units of `unit` bytes. `text` may have a unit of its own.
+Result<std::int64_t> Size(std::string_view what, const std::string& text, std::uint64_t unit);
+/// A time in seconds. `text` may have units, as in 1h30m.
+Result<std::int64_t> Seconds(std::string_view what, std::string_view text);
+
+}  // namespace sf::cli

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/files/copy_rules.h"
+
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "node/base/uuid.h"
+
+namespace sf::cli {
+
+Result<CopyAction> ChooseCopyAction(std::filesystem::file_type source, const Occupant& target,
+                                    const Occupant& folder, unsigned user) {
+  using std::filesystem::file_type;
+  const auto only_if = [](bool is_permitted, CopyAction action) -> Result<CopyAction> {
+    if (is_permitted) return action;
+    return Fail(Code::kConflict, "may not be written");
+  };
+  if (target.type == file_type::not_found) return only_if(folder.is_writable, CopyAction::kCreate);
+  if (target.type == file_type::directory) {
+    if (source == file_type::directory) return CopyAction::kMerge;
+    return Fail(Code::kConflict, "would replace a folder by a file");
+  }
+  if (target.type == file_type::symlink &&
+      (source == file_type::regular || source == file_type::directory))
+    return Fail(Code::kConflict, "would replace a link");
+  if (source == file_type::directory)
+    return Fail(Code::kConflict, "would replace a file by a folder");
+
+  const bool may_rename = folder.is_writable && ((folder.mode & S_ISVTX) == 0 || user == 0 ||
+                                                 user == target.owner || user == folder.owner);
+  if (source != file_type::regular) return only_if(may_rename, CopyAction::kReplace);
+  const bool is_replaceable =
+      may_rename && target.type == file_type::regular && target.hard_links <= 1;
+  return only_if(target.is_writable,
+                 is_replaceable ? CopyAction::kReplace : CopyAction::kOverwrite);
+}
+
+std::string PartName() { return ".sf-" + RandomHex(6); }
+
+tl::unexpected<Error> LeftOut(const std::filesystem::path& path, std::string_view objection) {
+  return Fail(Code::kConflict, "{:.200} {}, and was left out", path.string(), objection);
+}
+
+void Omissions::Note(Result<void> done) {
+  if (!done && count_++ == 0) first_ = std::move(done);
+}
+
+Result<void> Omissions::Summary() const {
+  if (first_) return {};
+  if (count_ == 1) return Fail(Code::kConflict, "{}", first_.error().message);
+  return Fail(Code::kConflict, "{}; {} more did not arrive either", first_.error().message,
+              count_ - 1);
+}
+
+}  // namespace sf::cli

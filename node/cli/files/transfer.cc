@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/files/transfer.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <future>
+#include <utility>
+
+#include "node/cli/files/pack.h"
+
+namespace sf::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kNoTar = 127;
+constexpr int kPadded = 99;  ///< `pack` returns this if tar has filled a file with zeros.
+
+/// BusyBox's tar obeys -p only for root.
+///
+/// The status 1 is an error of BusyBox's tar. GNU's also has it for a folder that is in use, so the
+/// messages decide. Without the option, GNU's tar reads a backslash in a name as an escape.
+constexpr std::string_view kTarFunctions = R"sh(unpack() { umask 0; exec tar -xpof -; }
+pack() {
+  { said=$(LC_ALL= LC_MESSAGES=C TAR_OPTIONS=--no-unquote tar -cf - "$@" 2>&1 >&3); } 3>&1
+  status=$?
+  test -z "$said" || printf '%s\n' "$said" >&2
+  case $said in *'padding with zeros'* | *'Read error at byte'*) return 99 ;; esac
+  test $status = 1 || return $status
+  printf '%s\n' "$said" |
+    grep -qvE ': (file changed as we read it|File removed before we read it|socket ignored)$'
+  test $? = 1
+}
+)sh";
+
+Result<FileTree> PackFolder(const std::string& folder, const std::vector<fs::path>& digested,
+                            const ByteSink& send) {
+  Omissions unreadable;
+  const std::vector<SourceFile> files = ListSourceFiles(folder, unreadable);
+  TRY(unreadable.Summary());
+  FileTree sent;
+  Packer packer(send, Packer::HardLinks::kKept);
+  for (const SourceFile& file : files) {
+    const std::string path = file.path == "." ? "." : file.path.substr(2);
+    const bool with_digest = std::ranges::any_of(digested, [&path](const fs::path& top) {
+      return top == "." || (path + "/").starts_with(top.string() + "/");
+    });
+    const FileFacts facts =
+        TRY(packer.Add(fs::path(folder) / path, file.path, file.mode, with_digest));
+    if (facts.type != fs::file_type::none) sent[path] = facts;
+  }
+  TRY(packer.Finish());
+  return sent;
+}
+
+}  // namespace
+
+std::string WithTar(const std::string& script) {
+  return fmt::format("command -v tar >/dev/null || exit {}\n{}{}", kNoTar, kTarFunctions, script);
+}
+
+Result<void> CheckHasTar(int status) {
+  if (status != kNoTar) return {};
+  return Fail(Code::kConflict, "the guest has no program tar; install it in the image");
+}
+
+Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& enter,
+                            const std::vector<fs::path>& digested) {
+  constexpr char kNotCopied[] = "it could not be copied";
+  Pipe pipe = TRY(MakePipe());
+  auto packed = std::async(std::launch::async, [&, to = std::move(pipe.to)]() mutable {
+    const FileDescriptor archive = std::move(to);
+    return PackFolder(folder, digested, [&](std::string_view bytes) -> Result<void> {
+      if (WriteAll(archive.get(), bytes)) return {};
+      return Fail(Code::kConflict, "{}", kNotCopied);
+    });
+  });
+  const auto unpacked =
+      ssh.Run(WithTar(enter + " && unpack"), {.input = pipe.from.get(), .output = STDERR_FILENO});
+  pipe.from = FileDescriptor();
+  auto sent = packed.get();
+  if (!unpacked) return tl::unexpected(unpacked.error());
+  TRY(CheckHasTar(*unpacked));
+  if (sent && *unpacked == 0) return sent;
+  return Fail(Code::kConflict, "{}", sent ? kNotCopied : sent.error().message);
+}
+
+Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival) {
+  Pipe pipe = TRY(MakePipe());
+  ReplacedFiles replaced;
+  Arrival watched = arrival;
+  watched.options.replaced = &replaced;
+  auto unpacked = std::async(std::launch::async, [&watched, from = std::move(pipe.from)]() mutable {
+    const FileDescriptor archive = std::move(from);  // Closing it stops ssh after a failure.
+    auto done = Unpack(archive.get(), watched);
+    std::array<char, 4096> padding{};
+    for (int left = 256; left > 0 && ::read(archive.get(), padding.data(), padding.size()) > 0;)
+      --left;
+    return done;
+  });
+  const auto packed = ssh.Run(WithTar(script), {.input = NoInput(), .output = pipe.to.get()});
+  pipe.to = FileDescriptor();
+  auto done = unpacked.get();
+  if (!packed) return tl::unexpected(packed.error());
+  TRY(CheckHasTar(*packed));
+  if (*packed == kPadded) replaced.PutBack();
+  const bool is_incomplete = *packed != 0 && (done || done.error().code == Code::kNotFound);
+  return is_incomplete ? Fail(Code::kConflict, "the guest could not read all of it") : done;
+}
+
+}  // namespace sf::cli

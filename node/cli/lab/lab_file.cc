@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/lab/lab_file.h"
+
+#include <fmt/ranges.h>
+
+#include <functional>
+#include <set>
+#include <vector>
+
+#include "node/base/file.h"
+#include "node/base/json_text.h"
+#include "node/base/netblock.h"
+#include "node/base/number.h"
+#include "node/base/text.h"
+#include "node/base/typed_value.h"
+#include "node/cli/args/verb.h"
+#include "node/cli/output/terminal.h"
+#include "node/cli/verbs/instance_request.h"
+#include "node/cli/verbs/ports.h"
+#include "node/types/group.h"
+#include "node/types/instance.h"
+#include "node/types/network.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+using Pointer = Document::Pointer;
+
+json ListOf(json schema) { return {{"type", "array"}, {"items", std::move(schema)}}; }
+
+/// A file consists of the requests that create objects.
+json LabSchema(const json& api) {
+  const json& schemas = api.at("components").at("schemas");
+  const auto list = [&](std::string_view name) {
+    json schema = schemas.at(std::string(name));
+    for (const char* const other : {"namespace", "dry_run", "lease", "password"})
+      schema["properties"].erase(other);
+    return ListOf(schema);
+  };
+  return json{{"type", "object"},
+              {"required", {"name"}},
+              {"properties",
+               {{"name", {{"type", "string"}}},
+                {"networks", list(NetworkCreate::kSchema)},
+                {"instances", list(InstanceCreate::kSchema)},
+                {"groups", list(GroupCreate::kSchema)}}}};
+}
+
+Result<std::int64_t> ToInteger(const std::string& field, const std::string& text, bool in_video) {
+  if (field == "memory" && !in_video) return Size(field, text, kMegabyte);
+  if (field == "size" || field == "spare_disk") return Size(field, text, kGigabyte);
+  if (field == "delete_after") return text == "never" ? 0 : Seconds(field, text);
+  return WholeNumber(field, text);
+}
+
+/// Returns "disk[0]" for the first entry of the list `disk`.
+std::string NameOf(const Pointer& at) {
+  if (at.empty()) return "the file";
+  if (!ToNumber<std::size_t>(at.back())) return at.back();
+  return fmt::format("{}[{}]", at.parent_pointer().back(), at.back());
+}
+
+Result<json> ToScalar(const json& value, const json& schema, const Pointer& at) {
+  const std::string field = NameOf(at);
+  if (value.is_null()) return Fail(Code::kInvalid, "{} is empty", field);
+  if (value.is_object() && field == "user_data")
+    return Fail(Code::kInvalid, "user_data is a text; begin it with 'user_data: |'");
+  if (value.is_structured()) return Fail(Code::kInvalid, "{} takes one value", field);
+  const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+  if (schema["type"] == "boolean") {
+    if (const auto flag = ToFlag(text)) return *flag;
+    return Fail(Code::kInvalid, "{} is true or false, and not {}", field, text);
+  }
+  if (schema["type"] == "integer") {
+    // Exports have seconds. But the author of a small number probably means another unit.
+    constexpr int kHour = 3600;
+    const bool lacks_unit = field == "delete_after" && value > 0 && value < kHour;
+    const std::int64_t number =
+        value.is_number_integer() && !lacks_unit
+            ? value.get<std::int64_t>()
+            : TRY(ToInteger(field, text, at.parent_pointer().back() == "video"));
+    if (number >= schema.value("minimum", number)) return number;
+    return Fail(Code::kInvalid, "{} is at least {}", field, schema["minimum"].dump());
+  }
+  if (field == "user_data" && Exists(text))
+    Warn(fmt::format("user_data is the text '{}', and not the content of that file", text));
+  return field == "user_data" && !DecodeBase64(text) ? EncodeBase64(text) : text;
+}
+
+/// Replaces the short forms that only files have by the fields of the API. Checker reports values
+/// that have neither form.
+struct ShortForms {
+  Document& file;
+
+  /// Returns the places of the entries of the list at `at`. A single word stands for a list of it.
+  std::vector<Pointer> EntriesOf(const Pointer& at) const {
+    std::vector<Pointer> entries;
+    if (!file.root.contains(at)) return entries;
+    if (IsWord(file.root[at])) file.root[at] = json::array({file.root[at]});
+    if (!file.root[at].is_array()) return entries;
+    for (std::size_t i = 0; i < file.root[at].size(); ++i) entries.push_back(at / i);
+    return entries;
+  }
+
+  static bool IsWord(const json& value) { return value.is_string() || value.is_number(); }
+
+  Result<void> Rename(const Pointer& at, const std::string& from, const std::string& to) const {
+    if (!file.root.contains(at / from)) return {};
+    if (file.root.contains(at / to))
+      return file.Mistake(at / from,
+                          fmt::format("{} and {} are the same field; keep one", from, to));
+    file.RenameField(at, from, to);
+    return {};
+  }
+
+  /// Replaces each word in the `list` by the result of `read`, which also reads it in a flag.
+  Result<void> ExpandWords(const Pointer& list,
+                           const std::function<Result<json>(const std::string&)>& read) const {
+    for (const Pointer& at : EntriesOf(list)) {
+      json& entry = file.root[at];
+      if (!IsWord(entry)) continue;
+      const auto fields = read(entry.is_string() ? entry.get<std::string>() : entry.dump());
+      if (!fields) return file.Mistake(at, fields.error().message);
+      entry = *fields;
+    }
+    return {};
+  }
+
+  Result<void> ExpandMachine(const Pointer& machine) const {
+    (void)EntriesOf(machine / "devices");
+    // "disk: 20G" is left to Checker, because its author may mean the size of the first disk.
+    if (file.root.contains(machine / "disk") && file.root[machine / "disk"].is_array())
+      TRY(ExpandWords(machine / "disk", &DiskOfWord));
+    TRY(Rename(machine, "networks", "network"));
+    TRY(ExpandWords(machine / "network", &InterfaceOfWord));
+    for (const Pointer& at : EntriesOf(machine / "network")) {
+      TRY(Rename(at, "name", "network_uuid"));
+      TRY(ExpandWords(at / "open_ports", &OpenPortOfWord));
+    }
+    return {};
+  }
+
+  Result<void> Expand() const {
+    for (const Pointer& at : EntriesOf(Pointer("/networks"))) {
+      json& network = file.root[at];
+      if (IsWord(network)) network = {{"name", network}};
+      if (network.is_object() && !network.contains("netblock")) network["netblock"] = kAnyNetblock;
+    }
+    for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
+      TRY(ExpandMachine(at));
+      TRY(ExpandWords(at / "ports", &PortRequest));
+    }
+    for (const Pointer& at : EntriesOf(Pointer("/groups"))) {
+      TRY(ExpandMachine(at / "instance"));
+      TRY(ExpandWords(at / "ports", &PortRequest));
+    }
+    return {};
+  }
+};
+
+std::string UnknownField(const std::string& field, const json& known) {
+  std::vector<std::string> names;
+  for (const auto& each : known.items()) names.push_back(each.key());
+  const std::string near = NearestWord(names, Lowered(field));
+  if (!near.empty()) return fmt::format("the field {} is unknown; did you mean {}?", field, near);
+  return fmt::format("the field {} is unknown; here you can have {}", field,
+                     fmt::join(names, ", "));
+}
+
+struct Checker {
+  Document& file;
+  const json& api;
+
+  Result<void> Check(json& value, const json& schema, const Pointer& at) const {
+    if (schema.contains("anyOf")) return Check(value, schema["anyOf"][0], at);
+    if (schema.contains("$ref"))
+      return Check(value, api.at(Pointer(TextAt(schema, "$ref").substr(1))), at);
+    const std::string type = TextAt(schema, "type");
+    if (type == "object") return CheckFields(value, schema, at);
+    if (type == "array") {
+      if (!value.is_array())
+        return file.Mistake(at, NameOf(at) + " must be a list, as in [one, two]");
+      for (std::size_t i = 0; i < value.size(); ++i) TRY(Check(value[i], schema["items"], at / i));
+      return {};
+    }
+    const auto scalar = ToScalar(value, schema, at);
+    if (!scalar) return file.Mistake(at, scalar.error().message);
+    value = *scalar;
+    return {};
+  }
+
+  Result<void> CheckFields(json& value, const json& schema, const Pointer& at) const {
+    if (!value.is_object())
+      return file.Mistake(at, NameOf(at) + " must have fields, as in 'name: value'");
+    if (!schema.contains("properties")) return {};
+    const json& known = schema["properties"];
+    // Such fields hold anchors, as in a file of Docker Compose.
+    std::erase_if(value.get_ref<json::object_t&>(),
+                  [](const auto& field) { return field.first.starts_with("x-"); });
+    for (const auto& [field, part] : value.items()) {
+      if (!known.contains(field)) return file.Mistake(at / field, UnknownField(field, known));
+      if (!part.is_null()) TRY(Check(part, known[field], at / field));
+    }
+    for (const std::string field : schema.value("required", json::array())) {
+      if (const json part = value.value(field, json()); part.empty() || part == json(""))
+        return file.Mistake(at, fmt::format("{} is missing in {}", field, NameOf(at)));
+    }
+    return {};
+  }
+};
+
+/// Finds mistakes that a node would not refuse: duplicates, and wrong addresses of a group, which a
+/// node checks only later.
+struct References {
+  Document& file;
+  std::map<std::string, Netblock> netblocks = {};
+  std::set<std::string> seen = {};
+
+  Result<void> Once(const Pointer& at, const std::string& what) {
+    if (seen.insert(what).second) return {};
+    return file.Mistake(at, what + " is given twice");
+  }
+
+  Result<void> CheckNetwork(json& network, const Pointer& at) {
+    const std::string name = network["name"] = Trimmed(TextAt(network, "name"));
+    TRY(Once(at, "network " + name));
+    const auto netblock = Netblock::Parse(TextAt(network, "netblock"));
+    if (netblock) netblocks[name] = *netblock;
+    return {};
+  }
+
+  Result<void> CheckMachine(const json& machine, const Pointer& at) {
+    const json interfaces = machine.value("network", json());
+    for (std::size_t i = 0; i < interfaces.size(); ++i) {
+      const std::string network = TextAt(interfaces[i], "network_uuid"),
+                        text = TextAt(interfaces[i], "address");
+      if (text.empty() || text == kNoAddress) continue;
+      const Pointer place = at / "network" / i / "address";
+      const auto address = IpAddress::Parse(text);
+      if (!address || (netblocks.contains(network) && !netblocks[network].IsForInstances(*address)))
+        return file.Mistake(place,
+                            fmt::format("{} is no address for instances in {}", text, network));
+      TRY(Once(place, fmt::format("the address {} in {}", text, network)));
+    }
+    return {};
+  }
+};
+
+}  // namespace
+
+Result<void> CheckLab(Document& file, const json& api) {
+  json& root = file.root;
+  if (root.is_null()) return file.Mistake(Pointer(), "the file is empty");
+  TRY(ShortForms{file}.Expand());
+  TRY((Checker{file, api}.Check(root, LabSchema(api), Pointer())));
+  References references{file};
+  for (std::size_t i = 0; i < root["networks"].size(); ++i)
+    TRY(references.CheckNetwork(root["networks"][i], Pointer("/networks") / i));
+  for (const std::string kind : {"instances", "groups"}) {
+    for (std::size_t i = 0; i < root[kind].size(); ++i) {
+      json& entry = root[kind][i];
+      const Pointer at = Pointer() / kind / i;
+      TRY(references.Once(at, fmt::format("{} {}", kind == "groups" ? "group" : "instance",
+                                          TextAt(entry, "name"))));
+      TRY(kind == "groups" ? references.CheckMachine(entry["instance"], at / "instance")
+                           : references.CheckMachine(entry, at));
+    }
+  }
+  return {};
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/cli/lab/document.h"
+
+namespace sf::cli {
+
+/// Checks a file of `sf apply` against `api`, the server's OpenAPI document, and against itself.
+/// Expands its short forms, and gives each value the type that the API has. kInvalid names a place.
+Result<void> CheckLab(Document& file, const nlohmann::json& api);
+
+}  // namespace sf::cli

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/lab/lab_plan.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "node/base/json_text.h"
+#include "node/types/codec.h"
+#include "node/types/error.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+/// An entry of a file could mean this object.
+struct Candidate {
+  std::string uuid;
+  json owner;
+  bool is_built_in = false;
+};
+using Candidates = std::multimap<std::string, Candidate>;  ///< The key is the name.
+
+Candidates CandidatesOf(ObjectKind kind, const LabObjects& present) {
+  Candidates found;
+  const auto add = [&found](const auto& view) {
+    found.emplace(view.name, Candidate{view.uuid, OwnerIn(view.metadata)});
+  };
+  for (const NetworkView& view : present.networks) {
+    if (kind == ObjectKind::kNetwork)
+      found.emplace(view.name, Candidate{view.uuid, OwnerIn(view.metadata), view.is_built_in()});
+  }
+  if (kind == ObjectKind::kGroup) std::ranges::for_each(present.groups, add);
+  for (const InstanceView& instance : present.instances) {
+    if (kind == ObjectKind::kInstance && !instance.group_uuid) add(instance);
+  }
+  return found;
+}
+
+void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& present,
+                    const LabWish& wish, LabSteps& all) {
+  const json& lab = file.root.at("name");
+  Candidates own;
+  Candidates others;
+  for (const auto& candidate : CandidatesOf(kind, present))
+    (candidate.second.owner == lab ? own : others).insert(candidate);
+
+  const std::string list = fmt::format("{}s", ToString(kind));
+  const json entries = file.root.value(list, json());
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    LabStep made{.step = {.kind = kind},
+                 .name = TextAt(entries[i], "name"),
+                 .at = Document::Pointer() / list / i};
+    Candidates& among = own.contains(made.name) ? own : others;
+    if (among.contains(made.name)) {
+      const Candidate found = among.extract(among.lower_bound(made.name)).mapped();
+      if (found.is_built_in) continue;  // An older sf has exported this built-in network.
+      made.step.uuid = found.uuid;
+      made.owner = found.owner;
+      made.is_foreign = found.owner != lab && !wish.adopts;
+    }
+    if (!wish.deletes_all) {
+      json& request = made.step.request = entries[i];
+      request["namespace"] = wish.name_space;
+      const json& owner = made.is_foreign ? made.owner : lab;
+      if (!owner.is_null()) request["metadata"][kOwner] = owner;
+    } else if (made.is_foreign) {
+      all.warnings.push_back(fmt::format("{} stays, because it {}; --adopt would delete it, too",
+                                         made.object(), DescribeOwner(made.owner)));
+    }
+    if (!wish.deletes_all || (made.step.uuid && !made.is_foreign))
+      all.steps.push_back(std::move(made));
+  }
+  for (const auto& [name, candidate] : own) {
+    all.steps.push_back(
+        {.step = {.kind = kind, .uuid = candidate.uuid}, .name = name, .owner = candidate.owner});
+  }
+}
+
+/// Returns the interfaces that a request for an instance, or for the members of a group, asks for.
+std::vector<InterfaceCreate> InterfacesIn(const json& machine) {
+  const json long_form = InLongForm(machine).value_or(json::object());
+  return ReadAnswer<std::vector<InterfaceCreate>>(long_form.value("network", json::array()))
+      .value_or(std::vector<InterfaceCreate>());
+}
+
+enum class Phase : std::uint8_t {
+  kDeleteMachineFirst,
+  kDeleteNetworkFirst,
+  kNetwork,
+  kFixedAddress,
+  kNewMachine,
+  kOtherMachine,
+  kDeleteMachine,
+  kDeleteNetwork
+};
+
+Phase PhaseOf(const LabStep& step, Deletions deletions) {
+  if (step.deletes() && deletions == Deletions::kFirst)
+    return step.is_network() ? Phase::kDeleteNetworkFirst : Phase::kDeleteMachineFirst;
+  if (step.deletes()) return step.is_network() ? Phase::kDeleteNetwork : Phase::kDeleteMachine;
+  if (step.is_network()) return Phase::kNetwork;
+  const auto is_fixed = [](const InterfaceCreate& nic) { return nic.address.has_value(); };
+  if (std::ranges::any_of(InterfacesOf(step), is_fixed)) return Phase::kFixedAddress;
+  return step.step.uuid ? Phase::kOtherMachine : Phase::kNewMachine;
+}
+
+bool NamesNetwork(const std::vector<InterfaceCreate>& interfaces, const LabStep& network) {
+  return std::ranges::any_of(interfaces, [&network](const InterfaceCreate& nic) {
+    return nic.network == network.name || nic.network == network.step.uuid;
+  });
+}
+
+/// Returns the instances and groups in `network` that the plan does not move or delete.
+std::vector<std::string> OtherUsersOf(const LabStep& network, const LabObjects& present,
+                                      const std::vector<LabStep>& steps) {
+  std::set<std::string> own;
+  for (const LabStep& step : steps) {
+    if (step.step.uuid && !step.is_foreign) own.insert(*step.step.uuid);
+  }
+  std::vector<std::string> users;
+  for (const InstanceView& instance : present.instances) {
+    if (!own.contains(instance.group_uuid.value_or(instance.uuid)) &&
+        std::ranges::count(instance.interfaces, network.step.uuid, &InterfaceView::network_uuid) >
+            0)
+      users.push_back(instance.name);
+  }
+  for (const GroupView& group : present.groups) {
+    if (!own.contains(group.uuid) && group.members.empty() &&
+        NamesNetwork(InterfacesIn(group.instance), network))
+      users.push_back("group " + group.name);
+  }
+  return users;
+}
+
+Result<void> CheckNetworkMayEnd(const Document& file, const LabObjects& present,
+                                const std::vector<LabStep>& steps, const LabStep& network) {
+  if (const auto users = OtherUsersOf(network, present, steps); !users.empty()) {
+    return file.Mistake(
+        network.at,
+        fmt::format("{} would be {}, but these instances of others use it: {}", network.object(),
+                    network.deletes() ? "deleted" : "replaced", fmt::join(users, ", ")));
+  }
+  const auto has_its_name = [&network](const LabStep& step) {
+    return step.is_network() && !step.deletes() && step.name == network.name;
+  };
+  if (std::ranges::any_of(steps, has_its_name)) return {};
+  for (const LabStep& step : steps) {
+    if (!NamesNetwork(InterfacesOf(step), network)) continue;
+    return file.Mistake(step.at, fmt::format("{} uses {}, which is no longer in the file",
+                                             step.object(), network.object()));
+  }
+  return {};
+}
+
+Result<void> CheckForeignIsUnchanged(const Document& file, const LabStep& step) {
+  auto fields = FieldsOf(step.change);
+  fields.erase("state");
+  if (fields.empty()) return {};
+  return file.Mistake(
+      step.at,
+      fmt::format("{} exists, differs in {}, and was not made by this file{}; to take it over, "
+                  "add --adopt",
+                  step.object(), fmt::join(fields, ", "),
+                  step.owner.is_null() ? "" : ": it " + DescribeOwner(step.owner)));
+}
+
+/// Returns the place in the file of `field`, which is a field of the request of `step`, such as
+/// "disk[0].bus".
+Document::Pointer PlaceOf(const LabStep& step, const std::string& field) {
+  Document::Pointer place = step.at;
+  std::string part;
+  for (const char letter : field + '.') {
+    if (letter != '.' && letter != '[' && letter != ']') {
+      part += letter;
+    } else if (!part.empty()) {
+      place /= std::exchange(part, "");
+    }
+  }
+  return place;
+}
+
+}  // namespace
+
+LabSteps StepsFor(const Document& file, const LabObjects& present, const LabWish& wish) {
+  LabSteps all;
+  for (const auto& kind : NamesOf(ObjectKind()))
+    AddStepsOfKind(kind.value, file, present, wish, all);
+  return all;
+}
+
+std::vector<LabStep> InOrder(std::vector<LabStep> steps, Deletions deletions) {
+  std::multimap<Phase, LabStep> by_phase;
+  for (LabStep& step : steps) {
+    const Phase phase = PhaseOf(step, deletions);
+    by_phase.emplace(phase, std::move(step));
+  }
+  steps.clear();
+  for (auto& entry : by_phase) steps.push_back(std::move(entry.second));
+  return steps;
+}
+
+Result<Plan> PlanLab(const Document& file, const LabObjects& present,
+                     const std::vector<LabStep>& tried) {
+  Plan plan;
+  for (const LabStep& step : tried) {
+    if (step.is_foreign) TRY(CheckForeignIsUnchanged(file, step));
+    if (step.is_foreign || step.change.verdict == ChangeVerdict::kUnchanged) continue;
+    if (step.is_network() && (step.deletes() || step.change.verdict == ChangeVerdict::kReplace))
+      TRY(CheckNetworkMayEnd(file, present, tried, step));
+    plan.loses_disks = plan.loses_disks || step.change.loses_disks;
+    plan.steps.push_back(step);
+  }
+  return plan;
+}
+
+std::vector<InterfaceCreate> InterfacesOf(const LabStep& lab_step) {
+  if (lab_step.deletes() || lab_step.is_network()) return {};
+  const json& request = lab_step.step.request;
+  return InterfacesIn(lab_step.step.kind == ObjectKind::kGroup ? request.at("instance") : request);
+}
+
+std::set<std::string> FieldsOf(const ChangeView& change) {
+  std::set<std::string> fields;
+  for (const Difference& difference : change.differences)
+    fields.insert(difference.field.substr(0, difference.field.find('.')));
+  return fields;
+}
+
+tl::unexpected<Error> InFile(const Document& file, const LabStep& step, const Error& error) {
+  auto mistake = file.Mistake(PlaceOf(step, error.field), error.message,
+                              error.reason == Reason::kInvalid ? Code::kInvalid : error.code);
+  return Because(error.reason, InField(error.field, std::move(mistake)));
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/lab/lab_run.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "node/base/json_text.h"
+#include "node/cli/output/progress.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+using namespace std::chrono_literals;
+
+/// Stopping between two steps is worse than waiting, so --async does not shorten this.
+constexpr std::chrono::seconds kPatienceBetweenSteps = 10min;
+
+/// Holds the UUIDs of instances and groups. A group stands for its members, too.
+using Uuids = std::set<std::string>;
+
+/// Returns the names of the objects in `uuids` on which the cluster still works, or kConflict if
+/// one has failed.
+Result<std::vector<std::string>> UnderWay(const LabObjects& present, const Uuids& uuids) {
+  std::vector<std::string> names;
+  for (const InstanceView& instance : present.leaving) {
+    if (uuids.contains(instance.uuid) || uuids.contains(instance.group_uuid.value_or("")))
+      names.push_back(instance.name);
+  }
+  for (const InstanceView& instance : present.instances) {
+    if (!uuids.contains(instance.uuid) || instance.state == InstanceState::kCreated) continue;
+    if (instance.state == InstanceState::kError)
+      return Fail(Code::kConflict, "{}: {}", instance.name, instance.error_message.value_or(""));
+    names.push_back(instance.name);
+  }
+  for (const GroupView& group : present.groups) {
+    if (!uuids.contains(group.uuid) || group.complete) continue;
+    if (group.problem) return Fail(Code::kConflict, "{}: {}", group.name, *group.problem);
+    // Each member that becomes ready is progress.
+    const std::int64_t missing = std::max<std::int64_t>(1, group.keep - group.members_ready);
+    names.insert(names.end(), static_cast<std::size_t>(missing), group.name);
+  }
+  return names;
+}
+
+class Runner {
+ public:
+  Runner(ApiClient& client, const Document& file, LabLock& lock)
+      : client_(client), file_(file), lock_(lock) {}
+
+  Result<LabObjects> Run(const Plan& plan, LabObjects present) {
+    TRY(GiveUpExchangedPorts(plan));
+    for (std::size_t done = 0; done < plan.steps.size(); ++done) {
+      auto taken = AwaitAndTake(plan.steps[done]);
+      if (taken) continue;
+      if (plan.loses_disks) {
+        taken.error().message +=
+            fmt::format("; the run has stopped after {} of {} steps, and deletes no further disk",
+                        done, plan.steps.size());
+      }
+      return tl::unexpected(taken.error());
+    }
+    lock_.Release();
+    if (!plan.steps.empty()) present = TRY(ReadNamespace(client_));
+    if (client_.patience() == 0s) return present;
+
+    Uuids all = freeing_;
+    for (const InstanceView& instance : present.leaving) {
+      if (Owns(instance.metadata)) all.insert(instance.uuid);
+    }
+    for (const InstanceView& instance : present.instances) {
+      if (Owns(instance.metadata) && !instance.group_uuid) all.insert(instance.uuid);
+    }
+    for (const GroupView& group : present.groups) {
+      if (Owns(group.metadata)) all.insert(group.uuid);
+    }
+    return Await(std::move(present), all, /*between_steps=*/false);
+  }
+
+ private:
+  bool Owns(const json& metadata) const { return OwnerIn(metadata) == file_.root["name"]; }
+
+  Result<void> GiveUpExchangedPorts(const Plan& plan) {
+    for (const LabStep& step : plan.steps) {
+      for (const int port : step.change.unpublish_first) {
+        TRY(lock_.Keep());
+        TRY(client_.Ask("DELETE", fmt::format("/{}s/{}/ports/{}", ToString(step.step.kind),
+                                              step.change.uuid, port)));
+      }
+    }
+    return {};
+  }
+
+  Result<void> AwaitAndTake(const LabStep& step) {
+    const bool loses_disks = step.change.loses_disks;
+    Uuids awaited;
+    if (loses_disks) awaited.merge(starting_);
+    if (!step.deletes() || step.is_network()) awaited.merge(freeing_);
+    if (!awaited.empty()) TRY(Await(TRY(ReadNamespace(client_)), awaited, /*between_steps=*/true));
+
+    TRY(lock_.Keep());
+    const auto answer = Take(step);
+    if (!answer) return InFile(file_, step, answer.error());
+    if (step.is_network()) return {};
+    if (step.deletes()) {
+      freeing_.insert(step.change.uuid);
+      for (const json& member : answer->is_array() ? *answer : json()) freeing_.insert(member);
+    } else if (loses_disks || !step.step.uuid || FieldsOf(step.change).contains("keep")) {
+      starting_.insert(TextAt(*answer, "uuid"));
+      if (loses_disks) freeing_.insert(TextAt(*answer, "uuid"));
+    }
+    return {};
+  }
+
+  Result<json> Take(const LabStep& lab_step) {
+    const DryRunStep& step = lab_step.step;
+    const std::string list = fmt::format("/{}s", ToString(step.kind));
+    if (!step.uuid) return client_.AskNewerNode("POST", list, step.request);
+    const std::string path = list + "/" + *step.uuid;
+    if (lab_step.deletes()) {
+      // The object may have expired since the plan was made.
+      auto deleted = client_.Ask("DELETE", path);
+      return deleted || deleted.error().code != Code::kNotFound ? deleted : json();
+    }
+    // If the object has changed since the plan, the node destroys no more than the plan has shown.
+    json request = step.request;
+    request["replace"] =
+        lab_step.change.loses_disks || lab_step.change.verdict == ChangeVerdict::kReplace;
+    return client_.AskNewerNode("PUT", path, request);
+  }
+
+  /// Gives up when nothing has become ready for too long.
+  Result<LabObjects> Await(LabObjects present, const Uuids& uuids, bool between_steps) {
+    const auto patience = std::max(client_.patience(), between_steps ? kPatienceBetweenSteps : 0s);
+    const Backoff waiting;
+    Progress progress(client_);
+    auto moved = waiting.elapsed();
+    for (std::size_t before = 0;; present = TRY(ReadNamespace(client_))) {
+      const auto names = TRY(UnderWay(present, uuids));
+      if (names.empty()) return present;
+      if (std::exchange(before, names.size()) != names.size()) moved = waiting.elapsed();
+      if (waiting.elapsed() - moved >= patience)
+        return Fail(Code::kNotReady, "{} is not ready yet; run sf apply again to go on",
+                    names.front());
+      const std::string others = before > 1 ? fmt::format(" and {} more", before - 1) : "";
+      progress.Show({{"name", file_.path}, {"state", "waiting for " + names.front() + others}});
+      if (between_steps) TRY(lock_.Keep());
+      TRY(waiting.Pause());
+    }
+  }
+
+  ApiClient& client_;
+  const Document& file_;
+  LabLock& lock_;
+  Uuids starting_;  ///< These must have succeeded before another disk is deleted.
+  Uuids freeing_;   ///< These will free room or addresses that a later step may need.
+};
+
+}  // namespace
+
+Result<LabObjects> RunPlan(ApiClient& client, const Document& file, const Plan& plan,
+                           LabObjects present, LabLock& lock) {
+  return Runner(client, file, lock).Run(plan, std::move(present));
+}
+
+}  // namespace sf::cli

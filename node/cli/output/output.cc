@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/output/output.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <ctime>
+#include <utility>
+
+#include "node/base/json_text.h"
+#include "node/base/terminal_text.h"
+#include "node/base/text_encoding.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+using Row = std::vector<std::string>;
+
+std::string Plain(const json& value) {
+  if (value.is_null()) return "-";
+  if (value.is_string()) {
+    const auto& text = value.get_ref<const std::string&>();
+    return text.empty() ? "-" : text;
+  }
+  if (value.is_number_float()) return fmt::format("{:.1f}", value.get<double>());
+  if (value.is_structured() && value.empty()) return "-";
+  if (!value.is_array()) return value.dump(-1, ' ', false, json::error_handler_t::replace);
+  std::string joined;
+  for (const json& entry : value) joined += (joined.empty() ? "" : ",") + Plain(entry);
+  return joined;
+}
+
+std::string Addresses(const json& interfaces) {
+  std::string text;
+  for (const json& interface : interfaces) {
+    if (!interface.is_object()) continue;
+    if (!text.empty()) text += ", ";
+    text += Plain(interface.value("ipv4", json()));
+    if (const json floating = interface.value("floating", json()); !floating.is_null()) {
+      text += fmt::format(" ({})", Plain(floating));
+    }
+  }
+  return text.empty() ? "-" : text;
+}
+
+std::string Time(std::time_t time, bool local) {
+  // fmt::localtime throws if the system has no time zone.
+  std::tm parts{};
+  if (!local || ::localtime_r(&time, &parts) == nullptr) {
+    return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(time));
+  }
+  return fmt::format("{:%Y-%m-%d %H:%M:%S} {}", parts, parts.tm_zone);
+}
+
+/// "cpus=4 visitor=(read_only=true)"
+std::string InWords(const json& object) {
+  std::string text;
+  for (const auto& [key, value] : object.items()) {
+    if (!value.is_null())
+      text += fmt::format("{}{}={}", text.empty() ? "" : " ", key,
+                          value.is_object() ? "(" + InWords(value) + ")" : Plain(value));
+  }
+  return text.empty() ? "-" : text;
+}
+
+std::string NodeState(const json& node) {
+  const std::string state = TextAt(node, "state");
+  return (state == "created" ? "up" : state) +
+         (node.value("is_network_node", json()) == true ? ", serves networks" : "") +
+         (node.value("drained", json()) == true ? ", drained" : "");
+}
+
+std::string ActorOf(const json& by) {
+  if (by.contains("key"))
+    return fmt::format("{}/{} from {}", TextAt(by, "namespace"), TextAt(by, "key"),
+                       TextAt(by, "address"));
+  return Plain(TextAt(by, "part") + TextAt(by, "namespace"));
+}
+
+std::string Cell(const json& object, const Column& column, Style style) {
+  const json::json_pointer pointer{std::string(column.pointer)};
+  const json value = object.contains(pointer) ? object.at(pointer) : json();
+  switch (column.format) {
+    case Format::kBytes:
+      if (!value.is_number() || style == Style::kSimple) break;
+      return BytesInWords(value.get<double>());
+    case Format::kAge:
+      if (value.is_number() && style != Style::kSimple) return AgeInWords(value.get<double>());
+      [[fallthrough]];
+    case Format::kTime:
+      if (!value.is_number()) break;
+      return Time(static_cast<std::time_t>(value.get<double>()), style.columns > 0);
+    case Format::kAddresses: return Printable(Addresses(value));
+    case Format::kActor: return Printable(ActorOf(value));
+    case Format::kNodeState:
+      if (style.columns > 0) return NodeState(object);
+      break;
+    case Format::kPlain: break;
+  }
+  return Printable(style.columns > 0 && value.is_object() ? InWords(value) : Plain(value));
+}
+
+/// The number of characters.
+std::size_t Width(std::string_view text) {
+  return static_cast<std::size_t>(std::ranges::count_if(text, BeginsCharacter));
+}
+
+std::string Padded(const std::string& text, std::size_t width) {
+  return text + std::string(width - std::min(width, Width(text)), ' ');
+}
+
+/// The bytes of a first line with at most `width` characters, which ends at a blank if it has one.
+std::size_t FirstLine(std::string_view text, std::size_t width) {
+  std::size_t end = 0;
+  for (std::size_t left = width + 1; end < text.size(); ++end) {
+    if (BeginsCharacter(text[end]) && --left == 0) break;
+  }
+  if (end == text.size()) return end;
+  const std::size_t blank = text.substr(0, end + 1).rfind(' ');
+  return blank == std::string_view::npos || blank == 0 ? end : blank;
+}
+
+/// Breaks `text` into lines of at most `width` characters, and indents all but the first one.
+std::string Wrapped(std::string_view text, std::size_t width, std::size_t indent) {
+  std::string lines;
+  while (Width(text) > width) {
+    const std::size_t end = FirstLine(text, width);
+    lines += text.substr(0, end);
+    lines += "\n" + std::string(indent, ' ');
+    text.remove_prefix(end);
+    if (text.starts_with(' ')) text.remove_prefix(1);
+  }
+  return lines.append(text);
+}
+
+/// Aligns the columns, without trailing spaces. Only the last one is wrapped, to fit into `columns`
+/// characters, unless there is hardly any room for it.
+std::string Aligned(const std::vector<Row>& rows, std::size_t columns = 0) {
+  constexpr std::size_t kNarrow = 20;
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const Row& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], Width(row[i]));
+  }
+  std::size_t indent = 0;
+  for (std::size_t i = 0; i + 1 < widths.size(); ++i) indent += widths[i] + 2;
+  const bool wraps = columns >= indent + kNarrow;
+  std::string text;
+  for (const Row& row : rows) {
+    for (std::size_t i = 0; i + 1 < row.size(); ++i) text += Padded(row[i], widths[i]) + "  ";
+    text += (wraps ? Wrapped(row.back(), columns - indent, indent) : row.back()) + "\n";
+  }
+  return text;
+}
+
+/// Comma-separated values (RFC 4180).
+std::string Separated(const std::vector<Row>& rows) {
+  std::string text;
+  for (const Row& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      if (i > 0) text += ',';
+      if (row[i].find_first_of(",\"") == std::string::npos) {
+        text += row[i];
+        continue;
+      }
+      text += '"';
+      for (const char c : row[i]) text.append(c == '"' ? 2 : 1, c);
+      text += '"';
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+/// For scripts, columns have the names of the API's fields.
+std::string TitleOf(const Column& column, Style style) {
+  if (style.columns > 0 && !column.on_terminal.empty()) return std::string(column.on_terminal);
+  return std::string(style == Style::kSimple ? column.pointer.substr(1) : column.title);
+}
+
+/// Whether `column` can replace the UUID.
+bool IsName(const Column& column) { return column.title == "NAME" || column.title == "SOURCE"; }
+
+/// On a terminal, UUIDs are hidden if there are names, or follow them if requested.
+std::vector<Column> ColumnsFor(std::vector<Column> columns, Style style) {
+  if (style.columns == 0 || std::ranges::none_of(columns, &IsName)) return columns;
+  const auto first = std::ranges::find(columns, "UUID", &Column::title);
+  if (first == columns.end()) return columns;
+  if (!style.uuids) {
+    columns.erase(first);
+  } else {
+    std::rotate(first, first + 1, columns.end());
+  }
+  return columns;
+}
+
+/// The first row has the titles.
+std::vector<Row> RowsOf(const std::vector<Column>& columns, const json& objects, Style style) {
+  std::vector<Row> rows(1);
+  for (const Column& column : columns) rows.front().push_back(TitleOf(column, style));
+  for (const json& object : objects) {
+    Row& row = rows.emplace_back();
+    for (const Column& column : columns) row.push_back(Cell(object, column, style));
+  }
+  return rows;
+}
+
+std::string RenderTable(const std::vector<Column>& all, const json& objects, Style style) {
+  const std::vector<Row> rows = RowsOf(ColumnsFor(all, style), objects, style);
+  return style == Style::kSimple ? Separated(rows) : Aligned(rows, style.columns);
+}
+
+std::string RenderRecord(const View& view, const json& object, Style style) {
+  std::vector<Row> rows;
+  std::string text;
+  for (const Column& column : view.columns) {
+    rows.push_back({TitleOf(column, style) + ":", Cell(object, column, style)});
+    if (style == Style::kSimple) text += rows.back()[0] + rows.back()[1] + "\n";
+  }
+  if (style != Style::kSimple) text = Aligned(rows);
+  for (const Part& part : view.parts) {
+    const json objects = object.value(json::json_pointer(std::string(part.pointer)), json());
+    if (!objects.is_array() || objects.empty()) continue;
+    text += style == Style::kSimple ? "\n" : fmt::format("\n{}\n", part.title);
+    text += RenderTable(part.columns, objects, style);
+  }
+  return text;
+}
+
+std::string RenderLines(const json& answer) {
+  const json lines = answer.is_object() ? answer.value("stdout", json()) : answer;
+  if (lines.is_string()) return Printable(Plain(lines)) + "\n";
+  std::string text;
+  if (!lines.is_array()) return text;
+  for (const json& line : lines) text += Printable(Plain(line)) + "\n";
+  return text;
+}
+
+/// The same JSON, with escapes for the characters that a terminal would obey.
+std::string WithControlsEscaped(std::string text) {
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const std::size_t length = UnicodeControlLength(std::string_view(text).substr(at));
+    if (length == 0) continue;
+    const std::string quoted = json(text.substr(at, length)).dump(-1, ' ', /*ensure_ascii=*/true);
+    text.replace(at, length, quoted.substr(1, quoted.size() - 2));
+  }
+  return text;
+}
+
+/// Renders a table or a record in its form for a terminal.
+std::string RenderForPeople(const TerminalView& view, json answer, Style style) {
+  if (answer.is_array()) {
+    for (json& object : answer) {
+      if (object.is_object()) view.describe(object);
+    }
+    return RenderTable(view.columns, answer, style);
+  }
+  if (!answer.is_object()) return "";
+  view.describe(answer);
+  View record = Record(view.columns, view.parts);
+  std::erase_if(record.columns,
+                [&](const Column& column) { return Cell(answer, column, style) == "-"; });
+  if (record.columns.empty()) return "";
+  std::string text = RenderRecord(record, answer, style);
+  if (answer.contains(kFooterLines)) text += "\n" + RenderLines(answer[kFooterLines]);
+  return text;
+}
+
+}  // namespace
+
+std::string GrowingTable::Render(Style style, const json& objects) {
+  std::vector<Row> rows = RowsOf(columns_, objects, style);
+  const bool has_titles = std::exchange(is_first_, false);
+  for (std::size_t i = 0; i < widths_.size() && style != Style::kSimple; ++i) {
+    for (const Row& row : rows) widths_[i] = std::max(widths_[i], Width(row[i]));
+    for (Row& row : rows) row[i] = Padded(row[i], widths_[i]);
+  }
+  if (!has_titles) rows.erase(rows.begin());
+  if (rows.empty()) return "";
+  return style == Style::kSimple ? Separated(rows) : Aligned(rows, style.columns);
+}
+
+std::string BytesInWords(double bytes) {
+  constexpr double kStep = 1024;
+  if (bytes < kStep) return fmt::format("{:.0f} B", bytes);
+  const char* unit = "KMGT";
+  for (bytes /= kStep; bytes >= kStep && unit[1] != 0; bytes /= kStep) ++unit;
+  return fmt::format("{:.{}f} {}iB", bytes, bytes < 10 ? 1 : 0, *unit);
+}
+
+std::string AgeInWords(double moment) {
+  constexpr std::pair<std::time_t, const char*> kUnits[] = {
+      {24 * 3600, "day"}, {3600, "hour"}, {60, "minute"}, {1, "second"}};
+  const std::time_t age = std::time(nullptr) - static_cast<std::time_t>(moment);
+  for (const auto& [seconds, unit] : kUnits) {
+    if (age >= seconds)
+      return fmt::format("{} {}{}", age / seconds, unit, age >= 2 * seconds ? "s" : "");
+  }
+  return "0 seconds";
+}
+
+std::string Printable(std::string text) {
+  std::replace_if(
+      text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const std::size_t length = UnicodeControlLength(std::string_view(text).substr(at));
+    if (length > 0) text.replace(at, length, " ");
+  }
+  return text;
+}
+
+std::string Render(const View& view, Style style, const std::string& answer) {
+  const json parsed = json::parse(answer, nullptr, false);
+  if (style == Style::kJson || view.kind == View::Kind::kJson) {
+    if (style.columns > 0 && !parsed.is_discarded()) {
+      return WithControlsEscaped(parsed.dump(2, ' ', false, json::error_handler_t::replace)) + "\n";
+    }
+    return answer.ends_with('\n') ? answer : answer + "\n";
+  }
+  if (view.on_terminal && style.columns > 0 && style == Style::kPretty)
+    return RenderForPeople(*view.on_terminal, parsed, style);
+  switch (view.kind) {
+    case View::Kind::kNothing:
+    case View::Kind::kJson: return "";
+    case View::Kind::kText: return style.columns > 0 ? WithoutTerminalQueries(answer) : answer;
+    case View::Kind::kLines: return RenderLines(parsed);
+    case View::Kind::kTable:
+      return RenderTable(view.columns, parsed.is_array() ? parsed : json::array(), style);
+    case View::Kind::kRecord: return parsed.is_object() ? RenderRecord(view, parsed, style) : "";
+  }
+  return "";
+}
+
+}  // namespace sf::cli

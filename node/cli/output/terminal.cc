@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/output/terminal.h"
+
+#include <sys/ioctl.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <ctime>
+#include <iostream>
+#include <limits>
+
+#include "node/base/text.h"
+#include "node/cli/output/output.h"
+
+namespace sf::cli {
+namespace {
+
+termios as_it_was;  // for the signal handler
+
+/// Ctrl-C restores the terminal and ends the program.
+void RestoreTerminal(int signal) {
+  ::tcsetattr(STDIN_FILENO, TCSANOW, &as_it_was);
+  std::signal(signal, SIG_DFL);
+  ::raise(signal);
+}
+
+std::atomic<int> interruption = 0;
+std::atomic<std::time_t> interrupted_at = 0;
+std::atomic<bool> is_in_grace = false;
+const char* volatile doing = "";
+
+void Write(const char* text) {
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text, std::strlen(text));
+}
+
+void OnInterruption(int signal) {
+  if (interruption == SIGTERM && signal == SIGTERM) {
+    // timeout(1) sends its one signal to the process, and again to the process group.
+    if (std::time(nullptr) - interrupted_at <= 1) return;
+    std::signal(signal, SIG_DFL);
+    ::raise(signal);
+    return;
+  }
+  interrupted_at = std::time(nullptr);
+  interruption = signal;
+  Write("\nInterrupted: ");
+  Write(doing);
+  Write(".\n");
+  if (signal != SIGTERM) std::signal(signal, SIG_DFL);
+}
+
+}  // namespace
+
+std::size_t TerminalColumns() {
+  winsize size{};
+  if (::isatty(STDOUT_FILENO) != 1) return 0;
+  // If the width is unknown, nothing is wrapped.
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) {
+    return std::numeric_limits<std::size_t>::max();
+  }
+  return size.ws_col;
+}
+
+std::string ReadHiddenLine(const char* prompt) {
+  const bool hides = ::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &as_it_was) == 0;
+  if (hides) {
+    termios hidden = as_it_was;
+    hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+    std::signal(SIGINT, &RestoreTerminal);
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
+    std::fputs(prompt, stderr);
+  }
+  std::string line;
+  std::getline(std::cin, line);
+  if (hides) {
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &as_it_was);
+    std::signal(SIGINT, SIG_DFL);
+    std::fputc('\n', stderr);
+  }
+  return line;
+}
+
+RawTerminal::RawTerminal()
+    : is_terminal_(::isatty(STDIN_FILENO) == 1 && ::tcgetattr(STDIN_FILENO, &as_it_was) == 0) {
+  if (!is_terminal_) return;
+  termios raw = as_it_was;
+  ::cfmakeraw(&raw);
+  for (const int signal : {SIGTERM, SIGHUP}) std::signal(signal, &RestoreTerminal);
+  ::tcsetattr(STDIN_FILENO, TCSANOW, &raw);
+}
+
+RawTerminal::~RawTerminal() {
+  if (!is_terminal_) return;
+  ::tcsetattr(STDIN_FILENO, TCSANOW, &as_it_was);
+  for (const int signal : {SIGTERM, SIGHUP}) std::signal(signal, SIG_DFL);
+}
+
+Result<void> Confirm(const std::string& consequence) {
+  ::tcflush(STDIN_FILENO, TCIFLUSH);  // What was typed before the question is no answer to it.
+  fmt::print(stderr, "{} Go on? [y/N]: ", Printable(consequence));
+  std::string line;
+  std::getline(std::cin, line);
+  if (const std::string answer = Lowered(Trimmed(line)); answer == "y" || answer == "yes")
+    return {};
+  return Fail(Code::kConflict, "nothing was changed");
+}
+
+void Hint(const std::string& text) {
+  if (::isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "hint: %s\n", Printable(text).c_str());
+}
+
+HeldInterruption::HeldInterruption(const char* what) {
+  interruption = 0;
+  doing = what;
+  for (std::size_t i = 0; i < kSignals.size(); ++i) {
+    before_[i] = std::signal(kSignals[i], &OnInterruption);
+    if (before_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);  // as with nohup
+  }
+}
+
+HeldInterruption::~HeldInterruption() {
+  for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], before_[i]);
+  if (interruption == 0) return;
+  std::signal(interruption, SIG_DFL);
+  ::raise(interruption);
+}
+
+Result<void> HeldInterruption::Check() {
+  if (interruption == 0 || is_in_grace) return {};
+  return Fail(Code::kConflict, "interrupted");
+}
+
+int HeldInterruption::Signal() { return interruption; }
+void HeldInterruption::Dismiss() { interruption = 0; }
+
+HeldInterruption::Grace::Grace() { is_in_grace = true; }
+HeldInterruption::Grace::~Grace() { is_in_grace = false; }
+
+void Warn(const std::string& text) { fmt::print(stderr, "sf: warning: {}\n", Printable(text)); }
+
+}  // namespace sf::cli

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/run/fresh_machine.h"
+
+#include <sstream>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "node/base/terminal_text.h"
+#include "node/base/text.h"
+#include "node/cli/output/progress.h"
+#include "node/cli/run/take_member.h"
+#include "node/cli/verbs/agent.h"
+#include "node/cli/verbs/instance_request.h"
+#include "node/cli/verbs/stored_images.h"
+#include "node/types/error.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+using namespace std::chrono_literals;
+
+void TellRefusedNames(ApiClient& client, const std::string& network) {
+  std::this_thread::sleep_for(1s);  // The node records the last refusals within this time.
+  for (const json& event :
+       client.Ask("GET", "/networks/" + network + "/events").value_or(json::array())) {
+    if (TextAt(event, "message").starts_with("names refused"))
+      Warn("--reach: " + TextAt(event, "message"));
+  }
+}
+
+/// Creates the instance. If its device is busy, it waits for the device without a time limit.
+Result<json> CreateWhenFree(ApiClient& client, const json& request) {
+  constexpr int kPausesBetweenAttempts = 4;
+  const Backoff waiting;
+  for (bool is_first = true;; is_first = false) {
+    auto made = client.Ask("POST", "/instances", request);
+    if (made || made.error().reason != Reason::kDeviceBusy) return made;
+    if (is_first) fmt::print(stderr, "sf: {}; waiting for it\n", Printable(made.error().message));
+    for (int pauses = 0; pauses < kPausesBetweenAttempts; ++pauses) TRY(waiting.Pause());
+  }
+}
+
+void ShowConsole(ApiClient& client, const Guest& guest) {
+  constexpr int kShownBytes = 1500;
+  std::istringstream lines(WithoutTerminalQueries(ConsoleEnd(client, guest, kShownBytes)));
+  for (std::string line; std::getline(lines, line);)
+    fmt::print(stderr, "console: {}\n", Printable(line));
+}
+
+}  // namespace
+
+Result<json> MachineRequest(const Job& job) {
+  Arguments given = job.given;
+  given.erase("sshkey");
+  given.erase("name");
+  return BodyOf(*FindVerb(*FindNoun("instance"), "create"), given);
+}
+
+FreshMachine::FreshMachine(ApiClient& client, Job job, const KeyPair& key, SecretFile identity)
+    : client_(client), job_(std::move(job)), identity_(std::move(identity)), keys_(key.text) {}
+
+Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job job) {
+  const KeyPair key = MakeKeyPair("sf-run");
+  SecretFile identity = TRY(SecretFile::Make(key.secret));
+  std::unique_ptr<FreshMachine> machine(
+      new FreshMachine(client, std::move(job), key, std::move(identity)));
+  const Job& own = machine->job_;
+  TRY(machine->AddOwnKey());
+  const bool is_taken = Has(own.given, "from");
+  TakenMember member;
+  if (is_taken) member = TRY(TakeMember(client, own, machine->keys_));
+  if (!is_taken) member.instance = TRY(machine->Create());
+  machine->guest_.instance = member.instance;
+  const LeasedMachine& lease = machine->lease_.emplace(client, member.instance, own.keep);
+  if (!own.keep && !member.instance.value("lease", false))
+    return Fail(Code::kConflict,
+                "this node has an older release, which knows no leases; upgrade it, or use --keep");
+  if (is_taken && Has(own.given, "delete-after")) {
+    const std::int64_t seconds = TRY(Seconds("--delete-after", Text(own.given, "delete-after")));
+    TRY(client.Call("POST", lease.path() + "/deleteafter", {{"delete_after", seconds}}));
+  }
+  if (is_taken && !member.own_key) TRY(AwaitKey(client, {{"sshkey", {}}}, ToText(member.instance)));
+  TRY(machine->AwaitBoot());
+  TRY(machine->Connect(member.own_key));
+  return machine;
+}
+
+Result<void> FreshMachine::AddOwnKey() {
+  if (Has(job_.given, "sshkey")) {
+    const auto named = ReadSshKey(Text(job_.given, "sshkey"));
+    if (!named) return Fail(Code::kInvalid, "-i names an SSH key: {}", named.error().message);
+    keys_ += "\n" + named->text;
+  } else if (job_.keep) {
+    const auto own = EnsureOwnKey();
+    if (own) keys_ += "\n" + own->text;
+    if (!own) Warn(own.error().message);
+  }
+  return {};
+}
+
+Result<json> FreshMachine::Create() {
+  json body = TRY(MachineRequest(job_));
+  if (body["ssh_key"].is_string()) keys_ += "\n" + TextAt(body, "ssh_key");
+  body["ssh_key"] = keys_;
+  body["name"] = job_.name;
+  body["lease"] = !job_.keep;
+  if (!Has(job_.given, "reach")) {
+    TRY(AddDefaults(client_, job_.given, body));
+    return CreateWhenFree(client_, body);
+  }
+  TRY(UploadLocalImages(client_, body));
+  json own = TRY(BodyOf(*FindVerb(*FindNoun("network"), "create"),
+                        {{"name", {job_.name}}, {"reach", All(job_.given, "reach")}}));
+  if (body.contains("namespace")) own["namespace"] = body["namespace"];
+  const json network = TRY(client_.Ask("POST", "/networks", own));
+  network_ = TextAt(network, "uuid");
+  body["network"].push_back({{"network_uuid", network_}});
+  auto made = network.contains("reach")
+                  ? CreateWhenFree(client_, body)
+                  : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
+  // The cluster deletes the network once the machine is gone.
+  if (const auto deleted = client_.Call("DELETE", "/networks/" + network_); !deleted)
+    Warn(deleted.error().message);
+  return made;
+}
+
+Result<void> FreshMachine::AwaitBoot() {
+  const bool trusts = Has(job_.given, "trust-first-key");
+  auto booted =
+      AwaitGuest(client_, guest_, trusts ? Awaited::kSshServer : Awaited::kHostKeys, job_.silence);
+  if (booted) return {};
+  TRY(HeldInterruption::Check());
+  ShowConsole(client_, guest_);
+  if (booted.error().code == Code::kNotReady && !trusts && guest_.login.host_keys.empty())
+    booted.error().message += "; if its image prints no SSH host keys there, use --trust-first-key";
+  return booted;
+}
+
+Result<void> FreshMachine::Connect(const std::optional<SshKey>& own_key) {
+  ssh_ = TRY(SshSession::Open(client_, guest_,
+                              {.user = Text(job_.given, "login"),
+                               .identities = {own_key ? own_key->identity : identity_.path()},
+                               .patience = job_.silence,
+                               .check = [this] { return lease_->Check(); }}));
+  if (!own_key || own_key->IsUnprotected()) return {};
+  // The user's key is used for only one login, so ssh asks for its passphrase only once.
+  const std::string add =
+      fmt::format("printf '\\n%s\\n' {} >>.ssh/authorized_keys", ShellQuoted(keys_));
+  if (TRY(ssh_->Run(add, {.input = NoInput(), .output = STDERR_FILENO})) == 0)
+    ssh_->UseIdentity(identity_.path());
+  return {};
+}
+
+// cloud-init gives the keys of the config drive only to the image's default user. User data may
+// have made another user instead.
+Result<void> FreshMachine::AddKeysByAgent() {
+  const std::string command =
+      fmt::format("SF_LOGIN_USER={}; grep -q \"^$SF_LOGIN_USER:\" /etc/passwd || exit\n{}",
+                  ShellQuoted(ssh_->user()), CommandToAddKeys({keys_}));
+  TRY(ExecuteByAgent(client_, TextAt(guest_.instance, "uuid"), command));
+  ssh_->UseIdentity(identity_.path());
+  return {};
+}
+
+Result<JobEnd> FreshMachine::RunJob(int input) {
+  auto end = cli::RunJob(*ssh_, job_, input);
+  if (!end && end.error().code == Code::kUnauthorized && guest_.login.from_agent &&
+      AddKeysByAgent()) {
+    end = cli::RunJob(*ssh_, job_, input);
+  }
+  if (end && end->status != 0 && !network_.empty()) TellRefusedNames(client_, network_);
+  return end;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/run/job.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <iterator>
+#include <system_error>
+
+#include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/cli/files/transfer.h"
+#include "node/cli/verbs/instance_request.h"
+
+namespace sf::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using namespace std::chrono_literals;
+
+constexpr std::string_view kEnterWork = "mkdir -p work && cd work";
+/// Another node needs this time to take over the networks.
+constexpr auto kCopyOutPatience = 20s;
+
+Result<fs::path> ReadOutPath(const std::string& typed) {
+  fs::path path = fs::path(typed).lexically_normal();
+  if (!path.has_filename()) path = path.parent_path();
+  if (path.empty() || path.is_absolute() || *path.begin() == "..")
+    return Fail(Code::kInvalid, "--out {} is not a relative path inside the working folder", typed);
+  const auto writable = CheckDestination(path);
+  if (!writable) return Fail(Code::kInvalid, "--out {}: {}", typed, writable.error().message);
+  return path;
+}
+
+/// Returns whether the results come back into the folder that was sent.
+bool IsRoundTrip(const Job& job) {
+  std::error_code ignored;
+  return Has(job.given, "in") && fs::equivalent(Text(job.given, "in"), ".", ignored);
+}
+
+/// A program has precedence over the shell's own echo or test, which read their words differently.
+std::string_view StartCommand(const std::vector<std::string>& words) {
+  constexpr std::string_view kOnlyInShells[] = {".",    ":",      "cd",     "command", "eval",
+                                                "exec", "exit",   "export", "set",     "source",
+                                                "type", "ulimit", "umask"};
+  if (words.empty()) return R"(exec "${SHELL:-sh}" -l)";
+  const bool is_program = std::ranges::count(kOnlyInShells, words.front()) == 0;
+  return is_program && !words.front().starts_with('-') ? R"(exec "$@")" : R"("$@")";
+}
+
+/// The script `receive` sets $sf_exports, which applies only to the command. The shell stays, to
+/// report a signal as a status. It outlives the command's signals, and prints nothing about them.
+/// It also leads a process group, which Dropbear does not arrange.
+std::string CommandScript(const Job& job, const std::string& receive = "sf_exports=") {
+  const std::string wrapper =
+      fmt::format(R"sh({0} && {1} || exit {2}
+trap : HUP INT QUIT TERM
+exec 3>&2 2>/dev/null
+(exec 2>&3 3>&-; eval "$sf_exports" || exit {2}; {3})
+exit $?)sh",
+                  receive, kEnterWork, kJobFailed, StartCommand(All(job.given, "command")));
+  std::string words;
+  for (const std::string& word : All(job.given, "command")) words += " " + ShellQuoted(word);
+  return fmt::format(R"sh(set --{}
+sf_wrapper={}
+if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then
+  exec setsid sh -c "$sf_wrapper" sh "$@"
+fi
+eval "$sf_wrapper")sh",
+                     words, ShellQuoted(wrapper));
+}
+
+/// Offers a text of any size as the input of a program, without a file.
+class PipedText {
+ public:
+  static Result<std::unique_ptr<PipedText>> Start(std::string text) {
+    auto piped = std::make_unique<PipedText>();
+    Pipe pipe = TRY(MakePipe());
+    piped->from_ = std::move(pipe.from);
+    piped->written_ =
+        std::async(std::launch::async, [all = std::move(text), to = std::move(pipe.to)]() mutable {
+          const FileDescriptor closed_afterwards = std::move(to);
+          WriteAll(closed_afterwards.get(), all);
+        });
+    return piped;
+  }
+
+  int descriptor() const { return from_.get(); }
+
+ private:
+  std::future<void> written_;
+  FileDescriptor from_;  // It is closed first, which ends a writer that still waits.
+};
+
+/// The values pass from a second login through a FIFO, so no command line and no disk has them.
+/// Whichever login comes first makes the FIFO, and waits for the other one.
+Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Streams streams) {
+  const std::string fifo = ".sf-variables-" + RandomHex(8);
+  const std::string make = fmt::format("mkfifo -m 600 {0} 2>/dev/null; test -p {0}", fifo);
+  std::atomic<bool> has_ended = false;
+  const auto check_runs = [&has_ended]() -> Result<void> {
+    return has_ended ? Fail(Code::kConflict, "the command has ended") : Result<void>();
+  };
+  const auto send = [&]() -> Result<void> {
+    const auto values = TRY(PipedText::Start(ExportScript(job.variables) + "true\n"));
+    const SshSession::Streams own{
+        .input = values->descriptor(), .output = STDERR_FILENO, .check = check_runs};
+    if (TRY(ssh.Run(fmt::format("{} && cat >{}", make, fifo), own)) == 0) return {};
+    return Fail(Code::kConflict, "the guest could not take the variables");
+  };  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses destructors after TRY.
+  const std::shared_future<Result<void>> sent = std::async(std::launch::async, send).share();
+  streams.check = [&sent] {
+    return sent.wait_for(0s) == std::future_status::ready ? sent.get() : Result<void>();
+  };
+  const std::string receive = fmt::format("{0} && sf_exports=$(cat {1} && rm {1})", make, fifo);
+  auto status = ssh.Run(CommandScript(job, receive), streams);
+  has_ended = true;
+  sent.wait();
+  return status;
+}
+
+Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input) {
+  const SshSession::Streams streams{.input = input,
+                                    .terminal = ::isatty(input) == 1 &&
+                                                ::isatty(STDOUT_FILENO) == 1 &&
+                                                ::isatty(STDERR_FILENO) == 1,
+                                    .gets_signals = Has(job.given, "command")};
+  return job.variables.empty() ? ssh.Run(CommandScript(job), streams)
+                               : RunWithVariables(ssh, job, streams);
+}
+
+Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
+  if (!Has(job.given, "in")) return FileTree();
+  std::vector<fs::path> digested;
+  if (IsRoundTrip(job)) digested = job.out;
+  if (job.digests_all) digested.emplace_back(".");
+  auto sent = SendFolder(ssh, Text(job.given, "in"), std::string(kEnterWork), digested);
+  if (sent || sent.error().code != Code::kConflict) return sent;
+  return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), sent.error().message);
+}
+
+Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree* sent) {
+  return Receive(ssh,
+                 fmt::format("cd work && if test -e {0} || test -h {0}; then pack {0}; fi",
+                             ShellQuoted("./" + path.string())),
+                 {path, path, {.sent = sent}});
+}
+
+}  // namespace
+
+std::vector<Parameter> JobParameters() {
+  std::vector<Parameter> parameters = {
+      {"[image]", "a name of sf image list, a URL, or a file such as ./disk.qcow2"},
+      {"[command]", "", {}, Type::kCommand},
+      {"--in", "folder whose copy is the command's working folder"},
+      {"--out", "relative path to copy back, also after a failure", {}, Type::kMany},
+      {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},
+      {"--env-file", "file with one NAME=VALUE a line", {}, Type::kMany},
+      {"--from", "take a member of this group instead of creating a machine"},
+      {"--keep", "do not delete the machine, and give it your SSH key", {}, Type::kSwitch},
+      {"--reach", kReachHelp},
+      {"--name", "of the machine (default: a word and some digits)"},
+      {"-l,--login", "user (default: the one that the guest reports, or root)"},
+      {"--trust-first-key", "do not wait for the guest to report host keys", {}, Type::kSwitch},
+      {"--boot-timeout", "give up if the console is silent for this time (default: 10m)"},
+      {"--rm", "delete the machine afterwards, as by default", {}, Type::kSwitch},
+      {"-t,--tty", "also -it; as by default, a terminal here is one there", {}, Type::kSwitch}};
+  std::ranges::copy_if(InstanceParameters(), std::back_inserter(parameters), &Parameter::IsFlag);
+  for (Parameter& parameter : parameters) parameter.field = {};
+  return parameters;
+}
+
+Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
+  const auto has = std::bind_front(Has, std::cref(given));
+  Job job{.given = given,
+          .name = has("name") ? Text(given, "name") : prefix + "-" + RandomHex(4),
+          .keep = has("keep")};
+  if (has("from") == (has("image") || has("disk") || has("diskspec")))
+    return Fail(Code::kInvalid,
+                "name either an image, as in sf run debian:13, or a group with --from");
+  if (has("reach") && (has("from") || has("network") || has("floated") || has("networkspec")))
+    return Fail(Code::kInvalid,
+                "--reach makes a network for the machine; for another one, see sf network reach");
+  if (has("rm") && job.keep) return Fail(Code::kInvalid, "--rm contradicts --keep");
+  if (std::error_code ignored; has("in") && !fs::is_directory(Text(given, "in"), ignored))
+    return Fail(Code::kInvalid, "--in {} is not a folder", Text(given, "in"));
+  for (const std::string& typed : All(given, "out")) job.out.push_back(TRY(ReadOutPath(typed)));
+  if (has("boot-timeout"))
+    job.silence = std::chrono::seconds(TRY(Seconds("--boot-timeout", Text(given, "boot-timeout"))));
+  job.variables = TRY(ReadVariables(given));
+  return job;
+}
+
+Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
+  FileTree sent = TRY(CopyIn(ssh, job));
+  Result<int> status = RunCommandOf(ssh, job, input);
+  const int signal = HeldInterruption::Signal();
+  const Code failure = status ? Code::kUnavailable : status.error().code;
+  const bool has_begun =
+      failure == Code::kUnavailable || failure == Code::kInternal || !HeldInterruption::Check();
+  if (!has_begun) return tl::unexpected(status.error());
+
+  const HeldInterruption::Grace grace;
+  ssh.SetPatience(kCopyOutPatience);
+  for (const fs::path& path : job.out) {
+    const auto copied = CopyOut(ssh, path, IsRoundTrip(job) ? &sent : nullptr);
+    if (copied) continue;
+    const std::string why = fmt::format("--out {}: {}", path.string(), copied.error().message);
+    if (status == 0 && signal == 0) {
+      status = Fail(Code::kConflict, "{}", why);
+    } else {
+      Warn(why);
+      if (status == 0) status = kJobFailed;
+    }
+  }
+  if (!status) return tl::unexpected(status.error());
+  return JobEnd{*status, signal != 0 && *status != 128 + signal, std::move(sent)};
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/run/leased_machine.h"
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "node/cli/output/terminal.h"
+#include "node/types/instance_view.h"
+
+namespace sf::cli {
+
+using nlohmann::json;
+using namespace std::chrono_literals;
+
+LeasedMachine::LeasedMachine(ApiClient& client, const json& instance, bool keep)
+    : client_(client), uuid_(TextAt(instance, "uuid")), path_("/instances/" + uuid_), keep_(keep) {
+  if (keep) {
+    fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n",
+               TextAt(instance, "name"));
+    return;
+  }
+  renewer_ = std::jthread(
+      [this, settings = client.settings()](const std::stop_token& stop) { Renew(stop, settings); });
+}
+
+LeasedMachine::~LeasedMachine() {
+  if (keep_) return;
+  renewer_.request_stop();
+  const auto deleted = client_.Call("DELETE", path_);
+  if (!deleted && deleted.error().code != Code::kNotFound)
+    Warn("the machine ends with its lease, because it cannot be deleted now: " +
+         deleted.error().message);
+}
+
+Result<void> LeasedMachine::Check() const {
+  if (gone_)
+    return Fail(Code::kNotFound, "the machine was deleted; sf instance events {} says why", uuid_);
+  return HeldInterruption::Check();
+}
+
+void LeasedMachine::Renew(const std::stop_token& stop, Settings settings) {
+  settings.timeout = 10s;
+  ApiClient client(std::move(settings));
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any sleeper;
+  while (!gone_ && !sleeper.wait_for(lock, stop, 10s, [&] { return stop.stop_requested(); })) {
+    if (const auto renewed = client.Call("POST", path_ + "/lease");
+        renewed || renewed.error().code == Code::kUnavailable)
+      continue;
+    gone_ = IsEnding(InstanceStateIn(client.Ask("GET", path_).value_or(json())));
+  }
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/run/take_member.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+#include <vector>
+
+#include "node/base/uuid.h"
+#include "node/cli/output/progress.h"
+#include "node/cli/verbs/instance_request.h"
+#include "node/types/codec.h"
+#include "node/types/instance.h"
+#include "node/types/side_channels.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+using namespace std::chrono_literals;
+
+/// If an agent has not answered this long after the boot, the guest has none.
+constexpr auto kAgentDelay = 10s;
+
+Result<void> CheckFlags(const Job& job) {
+  for (const Parameter& flag : InstanceParameters()) {
+    const std::string key = flag.Key();
+    if (flag.IsFlag() && Has(job.given, key) && key != "sshkey" && key != "namespace" &&
+        key != "delete-after")
+      return Fail(Code::kInvalid,
+                  "--{} does not go with --from: the group has made the machine already", key);
+  }
+  return {};
+}
+
+/// Returns a key of the user that the members of `group` have, if possible one without a
+/// passphrase.
+Result<std::optional<SshKey>> FindGroupKey(const json& group, const Job& job) {
+  const std::string known = TextAt(group.at("instance"), "ssh_key");
+  if (Has(job.given, "sshkey")) {
+    SshKey named = TRY(ReadSshKey(Text(job.given, "sshkey")));
+    return named.IsIn(known) ? std::optional(std::move(named)) : std::nullopt;
+  }
+  const std::vector<SshKey> keys = OwnKeysIn(known);
+  if (keys.empty()) return std::nullopt;
+  const auto unprotected = std::ranges::find_if(keys, &SshKey::IsUnprotected);
+  return unprotected == keys.end() ? keys.front() : *unprotected;
+}
+
+/// Returns whether a member has booted although its agent has never answered.
+bool LacksAgent(ApiClient& client, const json& group) {
+  if (group.at("ready") == "agent") return false;
+  return std::ranges::any_of(group.at("members"), [&](const json& member) {
+    const auto shown = client.Ask("GET", "/instances/" + TextAt(member, "uuid"));
+    return shown && TextAt(*shown, "agent_state") == "not ready (no contact)" &&
+           LoginOf(client, *shown).boot == BootState::kComplete;
+  });
+}
+
+bool CanAskForPassphrase() {
+  return std::getenv("SSH_AUTH_SOCK") != nullptr || std::getenv("SSH_ASKPASS") != nullptr ||
+         FileDescriptor(::open("/dev/tty", O_RDONLY | O_CLOEXEC)).get() >= 0;
+}
+
+/// Returns an error unless sf can log in with `key` to members that have no agent.
+Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& group) {
+  if (!key) {
+    return Fail(Code::kConflict,
+                "the members of group {0} have none of your SSH keys, and no agent that could add "
+                "one; give them yours: sf group set {0} -i KEY.pub",
+                group);
+  }
+  if (key->IsUnprotected() || CanAskForPassphrase()) return {};
+  return Fail(Code::kConflict,
+              "the members of group {} have no agent, so they need your key {}. It has a "
+              "passphrase, and there is neither a terminal nor an ssh-agent",
+              group, key->identity);
+}
+
+}  // namespace
+
+Result<json> FindGroupOf(ApiClient& client, const Job& job) {
+  const std::string& ref = Text(job.given, "from");
+  const bool is_bare = !IsUuid(ref) && ref.find('/') == std::string::npos;
+  return client.Ask("GET", PathOf({"GET", "/groups/{from}"}, job.given),
+                    is_bare ? json{{"namespace", client.name_space()}} : json());
+}
+
+Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::string& keys) {
+  TRY(CheckFlags(job));
+  json group = TRY(FindGroupOf(client, job));
+  const std::string path = "/groups/" + TextAt(group, "uuid");
+  const std::string name = TextAt(group, "name");
+  const Backoff waiting;
+  auto agent_was_possible = waiting.elapsed();
+  for (Progress progress(client);; group = TRY(client.Ask("GET", path))) {
+    std::optional<SshKey> key = TRY(FindGroupKey(group, job));
+    const bool may_have_agent =
+        HasAgentChannel(TRY(ReadAnswer<MemberCreate>(group.at("instance"))).side_channels) &&
+        waiting.elapsed() - agent_was_possible <= kAgentDelay;
+    if (!may_have_agent) TRY(CheckOpens(key, name));
+    if (may_have_agent && key && !key->IsUnprotected()) key.reset();
+    auto taken = client.Ask(
+        "POST", path + "/take",
+        {{"name", job.name}, {"lease", !job.keep}, {"ssh_key", key ? json() : json(keys)}});
+    if (taken) return TakenMember{*std::move(taken), std::move(key)};
+    if (taken.error().reason != Reason::kNoMemberReady) return tl::unexpected(taken.error());
+
+    const bool is_empty = group.at("keep") == 0;
+    const std::string problem = is_empty ? "it keeps no members" : TextAt(group, "problem");
+    const std::chrono::seconds patience = is_empty ? 0s : problem.empty() ? 1h : job.silence;
+    if (waiting.elapsed() > patience) {
+      return Fail(Code::kNotReady, "{}{}{}", taken.error().message, problem.empty() ? "" : ": ",
+                  problem);
+    }
+    if (!key && !LacksAgent(client, group)) agent_was_possible = waiting.elapsed();
+    progress.Show({{"name", name}, {"state", "waiting for a member"}});
+    TRY(waiting.Pause());
+  }
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ssh/guest_login.h"
+
+#include <utility>
+
+#include "node/cli/older_nodes.h"
+#include "node/cli/output/progress.h"
+#include "node/cli/output/terminal.h"
+#include "node/cli/ssh/ssh_keys.h"
+#include "node/types/codec.h"
+#include "node/types/instance_view.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+using namespace std::chrono_literals;
+
+constexpr auto kLongestBoot = 1h;
+constexpr auto kConsolePeriod = 1s;
+constexpr int kComparedBytes = 1024;
+
+Result<void> CheckRuns(const json& instance) {
+  const InstanceState state = InstanceStateIn(instance);
+  const std::string power = TextAt(instance, "power_state");
+  const bool is_built = state == InstanceState::kCreated;
+  if (is_built && FromName<PowerState>(power) == PowerState::kOn) return {};
+  const std::string why = TextAt(instance, "error_message");
+  return Fail(Code::kConflict, "{} is {}{}{}", TextAt(instance, "name"),
+              is_built ? power : fmt::format("in state {}", ToString(state)),
+              why.empty() ? "" : ": ", why);
+}
+
+/// Waits for an SSH server, and for the end of a boot that is known to be under way.
+class ServerWatch {
+ public:
+  Result<bool> IsReady(ApiClient& client, Guest& guest) {
+    const BootState boot = guest.login.boot;
+    if (boot == BootState::kStopping || (guest.server.stream && Age() > kLongestIdle))
+      guest.server = {};
+    if (boot == BootState::kConfiguring || boot == BootState::kStopping) return false;
+    if (!guest.server.stream && !TRY(Greet(client, guest))) return false;
+    // cirros starts its SSH server before its console shows the first sign of a boot.
+    return !was_missing_ || guest.login.user || boot != BootState::kUnknown || Age() > kSignDelay;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr auto kSignDelay = 10s;
+  /// A server closes a connection on which nobody logs in.
+  static constexpr auto kLongestIdle = 30s;
+
+  Clock::duration Age() const { return Clock::now() - greeted_; }
+
+  Result<bool> Greet(ApiClient& client, Guest& guest) {
+    auto server = GreetSshServer(client, TextAt(guest.instance, "uuid"));
+    if (!server) {
+      const Code code = server.error().code;
+      if (code != Code::kNotReady && code != Code::kUnavailable)
+        return tl::unexpected(server.error());
+      was_missing_ = true;
+      return false;
+    }
+    guest.server = *std::move(server);
+    greeted_ = Clock::now();
+    return true;
+  }
+
+  bool was_missing_ = false;
+  Clock::time_point greeted_;
+};
+
+std::string StateInWords(const Guest& guest) {
+  switch (guest.login.boot) {
+    case BootState::kConfiguring: return "booting";
+    case BootState::kStopping: return "shutting down";
+    default: return "waiting for its SSH server";
+  }
+}
+
+/// Returns why a boot that has ended has failed, or an empty text.
+std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
+  constexpr int kSearchedBytes = 32 << 10;
+  if (guest.login.boot != BootState::kComplete) return "";
+  const std::string name = TextAt(guest.instance, "name");
+  if (guest.login.host_keys.empty() &&
+      ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
+    return fmt::format("the boot of {} has failed, because its disk is full", name);
+  if (guest.login.from_agent && TextAt(guest.instance, "agent_state") == "ready (degraded)")
+    return fmt::format("cloud-init has failed in {0}; see sf instance consoledata {0}", name);
+  return "";
+}
+
+}  // namespace
+
+LoginView LoginOf(ApiClient& client, const json& instance) {
+  const json login = instance.value("login", json());
+  if (login.is_null()) return LoginOnOlderNode(client, TextAt(instance, "uuid"));
+  return ReadAnswer<LoginView>(login).value_or(LoginView());
+}
+
+std::string KnownHosts(const std::string& alias, const LoginView& login) {
+  std::string lines;
+  for (const std::string& key : login.host_keys) lines += fmt::format("{} {}\n", alias, key);
+  return lines;
+}
+
+std::string ConsoleEnd(ApiClient& client, const Guest& guest, int bytes) {
+  const std::string path = fmt::format("/instances/{}/consoledata", TextAt(guest.instance, "uuid"));
+  return client.Call("GET", path, {{"length", bytes}}).value_or("");
+}
+
+Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
+                        std::chrono::seconds silence) {
+  const std::string name = TextAt(guest.instance, "name");
+  const Backoff waiting;
+  Progress progress(client);
+  ServerWatch server;
+  std::string console;
+  auto changed = waiting.elapsed();
+  auto looked = changed;
+  for (;;) {
+    const bool is_built = !IsUnderConstruction(InstanceStateIn(guest.instance));
+    if (is_built) {
+      TRY(CheckRuns(guest.instance));
+      guest.login = LoginOf(client, guest.instance);
+      const bool has_keys =
+          guest.login.boot == BootState::kComplete && !guest.login.host_keys.empty();
+      const std::string failure = WhyBootFailed(client, guest);
+      if (awaited == Awaited::kHostKeys ? has_keys : TRY(server.IsReady(client, guest))) {
+        if (!failure.empty()) Hint(failure);
+        return {};
+      }
+      if (!failure.empty() && !has_keys) return Fail(Code::kNotReady, "{}", failure);
+    } else {
+      changed = waiting.elapsed();
+    }
+    if (is_built && waiting.elapsed() - looked >= kConsolePeriod) {
+      looked = waiting.elapsed();
+      std::string text = ConsoleEnd(client, guest, kComparedBytes);
+      if (text != console) changed = looked;
+      console = std::move(text);
+    }
+    if (waiting.elapsed() - changed >= silence) {
+      return Fail(Code::kNotReady, "{} has not come up, and its console has been silent for {} s",
+                  name, silence.count());
+    }
+    if (waiting.elapsed() > kLongestBoot)
+      return Fail(Code::kNotReady, "{} has not come up within an hour; see its console", name);
+    progress.Show(is_built ? json{{"name", name}, {"state", StateInWords(guest)}} : guest.instance);
+    TRY(waiting.Pause());
+    // The node may be restarting.
+    auto shown = client.Ask("GET", "/instances/" + TextAt(guest.instance, "uuid"));
+    if (!shown && shown.error().code != Code::kUnavailable) return tl::unexpected(shown.error());
+    if (shown) guest.instance = *std::move(shown);
+  }
+}
+
+UserAt SplitUser(const std::string& text) {
+  const std::size_t at = text.rfind('@');
+  if (at == std::string::npos) return {"", text};
+  return {text.substr(0, at), text.substr(at + 1)};
+}
+
+Result<Guest> ReachGuest(ApiClient& client, const json& instance) {
+  Guest guest{instance};
+  const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
+  if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
+  if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
+  if (guest.login.host_keys.empty()) {
+    Hint(fmt::format("{} has not reported its host keys, so the first one is trusted",
+                     TextAt(instance, "name")));
+  }
+  return guest;
+}
+
+// User data may add keys that the instance does not show.
+std::vector<std::string> IdentitiesFor(const Guest& guest) {
+  constexpr std::size_t kMostGuesses = 3;  // A server ends the connection after six wrong keys.
+  auto keys = OwnKeysIn(TextAt(guest.instance, "ssh_key"));
+  if (keys.empty()) keys = OwnKeys();
+  std::vector<std::string> identities;
+  for (const SshKey& key : keys) {
+    if (identities.size() < kMostGuesses) identities.push_back(key.identity);
+  }
+  return identities;
+}
+
+bool HasLiveAgent(const Guest& guest) {
+  const std::string state = TextAt(guest.instance, "agent_state");
+  return !state.empty() && state != "not ready (no contact)";
+}
+
+std::string WhyNoKeyFits(const Guest& guest) {
+  const std::string keys = TextAt(guest.instance, "ssh_key");
+  const std::string name = TextAt(guest.instance, "name");
+  if (!OwnKeysIn(keys).empty()) return "";
+  const std::string remedy = HasLiveAgent(guest) ? "add yours with sf instance add-key " + name
+                                                 : "use sf instance console " + name;
+  if (keys.empty()) return fmt::format("{} was made without an SSH key; {}", name, remedy);
+  return fmt::format("{} was made with an SSH key that is not in ~/.ssh; name it with -i, or {}",
+                     name, remedy);
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/file_descriptor.h"
+#include "node/base/result.h"
+#include "node/cli/api_client.h"
+#include "node/cli/args/verb.h"
+#include "node/cli/output/terminal.h"
+
+namespace sf::cli {
+
+/// No program starts while the result lives. Hold it from the making of a descriptor until
+/// CloseOnExec(), so that the program of another thread cannot inherit the descriptor.
+std::unique_lock<std::mutex> HoldProgramStarts();
+
+struct Pipe {
+  FileDescriptor from, to;
+};
+Result<Pipe> MakePipe();
+
+/// Waits while `descriptor` is full. After a failure, errno has the cause.
+bool WriteAll(int descriptor, std::string_view bytes);
+
+/// Runs a program of the PATH. It is ended with this object.
+class Program {
+ public:
+  /// A program that is kApart gets no signal that is sent to the process group of sf. One
+  /// that is kShielded is in that group, so it can read the terminal, but blocks SIGINT and
+  /// SIGTERM.
+  enum class Group { kOfSf, kApart, kShielded };
+
+  /// It has the standard streams of sf, unless `input` or `output` are descriptors.
+  static Result<std::unique_ptr<Program>> Start(const std::vector<std::string>& words,
+                                                int input = -1, int output = -1,
+                                                Group group = Group::kOfSf);
+  Program(pid_t process, int end_signal) : process_(process), end_signal_(end_signal) {}
+  ~Program();
+  Program(const Program&) = delete;
+  Program& operator=(const Program&) = delete;
+
+  /// Returns its exit status, or 128 and the signal that ended it, like a shell. An error of
+  /// `check` ends the wait.
+  Result<int> Wait(const std::function<Result<void>()>& check = &HeldInterruption::Check);
+
+ private:
+  pid_t process_;
+  const int end_signal_;
+  std::future<void> ended_;
+};
+
+/// Runs a program with this terminal, and waits for its end.
+Result<int> RunProgram(const std::vector<std::string>& words);
+
+/// Remembers argv[0] for OwnPath(). Call it before a thread starts.
+void SetOwnName(const char* name);
+
+/// Returns the absolute path of this program, or "sf" if it cannot be found.
+std::string OwnPath();
+
+/// Fails unless remote-viewer is on the PATH. Call it first, because each console file from the
+/// server has a new password and invalidates the previous one.
+Result<void> FindViewer(ApiClient& client, const Arguments& given, nlohmann::json& body);
+
+/// Opens the viewer with `answer`, a console file, and waits until it is closed.
+Result<void> OpenViewer(ApiClient& client, const Arguments& given, const std::string& answer);
+
+}  // namespace sf::cli

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+// sf ssh logs in with the user's own ssh and its settings.
+#include <unistd.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/base/file.h"
+#include "node/cli/run/output_relay.h"
+#include "node/cli/ssh/guest_login.h"
+#include "node/cli/ssh/program.h"
+#include "node/cli/ssh/ssh_keys.h"
+#include "node/cli/verbs/agent.h"
+#include "node/cli/verbs/ssh.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+/// These options come before the user's settings, which are meant for hosts and not for a tunnel.
+std::vector<std::string> TunnelOptions(const LocalPort& port, const std::string& uuid) {
+  return {fmt::format("-p{}", port.port()),
+          "-oHostName=127.0.0.1",
+          "-oHostKeyAlias=" + uuid,
+          "-oProxyJump=none",
+          "-oProxyCommand=none",
+          "-oControlPath=none",
+          "-oCanonicalizeHostname=no",
+          "-oLogLevel=ERROR"};
+}
+
+Result<int> RunSsh(const std::vector<std::string>& words) {
+  if (::isatty(STDOUT_FILENO) == 1) return RunProgram(words);
+  Pipe pipe = TRY(MakePipe());
+  const auto ssh = TRY(Program::Start(words, -1, pipe.to.get()));
+  pipe.to = FileDescriptor();
+  if (!TRY(OutputRelay(STDOUT_FILENO).Copy(pipe.from.get(), &HeldInterruption::Check)))
+    return kBrokenPipe;
+  return ssh->Wait();
+}
+
+/// Tries a login that asks nothing, because the guest may have keys that the instance does not
+/// show. A server accepts a key before ssh needs its passphrase.
+Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& host) {
+  const SecretFile log_file = TRY(SecretFile::Make());
+  words.insert(words.begin() + 1, {"-E" + log_file.path(), "-oLogLevel=DEBUG1", "-oBatchMode=yes",
+                                   "-oClearAllForwardings=yes", "-T"});
+  words.insert(words.end(), {"--", host, "true"});
+  const auto ssh = TRY(Program::Start(words, NoInput(), STDERR_FILENO));
+  if (TRY(ssh->Wait()) != kSshFailed) return false;
+  const std::string log = ReadWhole(log_file.path()).value_or("");
+  return log.find("Permission denied (") != std::string::npos &&
+         log.find("Server accepts key") == std::string::npos;
+}
+
+/// Offers a person to add their key, if ssh with these `words` is refused. It then adds the key to
+/// the `words`, too.
+Result<void> OfferKey(const ApiClient& client, const Guest& guest,
+                      std::vector<std::string>& words) {
+  const std::string name = TextAt(guest.instance, "name");
+  if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1 || !HasLiveAgent(guest) ||
+      WhyNoKeyFits(guest).empty() || !TRY(RefusesAllKeys(words, name)))
+    return {};
+  // After a no, a password may still work.
+  if (!Confirm(fmt::format("{} accepts none of your SSH keys. Its agent can add yours.", name)))
+    return {};
+  const SshKey key = TRY(EnsureOwnKey());
+  words.push_back(TRY(IdentityOption(key.identity)));
+  // The local port uses `client` in its own thread.
+  ApiClient own(client.settings());
+  return AddKeyByAgent(own, TextAt(guest.instance, "uuid"), key.text);
+}
+
+Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instance) {
+  const bool has_identity = Has(given, "identity");
+  // The wait for a guest can be long. The login is tried all the same, because the image or the
+  // user data may know the user.
+  if (!has_identity && !HasLiveAgent(Guest{instance}) && TextAt(instance, "user_data").empty()) {
+    if (const std::string why = WhyNoKeyFits(Guest{instance}); !why.empty())
+      Hint("the login may fail: " + why);
+  }
+  Guest guest = TRY(ReachGuest(client, instance));
+  const std::string uuid = TextAt(instance, "uuid");
+  const bool has_server = guest.server.stream != nullptr;
+  const auto known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
+  const auto port = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0, {}, std::move(guest.server)));
+  std::vector<std::string> words = TunnelOptions(*port, uuid);
+  words.insert(words.begin(), "ssh");
+  if (guest.login.host_keys.empty()) {
+    words.emplace_back("-oStrictHostKeyChecking=accept-new");
+  } else {
+    words.insert(words.end(), {"-oStrictHostKeyChecking=yes", "-oUpdateHostKeys=no",
+                               "-oUserKnownHostsFile=" + known_hosts.path()});
+  }
+  std::string user = Text(given, "login");
+  if (user.empty()) user = SplitUser(Text(given, "instance")).user;
+  if (user.empty()) user = guest.login.user.value_or("");
+  if (!user.empty()) words.push_back("-l" + user);
+  for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
+    words.push_back(TRY(IdentityOption(file)));
+  if (!has_identity && user == guest.login.user) TRY(OfferKey(client, guest, words));
+  for (const std::string& forward : All(given, "forward")) words.push_back("-L" + forward);
+  if (Has(given, "no-command")) words.emplace_back("-N");
+  if (Has(given, "tty")) words.emplace_back("-tt");
+  words.insert(words.end(), {"--", TextAt(instance, "name")});
+  for (const std::string& word : All(given, "command")) words.push_back(word);
+
+  const int status = TRY(RunSsh(words));
+  if (status == kSshFailed && has_server && !has_identity) {
+    if (const std::string why = WhyNoKeyFits(guest); !why.empty()) Warn(why);
+  }
+  return status;
+}
+
+Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) {
+  const Arguments named = {{"instance", {SplitUser(Text(given, "instance")).instance}}};
+  const json instance = TRY(client.Ask("GET", PathOf({"GET", "/instances/{instance}"}, named)));
+  const auto status = LogIn(client, given, instance);
+  if (!status) fmt::print(stderr, "sf: {}\n", Printable(status.error().message));
+  return Outcome{.text = {}, .status = status.value_or(kSshFailed)};
+}
+
+}  // namespace
+
+Verb SshCommand() {
+  Verb verb = MakeVerb(
+      "ssh", "POST", "/instances/{instance}/ticket",
+      "Log in to an instance with ssh, without an address or route. It waits for a guest that "
+      "boots, and knows its user and its host keys. A command after the instance runs instead of a "
+      "shell, and gets all words that follow it.",
+      "ssh web1 uptime", Nothing(),
+      {{"instance", "its name or UUID, or USER@NAME"},
+       {"[command]", "to run instead of a shell", {}, Type::kCommand},
+       {"-l,--login", "user (default: the one that the instance shows)"},
+       {"-i,--identity", "file with a private key (default: yours that the instance has)"},
+       {"-L,--forward",
+        "lead a local port through the guest, as in ssh: 8080:localhost:80",
+        {},
+        Type::kMany},
+       {"-N,--no-command", "only forward ports", {}, Type::kSwitch},
+       {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});
+  verb.run = &Ssh;
+  return verb;
+}
+
+}  // namespace sf::cli

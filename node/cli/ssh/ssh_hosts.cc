@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ssh/ssh_hosts.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "node/base/text.h"
+#include "node/cli/output/progress.h"
+#include "node/cli/output/terminal.h"
+#include "node/types/instance_view.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+bool IsListed(const json& instance) {
+  const InstanceState state = InstanceStateIn(instance);
+  return !IsEnding(state) && state != InstanceState::kError && !instance["interfaces"].empty();
+}
+
+/// Returns how long sf waits for `guest`. One without a sign may never give any.
+std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
+  constexpr std::chrono::seconds kForFirstSign{10};
+  const json& instance = guest.instance;
+  const bool has_login = !instance["ssh_key"].is_null() || !instance["user_data"].is_null();
+  if (!has_login || !guest.login.host_keys.empty() || guest.login.boot == BootState::kComplete)
+    return {};
+  if (IsUnderConstruction(InstanceStateIn(instance))) return client.patience();
+  if (FromName<PowerState>(TextAt(instance, "power_state")) != PowerState::kOn) return {};
+  return guest.login.boot == BootState::kUnknown ? std::min(kForFirstSign, client.patience())
+                                                 : client.patience();
+}
+
+/// Returns the instances of the namespace. All that boot are awaited together.
+Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
+  for (const Backoff waiting;;) {
+    std::vector<Guest> guests;
+    for (const json& instance :
+         TRY(client.Ask("GET", "/instances", {{"namespace", client.name_space()}}))) {
+      if (IsListed(instance)) guests.push_back({instance, LoginOf(client, instance)});
+    }
+    const auto is_awaited = [&](const Guest& guest) {
+      return waiting.elapsed() < PatienceWith(client, guest);
+    };
+    if (std::ranges::none_of(guests, is_awaited)) return guests;
+    TRY(waiting.Pause());
+  }
+}
+
+}  // namespace
+
+Result<std::map<std::string, Guest>> ListSshHosts(ApiClient& client) {
+  std::map<std::string, Guest> hosts;
+  for (Guest& guest : TRY(AwaitAll(client))) {
+    std::string name = TextAt(guest.instance, "name");
+    if (hosts.contains(name)) name += "-" + TextAt(guest.instance, "uuid").substr(0, 8);
+    if (guest.login.host_keys.empty()) Warn(name + " shows no SSH host keys");
+    hosts.emplace(std::move(name), std::move(guest));
+  }
+  return hosts;
+}
+
+std::string ProxyWord(const std::string& text) {
+  std::string word;
+  for (const char c : ShellQuoted(text)) word.append(c == '%' ? 2 : 1, c);
+  return word;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <vector>
+
+#include "node/cli/args/verb.h"
+
+namespace sf::cli {
+
+/// Waits until the agent has added the key that `given` has, to the instance in `answer`.
+Result<void> AwaitKey(ApiClient& client, const Arguments& given, const std::string& answer);
+
+/// Has the agent of an instance run `command` as root. An error unless its status is 0.
+Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
+                            const std::string& command);
+
+/// Has the agent add a public `key` for the login user.
+Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const std::string& key);
+
+/// Verbs that use the agent in an instance. Each waits for its operation, and fails if that fails.
+std::vector<Verb> AgentVerbs();
+
+}  // namespace sf::cli

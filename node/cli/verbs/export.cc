@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// sf export prints a namespace as a file.
+#include <algorithm>
+
+#include "node/cli/api_client.h"
+#include "node/cli/args/verb.h"
+#include "node/cli/lab/lab_export.h"
+#include "node/cli/lab/yaml_writer.h"
+#include "node/cli/output/terminal.h"
+#include "node/types/codec.h"
+
+namespace sf::cli {
+namespace {
+
+Result<void> KeepOnlyObjectsOf(const std::string& file, LabObjects& present) {
+  const auto is_of_others = [&file](const auto& view) { return OwnerIn(view.metadata) != file; };
+  std::erase_if(present.networks, is_of_others);
+  std::erase_if(present.instances, is_of_others);
+  std::erase_if(present.groups, is_of_others);
+  if (present.networks.empty() && present.instances.empty() && present.groups.empty())
+    return Fail(Code::kNotFound, "nothing here belongs to a file with the name {}", file);
+  return {};
+}
+
+void WarnOfLeavingNetworks(const LabObjects& present) {
+  for (const auto& [uuid, name] : present.network_names) {
+    if (std::ranges::count(present.networks, name, &NetworkView::name) == 0)
+      Warn(fmt::format("network {} is being deleted, and is left out", name));
+  }
+}
+
+/// A name may have any characters, but a comment cannot escape them.
+std::string CommentOf(const std::string& text) {
+  const std::string quoted = nlohmann::json(text).dump(-1, ' ', /*ensure_ascii=*/true);
+  return "# " + quoted.substr(1, quoted.size() - 2) + "\n";
+}
+
+Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
+  LabObjects present = TRY(ReadNamespace(client));
+  WarnOfLeavingNetworks(present);
+  if (Has(given, "name")) TRY(KeepOnlyObjectsOf(Text(given, "name"), present));
+  std::map<std::string, std::vector<DnsEntry>> dns;
+  for (const NetworkView& network : present.networks) {
+    if (!network.provide_dns) continue;
+    dns[network.uuid] = TRY(ReadAnswer<std::vector<DnsEntry>>(
+        TRY(client.Ask("GET", "/networks/" + network.uuid + "/dns"))));
+  }
+  const ExportedLab exported = ToLab(present, dns, client.name_space());
+  std::ranges::for_each(exported.warnings, Warn);
+  if (style == Style::kJson) return Outcome{ToText(exported.lab) + "\n"};
+
+  std::string text;
+  for (const std::string& line : exported.owners) text += CommentOf(line);
+  if (!text.empty())
+    text += CommentOf("To change these objects by this file, use sf apply --adopt.");
+  return Outcome{text + ToYaml(InShortForms(exported.lab))};
+}
+
+}  // namespace
+
+Verb ExportCommand() {
+  Verb verb = MakeVerb("export", "GET", "/instances", "Print the namespace as a file for sf apply.",
+                       "export > lab.yaml", Nothing(),
+                       {{"[name]", "only what belongs to the file with this name"}});
+  verb.run = &Export;
+  return verb;
+}
+
+}  // namespace sf::cli

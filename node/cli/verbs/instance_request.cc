@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/instance_request.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "node/base/file.h"
+#include "node/base/json_text.h"
+#include "node/base/netblock.h"
+#include "node/base/number.h"
+#include "node/base/text.h"
+#include "node/base/text_encoding.h"
+#include "node/base/typed_value.h"
+#include "node/cli/api_client.h"
+#include "node/cli/older_nodes.h"
+#include "node/cli/output/terminal.h"
+#include "node/cli/ssh/ssh_keys.h"
+#include "node/cli/verbs/stored_images.h"
+#include "node/types/codec.h"
+#include "node/types/instance.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::int64_t kSmallMemoryMb = 128;
+
+/// The text before the first `separator`, and the text after it; null if there is no separator.
+std::pair<std::string, json> Split(const std::string& text, char separator) {
+  const std::size_t at = text.find(separator);
+  if (at == std::string::npos) return {text, nullptr};
+  return {text.substr(0, at), text.substr(at + 1)};
+}
+
+/// Converts "size=8,bus=virtio" to an object of texts.
+Result<json> ParsePairs(std::string_view flag, const std::string& text) {
+  json pairs = json::object();
+  std::istringstream parts(text);
+  for (std::string part; std::getline(parts, part, ',');) {
+    const auto [key, value] = Split(part, '=');
+    if (key.empty() || value.is_null()) {
+      return Fail(Code::kInvalid, "{} is a list like key=value,key=value, and not {}", flag, text);
+    }
+    pairs[key] = value;
+  }
+  return pairs;
+}
+
+Result<void> MakeNumber(json& pairs, const char* key) {
+  if (pairs.contains(key)) pairs[key] = TRY(WholeNumber(key, pairs[key].get<std::string>()));
+  return {};
+}
+
+const Parameter kFloated = {
+    "-f,--floated", "NETWORK or NETWORK@ADDRESS, with a floating address as well", {}, Type::kMany};
+const Parameter kNetworkFlag = {
+    "-n,--network",
+    "NETWORK or NETWORK@ADDRESS, by name or UUID; in the guest, those of -f come first",
+    {},
+    Type::kMany};
+const Parameter kNetworkSpec = {"-N,--networkspec",
+                                "network_uuid=NETWORK,address=A,macaddress=M,model=M,float=true; "
+                                "in the guest, those of -n come first",
+                                {},
+                                Type::kMany};
+
+Result<json> Networks(const Arguments& given) {
+  json networks = json::array();
+  for (const std::string& text : All(given, "floated"))
+    networks.emplace_back(InterfaceOfWord(text))["float"] = true;
+  for (const std::string& text : All(given, "network")) networks.push_back(InterfaceOfWord(text));
+  for (const std::string& text : All(given, "networkspec")) {
+    json spec = TRY(ParsePairs("--networkspec", text));
+    if (spec.contains("float")) {
+      const auto floats = ToFlag(spec["float"].get<std::string>());
+      if (!floats) return Fail(Code::kInvalid, "--networkspec: float is true or false");
+      spec["float"] = *floats;
+    }
+    networks.push_back(std::move(spec));
+  }
+  return networks;
+}
+
+Result<json> Disks(const Arguments& given) {
+  json disks = json::array();
+  for (const std::string& text : All(given, "disk")) disks.push_back(TRY(DiskOfWord(text)));
+  for (const std::string& text : All(given, "diskspec")) {
+    json& disk = disks.emplace_back(TRY(ParsePairs("--diskspec", text)));
+    if (!disk.contains("size")) continue;
+    disk["size"] = TRY(Size("size", disk["size"].get<std::string>(), kGigabyte));
+  }
+  if (disks.empty())
+    return Fail(Code::kInvalid, "an instance has a disk: give an image, --disk or --diskspec");
+  return disks;
+}
+
+Result<std::string> ReadFile(const std::string& path) {
+  constexpr std::size_t kMostBytes = 64 << 20;  // no node can be configured to accept more
+  auto text = ReadWhole(path, kMostBytes);
+  if (!text) text.error().code = Code::kInvalid;
+  return text;
+}
+
+Result<json> KeyText(const Arguments& given) {
+  if (Has(given, "sshkeydata")) return json(Text(given, "sshkeydata"));
+  if (!Has(given, "sshkey")) return json();
+  const std::string text = ToUtf8(TRY(ReadFile(Text(given, "sshkey"))));
+  if (Trimmed(text).empty())
+    return Fail(Code::kInvalid, "{} is empty, and so has no SSH key", Text(given, "sshkey"));
+  return json(text);
+}
+
+Result<json> UserData(const Arguments& given) {
+  if (Has(given, "encodeduserdata")) return json(Text(given, "encodeduserdata"));
+  if (!Has(given, "userdata")) return json();
+  return json(EncodeBase64(TRY(ReadFile(Text(given, "userdata")))));
+}
+
+Result<json> Video(const Arguments& given) {
+  json video = ToApi(VideoSpec(), Spelling::kShortest);
+  if (Has(given, "windows")) video["model"] = kWindowsVideo;
+  json chosen = TRY(ParsePairs("--videospec", Text(given, "videospec")));
+  TRY(MakeNumber(chosen, "memory"));
+  video.update(chosen);
+  return video;
+}
+
+Result<json> Metadata(const Arguments& given) {
+  json metadata = json::object();
+  for (const std::string& text : All(given, "metadata")) {
+    const auto [key, value] = Split(text, '=');
+    if (value.is_null()) return Fail(Code::kInvalid, "--metadata is key=value, and not {}", text);
+    metadata[key] = TRY(MetadataValue(key, value.get<std::string>()));
+  }
+  return metadata;
+}
+
+/// Converts the words after the name, an image or CPUs and memory, to flags.
+Result<Arguments> WithFlagsOnly(Arguments given) {
+  const auto words = All(given, "image");
+  const std::string image = words.empty() ? "" : words.front();
+  if (words.size() > 2)
+    return Fail(Code::kInvalid, "'{}' is not known here (see --help)", words[2]);
+  if (words.size() == 2) {
+    if (Has(given, "cpus") || Has(given, "memory"))
+      return Fail(Code::kInvalid, "give CPUs and memory either as words or as flags");
+    given.insert({{"cpus", {image}}, {"memory", {words[1]}}});
+    given.erase("image");
+  } else if (WholeNumber("", image)) {
+    return Fail(Code::kInvalid, "{} is no image; after the number of CPUs, memory is required",
+                image);
+  } else if (!image.empty()) {
+    auto& disks = given["disk"];
+    disks.insert(disks.begin(), image);
+  }
+  const InstanceSettings usual;
+  given.insert(
+      {{"cpus", {std::to_string(usual.cpus)}}, {"memory", {std::to_string(usual.memory_mb)}}});
+  return given;
+}
+
+void AddAgentFields(const Arguments& given, json& body) {
+  if (auto names = All(given, "side-channel"); !names.empty()) {
+    std::erase(names, "");
+    body["side_channels"] = names;
+  }
+  if (Has(given, "agent") || Has(given, "no-agent")) body["agent"] = !Has(given, "no-agent");
+}
+
+/// In other tools, --disk sets the size of the first disk.
+void HintAtSecondDisk(const Arguments& given, const json& disks) {
+  if (All(given, "image").size() != 1 || All(given, "disk").size() != 1 || disks.size() < 2) return;
+  if (!disks[0].value("size", json()).is_null() || !TextAt(disks[1], "base").empty()) return;
+  Hint(
+      fmt::format("--disk {0} adds a second, blank disk; for one disk of that size, write --disk "
+                  "{0}@{1} in place of both",
+                  Text(given, "disk"), WithoutQueries(Text(given, "image"))));
+}
+
+}  // namespace
+
+// The name of a network may contain both separators, so they count only before an address.
+json InterfaceOfWord(const std::string& text) {
+  const std::size_t at = text.find_last_of("@:");
+  if (at == std::string::npos) return {{"network_uuid", text}};
+  const std::string address = text.substr(at + 1);
+  const bool is_address =
+      text[at] == ':'
+          ? IpAddress::Parse(address).has_value()
+          : address == kNoAddress || address.find_first_not_of("0123456789./") == std::string::npos;
+  if (!is_address) return {{"network_uuid", text}};
+  return {{"network_uuid", text.substr(0, at)}, {"address", address}};
+}
+
+Result<json> DiskOfWord(const std::string& text) {
+  json disk = {{"size", nullptr}, {"base", text}, {"bus", nullptr}, {"type", "disk"}};
+  const auto [size, base] = Split(text, '@');  // the first one: a URL may have another
+  const bool is_name = base.is_null() && !LooksLikeSize(text);
+  if (is_name || size.find_first_of(":/") != std::string::npos) return disk;
+  disk["size"] = TRY(Size("the size of a disk", size, kGigabyte));
+  disk["base"] = base;
+  return disk;
+}
+
+std::vector<Parameter> InstanceParameters() {
+  return {
+      {"name", "letters, digits and hyphens; the guest's host name, too", "name"},
+      {"[image | cpus memory]",
+       "a name of sf image list, a URL, or a file such as ./disk.qcow2: the instance gets 8 GB of "
+       "disk besides "
+       "it, your SSH key and the network default. Or CPUs and memory, such as 2 4G: it gets only "
+       "what the flags name",
+       {},
+       Type::kMany},
+      {"--cpus", "how many (default 1)"},
+      {"--memory", "in MB, or with a unit: 2G (default 1G)"},
+      {"-d,--disk",
+       "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name of sf image list, "
+       "a URL, or a file",
+       {},
+       Type::kMany},
+      {"-D,--diskspec",
+       "size=GB,base=URL,bus=BUS,type=disk|cdrom; in the guest, those of -d come first",
+       {},
+       Type::kMany},
+      kFloated,
+      kNetworkFlag,
+      kNetworkSpec,
+      {"-i,--sshkey", "file with an SSH public key that may log in"},
+      {"-I,--sshkeydata", "the SSH public key itself"},
+      {"-u,--userdata", "file with user data: a script or a cloud-config"},
+      {"-U,--encodeduserdata", "user data in base64"},
+      {"-p,--placement", "the node to run on", "placed_on"},
+      {"-V,--videospec", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
+      {"-m,--metadata", "KEY=VALUE", {}, Type::kMany},
+      {"-s,--side-channel",
+       "name of a virtio-serial port (default: sf-agent; '' for none)",
+       {},
+       Type::kMany},
+      {"--agent", "start the agent of the config drive (the default)", {}, Type::kSwitch},
+      {"--no-agent", "do not start that agent", {}, Type::kSwitch},
+      {"--device",
+       "a PCI device of sf node devices, as vendor and product: 10de:2684; for group set also none",
+       "devices", Type::kMany},
+      {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
+       "windows", Type::kSwitch},
+      {"--hyperv", "give it Hyper-V's enlightenments, for Windows", "hyperv", Type::kSwitch},
+      {"--configdrive", "openstack-disk or none"},
+      {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
+      {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
+      {"--nvram-template", "label or blob with the UEFI variables", "nvram_template"},
+      {"--delete-after", "delete it after this time: 90m, 8h, 2d", "delete_after", Type::kSeconds},
+      {"--force", "allow less than 128 MB of memory", {}, Type::kSwitch},
+      NamespaceFlag()};
+}
+
+Result<json> InstanceRequest(const Arguments& typed) {
+  const Arguments given = TRY(WithFlagsOnly(typed));
+  const std::int64_t memory = TRY(Size("memory", Text(given, "memory"), kMegabyte));
+  if (!Has(given, "force") && memory < kSmallMemoryMb) {
+    return Fail(
+        Code::kInvalid,
+        "{} MB of memory is too little for most guests; use --force to create the instance anyway",
+        memory);
+  }
+  // Separate statements: if a TRY in a braced list returns, g++ 12 leaks the elements before it.
+  json body;
+  body["cpus"] = TRY(WholeNumber("cpus", Text(given, "cpus")));
+  body["memory"] = memory;
+  body["network"] = TRY(Networks(given));
+  body["disk"] = TRY(Disks(given));
+  if (Has(given, "image") && body["disk"][0]["size"].is_null()) body["spare_disk"] = kSpareDiskGb;
+  body["ssh_key"] = TRY(KeyText(given));
+  body["user_data"] = TRY(UserData(given));
+  if (Has(given, "videospec")) body["video"] = TRY(Video(given));
+  body["metadata"] = TRY(Metadata(given));
+  AddAgentFields(given, body);
+  if (Has(given, "configdrive")) body["configdrive"] = Text(given, "configdrive");
+  if (Has(given, "uefi")) body["uefi"] = true;
+  if (Has(given, "secure-boot")) body["secure_boot"] = true;
+  // --windows switches these on, unless they are given as false.
+  if (Has(given, Negated("uefi"))) body["uefi"] = false;
+  if (Has(given, Negated("secure-boot"))) body["secure_boot"] = false;
+  if (Has(given, "force")) body["force"] = true;
+  return body;
+}
+
+Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
+  // An older node would ignore these, and make an ordinary machine.
+  if (Has(given, "device") || Has(given, "windows"))
+    TRY(client.AskNewerNode("GET", "/devices", nullptr));
+  HintAtSecondDisk(given, body["disk"]);
+  TRY(UploadLocalImages(client, body));
+  if (All(given, "image").size() == 2) return {};
+  if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone)) {
+    const auto key = EnsureOwnKey();
+    if (key) body["ssh_key"] = key->text;
+    if (!key) Warn(key.error().message);
+  }
+  if (!body["network"].empty()) return {};
+  body["network"].push_back(InterfaceOfWord(kDefaultNetwork));
+  return MakeDefaultNetworkOnOlderNode(client, body.value("namespace", client.name_space()));
+}
+
+Result<json> InstanceChange(const Arguments& given) {
+  const auto any = [&given](std::initializer_list<std::string_view> keys) {
+    return std::ranges::any_of(keys, [&given](std::string_view key) { return Has(given, key); });
+  };
+  json body = json::object();
+  if (Has(given, "cpus")) body["cpus"] = TRY(WholeNumber("cpus", Text(given, "cpus")));
+  if (Has(given, "memory")) body["memory"] = TRY(Size("memory", Text(given, "memory"), kMegabyte));
+  if (any({"floated", "network", "networkspec"})) body["network"] = TRY(Networks(given));
+  if (any({"disk", "diskspec"})) body["disk"] = TRY(Disks(given));
+  if (any({"sshkey", "sshkeydata"})) body["ssh_key"] = TRY(KeyText(given));
+  if (any({"userdata", "encodeduserdata"})) body["user_data"] = TRY(UserData(given));
+  AddAgentFields(given, body);
+  if (Has(given, "metadata")) body["metadata"] = TRY(Metadata(given));
+  if (Text(given, "device") == "none") body["devices"] = json::array();
+  return body;
+}
+
+std::vector<Parameter> InterfaceParameters() { return {kFloated, kNetworkFlag, kNetworkSpec}; }
+
+Result<json> InterfaceRequest(const Arguments& given) {
+  json networks = TRY(Networks(given));
+  if (networks.size() != 1) {
+    return Fail(Code::kInvalid, "give the network with -f, -n or -N");
+  }
+  return json{{"network", std::move(networks[0])}};
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/invitation.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <string>
+
+#include "node/base/fingerprint.h"
+#include "node/base/json_text.h"
+#include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/cli/api_client.h"
+#include "node/cli/verbs/login.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+/// The authorities whose fingerprint a new user needs. The system's authorities need none.
+Result<std::string> AuthoritiesToPin(ApiClient& client) {
+  const Settings& settings = client.settings();
+  const auto is_https = [](const std::string& url) { return url.starts_with("https:"); };
+  // With --local, only the node knows whether the cluster has authorities of its own.
+  const bool may_have = settings.local.empty() ? !settings.authorities.empty()
+                                               : std::ranges::all_of(client.nodes(), is_https);
+  if (!may_have) return "";
+  return client.Call("GET", "/authority");
+}
+
+Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
+  constexpr std::size_t kShownUrls = 3;
+  const std::string& name = Text(given, "namespace");
+  const std::string path = PathOf({"GET", "/auth/namespaces/{namespace}"}, given);
+  const std::string key = RandomHex(16);
+  json request = {
+      {"key_name", Has(given, "keyname") ? Text(given, "keyname") : "invited-" + RandomHex(2)},
+      {"key", key},
+      {"read_only", Has(given, "read-only")}};
+  if (Has(given, "expires"))
+    request["expires_in"] = TRY(Seconds("--expires", Text(given, "expires")));
+  if (TextAt(client.Ask("GET", path).value_or(json()), "state") != "created")
+    TRY(client.Call("POST", "/auth/namespaces", {{"namespace", name}}));
+  const std::string authorities = TRY(AuthoritiesToPin(client));
+  TRY(client.Call("POST", path + "/keys", request));
+  auto urls = AllUrls(client.settings(), client.nodes());
+  // A loopback address is of no use on another machine.
+  if (!client.nodes().empty() && (urls[0].find("//localhost") != std::string::npos ||
+                                  urls[0].find("//127.") != std::string::npos))
+    urls = client.nodes();
+  urls.resize(std::min(urls.size(), kShownUrls));
+  const std::string line =
+      fmt::format("sf login {} --namespace {} --key {}{}\n", fmt::join(urls, ","), name, key,
+                  authorities.empty() ? "" : " --fingerprint " + FingerprintOf(authorities));
+  // Browsers send no fragment, so the key reaches no log of a proxy.
+  const std::string link = fmt::format("{}/ui#/login/{}/{}\n", urls[0], PercentEncoded(name), key);
+  if (Has(given, "link")) return Outcome{link};
+  if (style.columns == 0) return Outcome{line};
+  return Outcome{fmt::format(
+      "Send these to {} as you would send a password.\n\nIn a browser:\n  {}\nIn a terminal:\n  {}",
+      name, link, line)};
+}
+
+}  // namespace
+
+Verb InviteVerb() {
+  Verb verb =
+      MakeVerb("invite", "POST", "/auth/namespaces/{namespace}/keys",
+               "Make a key, and the namespace if needed. Print how its owner logs in: on a "
+               "terminal a link and a command, in a pipe only the command.",
+               "invite ann", Lines(),
+               {{"namespace", "its name"},
+                {"--link", "print only the link to the web page", {}, Type::kSwitch},
+                {"--keyname", "of the key (default: invited- and some digits)"},
+                {"--read-only", "it may look at everything, and change nothing", {}, Type::kSwitch},
+                {"--expires", "end it after this time: 12h, 30d"}});
+  verb.run = &Invite;
+  return verb;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/cli/args/verb.h"
+
+namespace sf::cli {
+
+/// `sf namespace invite`: makes a key, and prints how its owner logs in.
+Verb InviteVerb();
+
+}  // namespace sf::cli

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/login.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "node/base/file.h"
+#include "node/base/fingerprint.h"
+#include "node/base/json_text.h"
+#include "node/base/line_end.h"
+#include "node/base/text.h"
+#include "node/cli/api_client.h"
+#include "node/cli/login_file.h"
+#include "node/cli/output/terminal.h"
+
+namespace sf::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+constexpr std::string_view kUsualPort = "13000";
+
+/// Completes "192.0.2.11" to http://192.0.2.11:13000.
+std::string WithScheme(const std::string& url) {
+  if (url.find("://") != std::string::npos) return url;
+  const bool has_port = url.find(':') != std::string::npos;
+  return fmt::format("http://{}{}{}", url, has_port ? "" : ":", has_port ? "" : kUsualPort);
+}
+
+/// If `typed` is the link of an invitation, moves its namespace and key to `flags`. Returns the
+/// URL.
+std::string TakeLoginOfLink(const std::string& typed, Flags& flags) {
+  constexpr std::string_view kPart = "/ui#/login/";
+  const std::size_t at = typed.find(kPart);
+  const std::size_t key = typed.rfind('/') + 1;
+  if (at == std::string::npos || key <= at + kPart.size()) return typed;
+  flags.name_space = typed.substr(at + kPart.size(), key - 1 - at - kPart.size());
+  flags.key = typed.substr(key);
+  return typed.substr(0, at);
+}
+
+/// The server is not trusted yet, so it gets no key, and only the fingerprint counts.
+Result<std::string> FetchAuthorities(const std::string& url, const std::string& fingerprint) {
+  HttpClient client;
+  const auto shown = TRY(client.ShownCertificates(url));
+  const std::string text =
+      TRY(client.Request(
+              {.url = url + "/authority", .trust = {fmt::format("{}", fmt::join(shown, "\n"))}}))
+          .body;
+  if (FingerprintOf(text) == Lowered(fingerprint)) return text;
+  return Fail(Code::kUnauthorized,
+              "{} has another authority than the fingerprint names; your key was not sent", url);
+}
+
+void WarnOfOverrides(const json& login, const Environment& environment) {
+  constexpr std::pair<const char*, const char*> kVariables[] = {
+      {"SHAKENFIST_API_URL", "apiurl"},
+      {"SHAKENFIST_NAMESPACE", "namespace"},
+      {"SHAKENFIST_KEY", "key"}};
+  for (const auto& [variable, field] : kVariables) {
+    const auto set = environment.find(variable);
+    if (set != environment.end() && !set->second.empty() && set->second != TextAt(login, field))
+      Warn(fmt::format("{0} is set, and wins over this login; to end that: unset {0}", variable));
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std::string>& nodes) {
+  std::vector<std::string> urls = settings.others;
+  urls.insert(urls.begin(), settings.url);
+  const bool tunnel =
+      settings.url.starts_with("http://localhost") || settings.url.starts_with("http://127.");
+  for (const std::string& url : nodes) {
+    const bool safe = url.starts_with("https:") || (settings.url.starts_with("http:") && !tunnel);
+    if (safe && std::ranges::count(urls, url) == 0) urls.push_back(url);
+  }
+  return urls;
+}
+
+Result<std::string> LogIn(const std::string& urls, const std::string& fingerprint,
+                          const Flags& flags, const Environment& environment) {
+  const fs::path path = TRY(LoginFile::Open(environment)).path();
+  Flags chosen = flags;
+  chosen.url.clear();
+  for (const std::string& url : SplitUrls(TakeLoginOfLink(urls, chosen)))
+    chosen.url += WithScheme(url) + ",";
+  if (chosen.name_space.empty() && !environment.contains("SHAKENFIST_NAMESPACE"))
+    chosen.name_space = "system";
+  if (!fingerprint.empty()) {
+    Result<std::string> authorities = Fail(Code::kInvalid, "no URL was given");
+    for (const std::string& url : SplitUrls(chosen.url)) {
+      if (!url.starts_with("https:"))
+        return Fail(Code::kInvalid, "--fingerprint needs URLs with https://");
+      if (!authorities) authorities = FetchAuthorities(url, fingerprint);
+    }
+    chosen.cacert = fmt::format("{}-{:.16}.pem", path.string(), fingerprint);
+    TRY(WriteWhole(chosen.cacert, TRY(std::move(authorities)), Readable::kByAll,
+                   Durability::kOrdinary));
+  }
+  if (chosen.key.empty()) chosen.key = WithoutLineEnd(ReadHiddenLine("Key: "));
+  if (chosen.key.empty()) return Fail(Code::kInvalid, "no key was given");
+  const Settings settings = TRY(ReadSettings(chosen, environment, {}));
+  ApiClient client(settings);
+  TRY(client.Call("GET", "/auth/namespaces/" + settings.name_space));
+
+  json login = {
+      {"apiurl", settings.url}, {"namespace", settings.name_space}, {"key", settings.key}};
+  if (!chosen.cacert.empty()) login["cacert"] = fs::absolute(chosen.cacert).string();
+  if (const auto all = AllUrls(settings, client.nodes()); all.size() > 1)
+    login["nodes"] = fmt::format("{}", fmt::join(all.begin() + 1, all.end(), ","));
+  // The file is opened again, so that no other login waits for the prompt or the server.
+  TRY(TRY(LoginFile::Open(environment)).Use(login));
+  WarnOfOverrides(login, environment);
+  return fmt::format("Logged in to {} as {}; the settings are in {}\n", settings.url,
+                     settings.name_space, path.string());
+}
+
+Result<std::string> UseLogin(const std::string& name, const Environment& environment) {
+  LoginFile file = TRY(LoginFile::Open(environment));
+  if (name.empty()) return file.List();
+  const json login = TRY(file.Find(name));
+  TRY(file.Use(login));
+  WarnOfOverrides(login, environment);
+  return fmt::format("Now using {}\n", LoginFile::NameOf(login));
+}
+
+Result<std::string> LogOut(const std::string& name, const Environment& environment) {
+  LoginFile file = TRY(LoginFile::Open(environment));
+  const json login = TRY(file.Find(name));
+  TRY(file.Forget(login));
+  if (const auto key = environment.find("SHAKENFIST_KEY");
+      key != environment.end() && !key->second.empty())
+    Warn("SHAKENFIST_KEY is set, and still logs you in");
+  return fmt::format("Logged out of {}; its key stays valid until it is deleted\n{}",
+                     LoginFile::NameOf(login),
+                     file.List().empty() ? "" : "sf use chooses among these:\n" + file.List());
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/ports.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "node/base/text.h"
+#include "node/cli/api_client.h"
+#include "node/cli/output/terminal.h"
+
+namespace sf::cli {
+
+using nlohmann::json;
+
+/// Removes "/tcp" or "/udp", as Docker has them.
+static std::string WithoutProtocol(const std::string& typed) {
+  const std::string port = Lowered(Trimmed(typed));
+  if (!port.ends_with("/tcp") && !port.ends_with("/udp")) return port;
+  Warn(typed + ": a port is always open for both TCP and UDP");
+  return port.substr(0, port.rfind('/'));
+}
+
+Result<json> PortRequest(const std::string& typed) {
+  const std::string ports = WithoutProtocol(typed);
+  const std::size_t colon = std::min(ports.find(':'), ports.size());
+  json request = {{"port", nullptr}};
+  request["port"] = TRY(WholeNumber("port", ports.substr(0, colon)));
+  if (colon < ports.size()) request["to"] = TRY(WholeNumber("port", ports.substr(colon + 1)));
+  return request;
+}
+
+Part PublicAddressesPart() {
+  return {"Public at", "/public_addresses", {{"NODE", "/node"}, {"ADDRESS", "/address"}}};
+}
+
+static View PublishedView() {
+  return Record({{"Address", "/address"}, {"Port", "/port"}, {"Leads to port", "/to"}},
+                {PublicAddressesPart()});
+}
+
+static Result<Outcome> Publish(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& typed = Text(given, "port");
+  json request = TRY(PortRequest(typed.substr(0, typed.find('/'))));  // The body has warned of it.
+  if (Has(given, "network")) request["network"] = Text(given, "network");
+  const std::string object =
+      PathOf({"POST", Has(given, "group") ? "/groups/{group}" : "/instances/{instance}"}, given);
+  const std::string path = object + (Has(given, "public") ? "/public-ports" : "/ports");
+  const std::string answer = TRY(client.Call("POST", path, request));
+  return Outcome{.text = Render(PublishedView(), style, answer)};
+}
+
+Verb PublishVerb(std::vector<Call> calls, std::string_view help, std::string_view example,
+                 std::vector<Parameter> parameters) {
+  parameters.push_back(
+      {"--public", "let each node answer the port at its own address", {}, Type::kSwitch});
+  return {.name = "publish",
+          .calls = std::move(calls),
+          .help = help,
+          .example = example,
+          .view = PublishedView(),
+          .parameters = std::move(parameters),
+          .body = [](const Arguments& given) { return PortRequest(Text(given, "port")); },
+          .run = &Publish};
+}
+
+std::vector<Verb> PortVerbs() {
+  const Parameter instance = {"instance", "its name or UUID"};
+  const std::vector<Column> columns = {{"ADDRESS", "/address"}, {"PORT", "/port"}, {"TO", "/to"}};
+  return {
+      PublishVerb(
+          {{"POST", "/instances/{instance}/ports"}, {"POST", "/instances/{instance}/public-ports"}},
+          "Open a port of an instance to the outside, for TCP and UDP, and print where.",
+          "publish web1 443:8443",
+          {instance,
+           {"port", "outside; 443:8443 if the instance uses another one"},
+           {"--network", "network of the interface (default: the first with NAT)", "network"}}),
+      MakeVerb("unpublish", "DELETE", "/instances/{instance}/ports/{port}",
+               "Close a published port.", "unpublish web1 443", Nothing(),
+               {instance, {"port", "outside"}}),
+      MakeVerb("ports", "GET", "/instances/{instance}/ports", "List the published ports.",
+               "ports web1", Table(columns), {instance})};
+}
+
+Parameter OpenPortsFlag() {
+  return {"--ports", "let in only these, like 22,443; all: open all again"};
+}
+
+Result<json> OpenPortOfWord(const std::string& typed) {
+  return json(TRY(WholeNumber("ports", WithoutProtocol(typed))));
+}
+
+Result<json> OpenPortsRequest(const Arguments& given) {
+  if (!Has(given, "ports")) return json::object();
+  if (Text(given, "ports") == "all") return json{{"ports", "all"}};
+  json request = {{"ports", json::array()}};
+  std::istringstream ports(Text(given, "ports"));
+  for (std::string port; std::getline(ports, port, ',');) {
+    const json number = TRY(OpenPortOfWord(port));
+    request["ports"].push_back(number);
+  }
+  return request;
+}
+
+}  // namespace sf::cli

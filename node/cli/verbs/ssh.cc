@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/ssh.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <sstream>
+#include <utility>
+
+#include "node/base/file.h"
+#include "node/base/number.h"
+#include "node/base/text.h"
+#include "node/cli/output/progress.h"
+#include "node/cli/run/output_relay.h"
+
+namespace sf::cli {
+namespace {
+
+/// A script first prints its process ID and this. Without it, the exit status is that of something
+/// else, such as a forced command that refuses root.
+constexpr std::string_view kBegun = "sf:begun;";
+constexpr std::size_t kLongestLog = 16 << 20;
+constexpr std::chrono::seconds kSignalLoginTime{30};
+constexpr std::chrono::seconds kTimeAfterSignal{10};
+
+bool Mentions(const std::string& log, std::string_view text) {
+  return log.find(text) != std::string::npos;
+}
+
+/// Returns the last message in a log of ssh that is not for debugging.
+std::string LastError(const std::string& log) {
+  std::string last = "the connection has ended";
+  std::istringstream lines(log);
+  for (std::string line; std::getline(lines, line);) {
+    for (const char* const other :
+         {"debug", "OpenSSH", "Authenticated", "Transferred", "Bytes", "Warning"}) {
+      if (line.starts_with(other)) line.clear();
+    }
+    if (!Trimmed(line).empty()) last = Trimmed(line);
+  }
+  return last;
+}
+
+}  // namespace
+
+// The shells agree on single quotes around printable ASCII without quotes and exclamation marks.
+// printf turns the octal escapes back into all else.
+std::string ForAnyShell(std::string_view script) {
+  std::string escaped;
+  for (const char c : script) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = byte >= ' ' && byte <= '~' &&
+                          std::string_view("'\"\\!$`%").find(c) == std::string_view::npos;
+    escaped += is_plain ? std::string(1, c) : fmt::format("\\{:03o}", byte);
+  }
+  return fmt::format(R"sh(exec sh -c 'eval "$(printf "{}")"')sh", escaped);
+}
+
+// ssh expands % and ${} in the name, and has no escape for the latter. So it gets links, which end
+// with the folder of the secret files.
+Result<std::string> IdentityOption(const std::string& file) {
+  if (file.find_first_of("%$") == std::string::npos || !Exists(file)) return "-i" + file;
+  const std::string link = TRY(SecretFile::Make()).path() + "-key";
+  std::error_code ignored;
+  const std::string target = std::filesystem::absolute(file, ignored);
+  for (const char* const ending : {"", ".pub", "-cert.pub"}) {
+    if (::symlink((target + ending).c_str(), (link + ending).c_str()) != 0)
+      return FailErrno("make a link to", file);
+  }
+  return "-i" + link;
+}
+
+int NoInput() {
+  static const FileDescriptor nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  return nothing.get();
+}
+
+SshSession::SshSession(std::string uuid, SecretFile known_hosts, bool trusts_first, Options options)
+    : uuid_(std::move(uuid)),
+      known_hosts_(std::move(known_hosts)),
+      trusts_first_(trusts_first),
+      options_(std::move(options)) {}
+
+Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& guest,
+                                                     Options options) {
+  const std::string uuid = TextAt(guest.instance, "uuid");
+  if (options.user.empty()) options.user = guest.login.user.value_or("root");
+  // A copy changes the working folder. Other names are left to ssh, which knows the tilde.
+  for (std::string& file : options.identities) {
+    if (std::error_code ignored; Exists(file)) file = std::filesystem::absolute(file, ignored);
+  }
+  SecretFile known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
+  std::unique_ptr<SshSession> session(new SshSession(
+      uuid, std::move(known_hosts), guest.login.host_keys.empty(), std::move(options)));
+  session->port_ = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0,
+                                         std::bind_front(&FirstCause::Set, &session->broken_),
+                                         std::move(guest.server)));
+  return session;
+}
+
+Result<std::vector<std::string>> SshSession::Words(const SecretFile& log, bool terminal) const {
+  std::vector<std::string> words = {
+      "ssh", "-F/dev/null", "-enone", "-E" + log.path(),
+      // At a higher level, ssh tells a terminal that its connection to 127.0.0.1 is closed.
+      terminal ? "-oLogLevel=ERROR" : "-oLogLevel=DEBUG1", fmt::format("-p{}", port_->port()),
+      "-oHostKeyAlias=" + uuid_, "-oUserKnownHostsFile=" + known_hosts_.path(),
+      "-oGlobalKnownHostsFile=/dev/null", "-oUpdateHostKeys=no",
+      trusts_first_ ? "-oStrictHostKeyChecking=accept-new" : "-oStrictHostKeyChecking=yes",
+      "-oPreferredAuthentications=publickey", "-oIdentitiesOnly=yes", "-oConnectTimeout=120",
+      "-oServerAliveInterval=15", "-oServerAliveCountMax=8", "-l" + options_.user,
+      terminal ? "-t" : "-T"};
+  for (const std::string& file : options_.identities) words.push_back(TRY(IdentityOption(file)));
+  words.emplace_back("127.0.0.1");
+  return words;
+}
+
+Result<int> SshSession::Run(const std::string& script, const Streams& streams) {
+  for (const Backoff waiting;;) {
+    auto status = Try(script, streams);
+    if (status || status.error().code != Code::kNotReady || waiting.elapsed() >= options_.patience)
+      return status;
+    TRY(waiting.Pause());
+  }
+}
+
+Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
+  OutputRelay relay(streams.output, kBegun);
+  std::optional<HeldInterruption::Grace> grace;
+  auto deadline = std::chrono::steady_clock::time_point::max();
+  const auto check = [&]() -> Result<void> {
+    if (streams.check) TRY(streams.check());
+    if (std::chrono::steady_clock::now() > deadline) return Fail(Code::kConflict, "interrupted");
+    auto running = options_.check();
+    if (running || HeldInterruption::Check() || !streams.gets_signals || !relay.has_begun())
+      return running;
+    grace.emplace();
+    if (!PassSignal(relay.greeting())) return running;
+    deadline = std::chrono::steady_clock::now() + kTimeAfterSignal;
+    return {};
+  };
+  const SecretFile log_file = TRY(SecretFile::Make());
+  std::vector<std::string> words = TRY(Words(log_file, streams.terminal));
+  words.push_back(ForAnyShell(fmt::format("printf ' %s{}' $$\n{}", kBegun, script)));
+  broken_.Take();
+  Pipe pipe = TRY(MakePipe());
+  const auto group = streams.gets_signals ? Program::Group::kShielded : Program::Group::kOfSf;
+  const auto ssh = TRY(Program::Start(words, streams.input, pipe.to.get(), group));
+  pipe.to = FileDescriptor();
+  if (!TRY(relay.Copy(pipe.from.get(), check))) return kBrokenPipe;
+  const int status = TRY(ssh->Wait(check));
+  TRY(options_.check());
+
+  const std::string log = ReadWhole(log_file.path(), kLongestLog).value_or("");
+  if (!relay.has_begun()) {
+    if (status == kSshFailed) return WhyNoLogin(log);
+    const std::string_view said = Trimmed(relay.greeting());
+    return Fail(Code::kForbidden,
+                "the guest runs no command for {}; name its user with -l{}{:.300}", options_.user,
+                said.empty() ? "" : ". It says: ", said);
+  }
+  // ssh exits with 255 after its own errors, but so may a script. Only its log tells them apart.
+  const std::string why = broken_.Take();
+  const bool has_ended = streams.terminal
+                             ? status != kSshFailed || (why.empty() && log.empty())
+                             : Mentions(log, fmt::format("debug1: Exit status {}", status));
+  if (has_ended) return status;
+  return Fail(Code::kUnavailable, "the connection broke: {}", why.empty() ? LastError(log) : why);
+}
+
+// The client of OpenSSH cannot send a signal, so this takes a second login.
+bool SshSession::PassSignal(const std::string& greeting) {
+  const auto leader = ToNumber<int>(std::string_view(greeting).substr(greeting.rfind(' ') + 1));
+  if (!leader) return false;
+  const Backoff waiting;
+  const auto in_time = [&waiting]() -> Result<void> {
+    if (waiting.elapsed() < kSignalLoginTime) return {};
+    return Fail(Code::kUnavailable, "the guest does not answer");
+  };
+  // POSIX fixes the numbers of the signals that sf holds. A command such as timeout makes a process
+  // group of its own, so all groups of the session get the signal.
+  constexpr std::string_view kScript = R"sh(exec 2>/dev/null
+others=$(cat /proc/[0-9]*/stat | sed -n 's/.*) . [0-9]* \([0-9]*\) {1} .*/\1/p' | sort -u)
+kill -{0} -{1} || exit
+for group in $others; do test $group = {1} || kill -{0} -$group || :; done)sh";
+  return Try(fmt::format(kScript, HeldInterruption::Signal(), *leader),
+             {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
+}
+
+tl::unexpected<Error> SshSession::WhyNoLogin(const std::string& log) {
+  std::string why = broken_.Take();
+  if (why.empty()) why = LastError(log);
+  if (Mentions(log, "Entering interactive session"))
+    return Fail(Code::kUnavailable, "the connection broke: {}", why);
+  if (Mentions(log, "Host key verification failed")) {
+    return Fail(Code::kForbidden, "the guest has another host key than {}",
+                trusts_first_ ? "at first" : "it has reported");
+  }
+  if (!Mentions(log, "Permission denied")) return Fail(Code::kNotReady, "cannot log in: {}", why);
+  // A guest that has reported nothing may not have read its keys yet.
+  return Fail(trusts_first_ ? Code::kNotReady : Code::kUnauthorized,
+              "cannot log in: the guest refuses the key for {}", options_.user);
+}
+
+}  // namespace sf::cli

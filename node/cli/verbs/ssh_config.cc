@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// sf ssh-config prints settings for OpenSSH. They call two verbs at each login, which find the
+// instance by its name, so the settings outlast a rebuild.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/base/text.h"
+#include "node/cli/args/verb.h"
+#include "node/cli/ssh/program.h"
+#include "node/cli/ssh/ssh_hosts.h"
+
+namespace sf::cli {
+namespace {
+
+std::string HostKeyAliasOf(const Guest& guest) {
+  return Lowered(TextAt(guest.instance, "name")) + ".sf";
+}
+
+/// Returns flags that choose this login, also after `sf use`. They contain no key.
+std::string LoginFlags(const Settings& settings) {
+  constexpr std::size_t kSpareNodes = 2;
+  if (!settings.local.empty()) return "--local";
+  std::string urls = settings.url;
+  for (std::size_t i = 0; i < std::min(settings.others.size(), kSpareNodes); ++i)
+    urls += "," + settings.others[i];
+  return fmt::format("--apiurl {} --namespace {}", ProxyWord(urls), ProxyWord(settings.name_space));
+}
+
+/// `ref` names the instance, and `flags` the login.
+std::string HostBlock(const std::string& name, const Guest& guest, const std::string& ref,
+                      const std::string& flags) {
+  std::string block = fmt::format("Host {}.sf\n", name);
+  if (guest.login.user && IsLoginUser(*guest.login.user))
+    block += fmt::format("  User {}\n", *guest.login.user);
+  for (const std::string& file : IdentitiesFor(guest)) {
+    if (file.find("${") == std::string::npos) {
+      block += fmt::format("  IdentityFile {}\n", ProxyWord(file));
+    } else {
+      Warn(fmt::format("the settings of ssh cannot name the key {}; rename its file", file));
+    }
+  }
+  block += fmt::format("  ProxyCommand {} {} instance ssh-proxy {}\n", ProxyWord(OwnPath()), flags,
+                       ProxyWord(ref));
+  if (guest.login.host_keys.empty())
+    return block + fmt::format("  HostKeyAlias {}\n", TextAt(guest.instance, "uuid"));
+  // ssh replaces no tokens in the first word of this command.
+  return block + fmt::format(
+                     "  KnownHostsCommand {} {} instance host-keys {}\n"
+                     "  HostKeyAlias {}\n"
+                     "  StrictHostKeyChecking yes\n"
+                     "  UserKnownHostsFile /dev/null\n"
+                     "  UpdateHostKeys no\n",
+                     ShellQuoted(OwnPath()), flags, ProxyWord(ref), HostKeyAliasOf(guest));
+}
+
+Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, Style /*style*/) {
+  const auto hosts = TRY(ListSshHosts(client));
+  std::map<std::string, int> uses;
+  for (const auto& [host, guest] : hosts) ++uses[TextAt(guest.instance, "name")];
+  Outcome outcome;
+  for (const auto& [host, guest] : hosts) {
+    const std::string name = TextAt(guest.instance, "name");
+    // An administrator's bare name would also find the instance of a tenant.
+    const std::string ref = uses[name] > 1 ? TextAt(guest.instance, "uuid")
+                                           : fmt::format("{}/{}", client.name_space(), name);
+    outcome.text += HostBlock(host, guest, ref, LoginFlags(client.settings())) + "\n";
+  }
+  return outcome;
+}
+
+Result<Guest> FindGuest(ApiClient& client, const Arguments& given) {
+  Guest guest;
+  guest.instance = TRY(client.Ask("GET", PathOf({"GET", "/instances/{instance}"}, given)));
+  guest.login = LoginOf(client, guest.instance);
+  return guest;
+}
+
+Result<Outcome> ProxySsh(ApiClient& client, const Arguments& given, Style /*style*/) {
+  Guest guest = TRY(FindGuest(client, given));
+  // A server may answer although the boot has not ended in time.
+  if (const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
+      !arrived) {
+    auto server = GreetSshServer(client, TextAt(guest.instance, "uuid"));
+    if (!server) return tl::unexpected(arrived.error());
+    guest.server = *std::move(server);
+  }
+  TRY(RelayStandardStreams(std::move(guest.server)));
+  return Outcome{};
+}
+
+Result<Outcome> PrintHostKeys(ApiClient& client, const Arguments& given, Style /*style*/) {
+  Guest guest = TRY(FindGuest(client, given));
+  if (guest.login.host_keys.empty())
+    TRY(AwaitGuest(client, guest, Awaited::kHostKeys, client.patience()));
+  return Outcome{KnownHosts(HostKeyAliasOf(guest), guest.login)};
+}
+
+}  // namespace
+
+Verb SshConfigCommand() {
+  Verb verb =
+      MakeVerb("ssh-config", "GET", "/instances",
+               "Print settings with which ssh, rsync and editors reach each instance as NAME.sf.",
+               "ssh-config > ~/.ssh/sf.conf", Nothing());
+  verb.run = &PrintSshConfig;
+  return verb;
+}
+
+std::vector<Verb> SshConfigVerbs() {
+  const Parameter instance = {"instance", "its name or UUID"};
+  Verb proxy = MakeVerb(
+      "ssh-proxy", "POST", "/instances/{instance}/ticket",
+      "Wait for the SSH server, and connect standard input and output to it; for sf ssh-config.",
+      "ssh-proxy web1", Nothing(), {instance});
+  proxy.run = &ProxySsh;
+  Verb keys = MakeVerb("host-keys", "GET", "/instances/{instance}",
+                       "Print the SSH host keys, as lines of known_hosts; for sf ssh-config.",
+                       "host-keys web1", Nothing(), {instance});
+  keys.run = &PrintHostKeys;
+  return {proxy, keys};
+}
+
+}  // namespace sf::cli
