@@ -6,7 +6,7 @@
 #include "node/api/references.h"
 #include "node/api/rows.h"
 #include "node/api/views.h"
-#include "node/control/disk_bases.h"
+#include "node/control/images/disk_bases.h"
 #include "node/control/metadata.h"
 #include "node/store/metadata.h"
 #include "node/types/change.h"

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "node/base/netblock.h"
-#include "node/control/architecture_fit.h"
+#include "node/control/instances/architecture_fit.h"
 #include "node/types/codec.h"
 #include "node/types/instance_view.h"
 

@@ -2,7 +2,7 @@
 #include "node/control/context.h"
 
 #include <set>
-#include "node/control/disk_bases.h"
+#include "node/control/images/disk_bases.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 

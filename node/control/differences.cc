@@ -11,7 +11,7 @@
 #include "images/ssh_keys.h"
 #include "images/user_data.h"
 #include "node/base/text.h"
-#include "node/control/architecture_fit.h"
+#include "node/control/instances/architecture_fit.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
 

@@ -9,14 +9,14 @@
 #include <type_traits>
 #include <utility>
 
-#include "node/control/disk_bases.h"
-#include "node/control/group_members.h"
-#include "node/control/groups.h"
-#include "node/control/instance_change.h"
-#include "node/control/instance_create.h"
-#include "node/control/instance_request.h"
-#include "node/control/networks.h"
-#include "node/control/successor.h"
+#include "node/control/groups/group_members.h"
+#include "node/control/groups/groups.h"
+#include "node/control/images/disk_bases.h"
+#include "node/control/instances/instance_change.h"
+#include "node/control/instances/instance_create.h"
+#include "node/control/instances/instance_request.h"
+#include "node/control/instances/successor.h"
+#include "node/control/networks/networks.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 

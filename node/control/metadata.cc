@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "node/control/affinity.h"
+#include "node/control/instances/affinity.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
 

@@ -4,7 +4,7 @@
 #include "compute/process_usage.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
-#include "node/control/group_members.h"
+#include "node/control/groups/group_members.h"
 #include "node/daemon/host_metrics.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"

@@ -2,9 +2,9 @@
 // Request bodies: parsed, printed, and checked as instances, networks and metadata.
 #include "node/api/body.h"
 #include "node/base/check.h"
-#include "node/control/instance_request.h"
+#include "node/control/instances/instance_request.h"
 #include "node/control/metadata.h"
-#include "node/control/network_request.h"
+#include "node/control/networks/network_request.h"
 #include "tests/fuzz/target.h"
 
 namespace sf::fuzz {

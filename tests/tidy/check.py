@@ -45,7 +45,7 @@ INCLUDES = (
                                    "gossip/advert.h", "node/base/")),
     ("node/cluster/", ("node/cluster/", "node/options/", "node/store/", "node/model/", "gossip/",
                        "node/base/")),
-    ("node/control/scheduler", ("node/control/scheduler.h", "node/control/affinity.h", "node/cluster/cluster_view.h",
+    ("node/control/instances/scheduler", ("node/control/instances/scheduler.h", "node/control/instances/affinity.h", "node/cluster/cluster_view.h",
                                 "node/model/", "node/types/", "gossip/member.h", "gossip/advert.h", "node/base/")),
     ("node/reconcile/plan.", ("node/reconcile/plan.h", "node/cluster/cluster_view.h", "node/model/",
                               "node/base/")),
@@ -107,7 +107,7 @@ HINT_FILE_LINES = 500
 MAX_FUNCTION_LINES = 60
 
 # Code that gets times and random numbers as arguments, so that it can be simulated.
-PURE = re.compile(r"gossip/(?!transport)|node/control/(scheduler|affinity)|node/reconcile/(copy_)?plan\.")
+PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(copy_)?plan\.")
 IMPURE = re.compile(
     r"::now\(|<(thread|mutex|iostream|fstream|random|unordered_map|unordered_set|sys/socket\.h)>"
     r"|std::(j?thread|mutex|cout|cerr|random_device|unordered_\w+)|\b(rand|socket|time|sleep)\("

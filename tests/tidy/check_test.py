@@ -153,7 +153,7 @@ class Rules(unittest.TestCase):
 
     def test_pure_code_reads_no_clock(self):
         self.catches("pure code", "gossip/probe.cc", HEAD + "auto t = steady_clock::now();\n")
-        self.catches("pure code", "node/control/scheduler.cc", HEAD + "#include <thread>\n")
+        self.catches("pure code", "node/control/instances/scheduler.cc", HEAD + "#include <thread>\n")
         self.catches("pure code", "node/reconcile/plan.cc", HEAD + "std::unordered_map<A, B> m;\n")
         self.passes("node/reconcile/plan.cc", HEAD + "// Not steady_clock::now().\n")
         self.passes("node/reconcile/reconciler.cc", HEAD + "auto t = Clock::now();\n")

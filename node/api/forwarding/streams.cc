@@ -15,7 +15,7 @@
 #include "node/api/references.h"
 #include "node/api/resources.h"
 #include "node/base/number.h"
-#include "node/control/instance_create.h"
+#include "node/control/instances/instance_create.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/web_socket.h"
 

@@ -7,7 +7,7 @@
 #include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
-#include "node/control/password.h"
+#include "node/control/instances/password.h"
 #include "node/store/schema.h"
 #include "node/types/error.h"
 

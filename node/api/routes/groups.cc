@@ -7,8 +7,8 @@
 
 #include "node/api/resources.h"
 #include "node/base/number.h"
-#include "node/control/groups.h"
-#include "node/control/instance_request.h"
+#include "node/control/groups/groups.h"
+#include "node/control/instances/instance_request.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 

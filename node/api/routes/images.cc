@@ -5,7 +5,7 @@
 
 #include "node/api/resources.h"
 #include "node/base/text.h"
-#include "node/control/image_names.h"
+#include "node/control/images/image_names.h"
 #include "node/types/codec.h"
 
 namespace sf::api::named_images {

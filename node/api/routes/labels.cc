@@ -4,7 +4,7 @@
 #include <utility>
 #include "images/image_ref.h"
 #include "node/api/resources.h"
-#include "node/control/image_names.h"
+#include "node/control/images/image_names.h"
 
 namespace sf::api::labels {
 namespace {

@@ -7,8 +7,8 @@
 #include "node/api/routes/addresses.h"
 #include "node/base/json_text.h"
 #include "node/base/uuid.h"
-#include "node/control/network_request.h"
-#include "node/control/networks.h"
+#include "node/control/networks/network_request.h"
+#include "node/control/networks/networks.h"
 #include "node/types/codec.h"
 
 namespace sf::api::networks {

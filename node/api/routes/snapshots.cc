@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/snapshot: requests become rows, and the instance's node copies the disks.
 #include "node/api/resources.h"
-#include "node/control/architecture_fit.h"
-#include "node/control/instance_create.h"
+#include "node/control/instances/architecture_fit.h"
+#include "node/control/instances/instance_create.h"
 
 namespace sf::api::snapshots {
 namespace {

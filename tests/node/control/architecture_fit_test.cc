@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/architecture_fit.h"
+#include "node/control/instances/architecture_fit.h"
 
 #include <utility>
 
 #include "node/control/differences.h"
-#include "node/control/instance_request.h"
+#include "node/control/instances/instance_request.h"
 #include "tests/catch.h"
 
 namespace sf::control {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "node/control/instance_request.h"
+#include "node/control/instances/instance_request.h"
 #include "tests/catch.h"
 
 namespace sf::control {

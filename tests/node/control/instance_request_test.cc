@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/instance_request.h"
+#include "node/control/instances/instance_request.h"
 
 #include <string>
 

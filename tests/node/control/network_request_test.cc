@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/network_request.h"
+#include "node/control/networks/network_request.h"
 
 #include <string>
 
 #include "node/api/views.h"
-#include "node/control/instance_request.h"
+#include "node/control/instances/instance_request.h"
 #include "tests/catch.h"
 
 namespace sf::control {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/scheduler.h"
+#include "node/control/instances/scheduler.h"
 
 #include <map>
 
-#include "node/control/affinity.h"
+#include "node/control/instances/affinity.h"
 #include "tests/catch.h"
 
 namespace sf {

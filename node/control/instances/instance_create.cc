@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/instance_create.h"
+#include "node/control/instances/instance_create.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,13 +7,13 @@
 
 #include "node/base/fields.h"
 #include "node/base/uuid.h"
-#include "node/control/architecture_fit.h"
-#include "node/control/disk_bases.h"
-#include "node/control/instance_request.h"
-#include "node/control/networks.h"
-#include "node/control/password.h"
-#include "node/control/scheduler.h"
-#include "node/control/upgrade_check.h"
+#include "node/control/images/disk_bases.h"
+#include "node/control/instances/architecture_fit.h"
+#include "node/control/instances/instance_request.h"
+#include "node/control/instances/password.h"
+#include "node/control/instances/scheduler.h"
+#include "node/control/instances/upgrade_check.h"
+#include "node/control/networks/networks.h"
 #include "node/store/device_claims.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"

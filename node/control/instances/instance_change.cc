@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/instance_change.h"
+#include "node/control/instances/instance_change.h"
 
 #include <algorithm>
 #include <cmath>
@@ -11,14 +11,14 @@
 #include <fmt/chrono.h>
 
 #include "node/base/uuid.h"
-#include "node/control/architecture_fit.h"
 #include "node/control/differences.h"
-#include "node/control/disk_bases.h"
-#include "node/control/instance_create.h"
-#include "node/control/instance_request.h"
+#include "node/control/images/disk_bases.h"
+#include "node/control/instances/architecture_fit.h"
+#include "node/control/instances/instance_create.h"
+#include "node/control/instances/instance_request.h"
+#include "node/control/instances/successor.h"
 #include "node/control/metadata.h"
-#include "node/control/networks.h"
-#include "node/control/successor.h"
+#include "node/control/networks/networks.h"
 #include "node/store/leftovers.h"
 #include "node/store/schema.h"
 #include "node/store/tombstones.h"

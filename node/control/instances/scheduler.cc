@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/scheduler.h"
+#include "node/control/instances/scheduler.h"
 
 #include <fmt/ranges.h>
 
@@ -12,7 +12,7 @@
 #include <tuple>
 #include <utility>
 
-#include "node/control/affinity.h"
+#include "node/control/instances/affinity.h"
 #include "node/model/lot.h"
 #include "node/types/error.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/affinity.h"
+#include "node/control/instances/affinity.h"
 
 #include <algorithm>
 #include <array>

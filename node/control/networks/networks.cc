@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/networks.h"
+#include "node/control/networks/networks.h"
 
 #include <algorithm>
 #include <iterator>
@@ -11,7 +11,7 @@
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/metadata.h"
-#include "node/control/network_request.h"
+#include "node/control/networks/network_request.h"
 #include "node/control/references.h"
 #include "node/types/codec.h"
 

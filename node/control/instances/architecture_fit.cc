@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/architecture_fit.h"
+#include "node/control/instances/architecture_fit.h"
 
 #include <algorithm>
 #include <cstddef>

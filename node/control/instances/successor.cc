@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/successor.h"
+#include "node/control/instances/successor.h"
 
 #include <algorithm>
 
 #include "node/base/number.h"
-#include "node/control/disk_bases.h"
+#include "node/control/images/disk_bases.h"
 #include "node/types/error.h"
 
 namespace sf::control {

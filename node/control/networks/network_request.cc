@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/network_request.h"
+#include "node/control/networks/network_request.h"
 
 #include <algorithm>
 #include <vector>

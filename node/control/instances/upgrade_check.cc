@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/upgrade_check.h"
+#include "node/control/instances/upgrade_check.h"
 
 #include <string>
 #include <variant>
 
 #include "images/image_ref.h"
-#include "node/control/affinity.h"
+#include "node/control/instances/affinity.h"
 #include "node/store/schema.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/group_members.h"
+#include "node/control/groups/group_members.h"
 
 #include <algorithm>
 #include <map>
 #include <string>
 
-#include "node/control/disk_bases.h"
-#include "node/control/instance_create.h"
-#include "node/control/instance_request.h"
-#include "node/control/successor.h"
+#include "node/control/images/disk_bases.h"
+#include "node/control/instances/instance_create.h"
+#include "node/control/instances/instance_request.h"
+#include "node/control/instances/successor.h"
 #include "node/types/instance.h"
 
 namespace sf::control {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/groups.h"
+#include "node/control/groups/groups.h"
 
 #include <algorithm>
 #include <functional>
@@ -11,14 +11,14 @@
 
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
-#include "node/control/disk_bases.h"
-#include "node/control/group_members.h"
-#include "node/control/image_names.h"
-#include "node/control/instance_request.h"
+#include "node/control/groups/group_members.h"
+#include "node/control/images/disk_bases.h"
+#include "node/control/images/image_names.h"
+#include "node/control/instances/instance_request.h"
+#include "node/control/instances/successor.h"
+#include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
-#include "node/control/networks.h"
-#include "node/control/successor.h"
-#include "node/control/upgrade_check.h"
+#include "node/control/networks/networks.h"
 #include "node/types/codec.h"
 #include "node/types/side_channels.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/disk_bases.h"
+#include "node/control/images/disk_bases.h"
 
 #include <utility>
 
@@ -8,7 +8,7 @@
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
-#include "node/control/image_names.h"
+#include "node/control/images/image_names.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 

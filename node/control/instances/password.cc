@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/password.h"
+#include "node/control/instances/password.h"
 
 #include <crypt.h>
 #include <sodium.h>

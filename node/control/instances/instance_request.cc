@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/instance_request.h"
+#include "node/control/instances/instance_request.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +11,7 @@
 #include "images/user_data.h"
 #include "node/base/pci_device.h"
 #include "node/base/text.h"
-#include "node/control/architecture_fit.h"
+#include "node/control/instances/architecture_fit.h"
 #include "node/control/metadata.h"
 #include "node/model/machine.h"
 #include "node/types/codec.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/control/image_names.h"
+#include "node/control/images/image_names.h"
 
 #include <fmt/ranges.h>
 
