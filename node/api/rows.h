@@ -8,10 +8,10 @@
 
 #include "node/api/router.h"
 #include "node/api/views.h"
-#include "node/store/group_store.h"
-#include "node/store/instance_store.h"
-#include "node/store/interface_store.h"
-#include "node/store/network_store.h"
+#include "node/store/groups/group_store.h"
+#include "node/store/instances/instance_store.h"
+#include "node/store/networks/interface_store.h"
+#include "node/store/networks/network_store.h"
 
 namespace sf::api {
 

@@ -19,8 +19,8 @@
 #include "node/base/release.h"
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/one_architecture.h"
-#include "node/store/cluster_store.h"
 #include "node/store/dump.h"
+#include "node/store/nodes/cluster_store.h"
 #include "node/store/schema.h"
 
 namespace sf {

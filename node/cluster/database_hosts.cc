@@ -7,8 +7,8 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/text.h"
-#include "node/store/cluster_store.h"
 #include "node/store/database_move.h"
+#include "node/store/nodes/cluster_store.h"
 
 namespace sf {
 namespace {

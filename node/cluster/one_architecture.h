@@ -3,7 +3,7 @@
 
 #include "node/base/architecture.h"
 #include "node/base/result.h"
-#include "node/store/cluster_store.h"
+#include "node/store/nodes/cluster_store.h"
 
 namespace sf {
 

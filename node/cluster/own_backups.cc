@@ -9,7 +9,7 @@
 #include "node/base/log.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/database_hosts.h"
-#include "node/store/cluster_store.h"
+#include "node/store/nodes/cluster_store.h"
 
 namespace sf {
 namespace {

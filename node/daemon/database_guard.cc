@@ -10,7 +10,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/cluster/database_hosts.h"
-#include "node/store/cluster_store.h"
+#include "node/store/nodes/cluster_store.h"
 #include "templates/render.h"
 
 namespace sf {

@@ -29,7 +29,8 @@ struct Capacity {
   }
 };
 
-/// The capacity that an instance uses. store/instance_store.h counts the rows in the same way.
+/// The capacity that an instance uses. store/instances/instance_store.h counts the rows in the same
+/// way.
 Capacity RoomOf(const Instance& instance, std::int64_t overhead_mb);
 
 struct NodeRecord {

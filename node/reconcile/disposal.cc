@@ -9,7 +9,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
-#include "node/store/leftovers.h"
+#include "node/store/access/leftovers.h"
 #include "node/store/tombstones.h"
 
 namespace sf::reconcile {

@@ -12,8 +12,8 @@
 #include "images/upload_files.h"
 #include "node/base/metrics.h"
 #include "node/store/cache/current_picture.h"
+#include "node/store/images/upload_store.h"
 #include "node/store/store.h"
-#include "node/store/upload_store.h"
 
 namespace sf::reconcile {
 

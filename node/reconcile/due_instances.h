@@ -7,7 +7,7 @@
 
 #include "node/cluster/cluster_view.h"
 #include "node/store/cache/current_picture.h"
-#include "node/store/instance_store.h"
+#include "node/store/instances/instance_store.h"
 
 namespace sf::reconcile {
 

@@ -5,48 +5,48 @@ set(SF_SCHEMA_SQL ${schema_sql} PARENT_SCOPE)
 sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/generated ${schema_sql})
 
 sf_library(sf_store
-  address_pool.cc
-  agent_operation_store.cc
-  apply_lock_store.cc
-  artifact_publish.cc
-  artifact_store.cc
-  blob_copy_store.cc
-  blob_store.cc
-  cluster_store.cc
-  sql/connection.cc
+  access/apply_lock_store.cc
+  access/leftovers.cc
+  access/namespace_limits.cc
+  access/namespace_store.cc
   cache/current_picture.cc
-  sql/database.cc
-  database_move.cc
-  device_claims.cc
-  dump.cc
-  event_store.cc
-  group_store.cc
-  image_source_store.cc
-  instance_create.cc
-  instance_states.cc
-  instance_store.cc
-  interface_ports.cc
-  interface_store.cc
-  leftovers.cc
-  metadata.cc
-  namespace_limits.cc
-  namespace_store.cc
-  network_store.cc
-  node_store.cc
   cache/picture.cc
   cache/picture_reader.cc
   cache/picture_text.cc
+  database_move.cc
+  dump.cc
+  event_store.cc
+  groups/group_store.cc
+  images/artifact_publish.cc
+  images/artifact_store.cc
+  images/blob_copy_store.cc
+  images/blob_store.cc
+  images/image_source_store.cc
+  images/snapshot_store.cc
+  images/upload_store.cc
+  instances/agent_operation_store.cc
+  instances/device_claims.cc
+  instances/instance_create.cc
+  instances/instance_states.cc
+  instances/instance_store.cc
+  metadata.cc
+  networks/address_pool.cc
+  networks/interface_ports.cc
+  networks/interface_store.cc
+  networks/network_store.cc
+  nodes/cluster_store.cc
+  nodes/node_store.cc
+  nodes/role_store.cc
+  nodes/work_store.cc
   reap.cc
-  role_store.cc
   schema.cc
   schema_change.cc
   schema_lock.cc
+  sql/connection.cc
+  sql/database.cc
   sql/server_gate.cc
   sql/server_settings.cc
-  snapshot_store.cc
   store.cc
-  tombstones.cc
-  upload_store.cc
-  work_store.cc)
+  tombstones.cc)
 target_include_directories(sf_store PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_store PUBLIC sf_model sf_base PRIVATE mysqlcppconn PkgConfig::SODIUM OpenSSL::Crypto)

@@ -3,7 +3,7 @@
 
 #include <sstream>
 
-#include "node/store/interface_store.h"
+#include "node/store/networks/interface_store.h"
 #include "node/store/records.h"
 #include "node/store/sql/database.h"
 

@@ -26,7 +26,7 @@ inline constexpr std::int64_t kLeastMemoryMb = 16;
 /// The first disk of a request with `image` is this much larger than the image.
 inline constexpr std::int64_t kSpareDiskGb = 8;
 
-/// node/store/instance_states.cc has the table of all transitions between these states.
+/// node/store/instances/instance_states.cc has the table of all transitions between these states.
 enum class InstanceState : std::uint8_t {
   kInitial,
   kCreating,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/agent_operation_store.h"
+#include "node/store/instances/agent_operation_store.h"
 
 #include "tests/catch.h"
 #include "tests/host/test_store.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/artifact_store.h"
+#include "node/store/images/artifact_store.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Groups in the database: who takes the place of a member, and with which addresses.
 
-#include "node/store/group_store.h"
+#include "node/store/groups/group_store.h"
 
 #include "tests/catch.h"
 #include "tests/host/test_store.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/image_source_store.h"
+#include "node/store/images/image_source_store.h"
 
 #include "tests/catch.h"
 #include "tests/host/test_store.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/interface_store.h"
+#include "node/store/networks/interface_store.h"
 
 #include <set>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
 
 #include "node/types/error.h"
 #include "tests/catch.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/namespace_store.h"
+#include "node/store/access/namespace_store.h"
 
 #include "node/store/metadata.h"
 #include "tests/catch.h"

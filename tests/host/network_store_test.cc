@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/network_store.h"
+#include "node/store/networks/network_store.h"
 
 #include <algorithm>
 #include <set>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/role_store.h"
+#include "node/store/nodes/role_store.h"
 
 #include "tests/catch.h"
 #include "tests/host/test_store.h"

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "node/store/metadata.h"
-#include "node/store/node_store.h"
+#include "node/store/nodes/node_store.h"
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/upload_store.h"
+#include "node/store/images/upload_store.h"
 
 #include "images/upload_files.h"
 #include "node/reconcile/disposal.h"

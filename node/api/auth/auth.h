@@ -16,8 +16,8 @@
 #include "node/base/result.h"
 #include "node/model/caller.h"
 #include "node/model/namespace.h"
+#include "node/store/access/namespace_store.h"
 #include "node/store/cache/current_picture.h"
-#include "node/store/namespace_store.h"
 
 namespace sf::api {
 

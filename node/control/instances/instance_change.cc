@@ -19,7 +19,7 @@
 #include "node/control/instances/successor.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/networks.h"
-#include "node/store/leftovers.h"
+#include "node/store/access/leftovers.h"
 #include "node/store/schema.h"
 #include "node/store/tombstones.h"
 #include "node/types/codec.h"

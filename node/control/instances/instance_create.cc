@@ -14,7 +14,7 @@
 #include "node/control/instances/scheduler.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/networks.h"
-#include "node/store/device_claims.h"
+#include "node/store/instances/device_claims.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"
 

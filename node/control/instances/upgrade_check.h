@@ -3,7 +3,7 @@
 
 #include "node/base/result.h"
 #include "node/model/instance.h"
-#include "node/store/node_store.h"
+#include "node/store/nodes/node_store.h"
 
 namespace sf {
 

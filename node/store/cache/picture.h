@@ -17,10 +17,10 @@
 #include "node/model/namespace.h"
 #include "node/model/network.h"
 #include "node/model/node_record.h"
-#include "node/store/group_store.h"
-#include "node/store/instance_store.h"
-#include "node/store/interface_store.h"
-#include "node/store/network_store.h"
+#include "node/store/groups/group_store.h"
+#include "node/store/instances/instance_store.h"
+#include "node/store/networks/interface_store.h"
+#include "node/store/networks/network_store.h"
 
 namespace sf::store {
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "node/store/cluster_store.h"
-#include "node/store/node_store.h"
+#include "node/store/nodes/cluster_store.h"
+#include "node/store/nodes/node_store.h"
 
 namespace sf::store {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "node/model/network.h"
-#include "node/store/address_pool.h"
 #include "node/store/event_store.h"
+#include "node/store/networks/address_pool.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {

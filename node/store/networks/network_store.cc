@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/network_store.h"
+#include "node/store/networks/network_store.h"
 
 #include <algorithm>
 #include <functional>
@@ -11,7 +11,7 @@
 
 #include <fmt/ranges.h>
 #include "node/model/namespace.h"
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 

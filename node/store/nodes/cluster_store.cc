@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/cluster_store.h"
+#include "node/store/nodes/cluster_store.h"
 
 #include "node/base/text.h"
 

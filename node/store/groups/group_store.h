@@ -10,7 +10,7 @@
 #include <map>
 #include "node/model/group.h"
 #include "node/store/event_store.h"
-#include "node/store/role_store.h"
+#include "node/store/nodes/role_store.h"
 #include "node/store/sql/database.h"
 
 namespace sf::store {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/blob_copy_store.h"
+#include "node/store/images/blob_copy_store.h"
 
 namespace sf::store {
 namespace {

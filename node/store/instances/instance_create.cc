@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "node/base/request_scope.h"
-#include "node/store/artifact_store.h"
-#include "node/store/device_claims.h"
-#include "node/store/instance_states.h"
-#include "node/store/instance_store.h"
-#include "node/store/interface_store.h"
-#include "node/store/leftovers.h"
-#include "node/store/namespace_limits.h"
+#include "node/store/access/leftovers.h"
+#include "node/store/access/namespace_limits.h"
+#include "node/store/images/artifact_store.h"
+#include "node/store/instances/device_claims.h"
+#include "node/store/instances/instance_states.h"
+#include "node/store/instances/instance_store.h"
+#include "node/store/networks/interface_store.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/blob_store.h"
+#include "node/store/images/blob_store.h"
 
 #include <utility>
 
 #include "node/base/uuid.h"
-#include "node/store/artifact_store.h"
+#include "node/store/images/artifact_store.h"
 #include "node/store/select.h"
 
 namespace sf::store {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/group_store.h"
+#include "node/store/groups/group_store.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "node/base/uuid.h"
-#include "node/store/agent_operation_store.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
-#include "node/store/instance_store.h"
-#include "node/store/interface_store.h"
-#include "node/store/namespace_limits.h"
-#include "node/store/network_store.h"
-#include "node/store/node_store.h"
+#include "node/store/instances/agent_operation_store.h"
+#include "node/store/instances/instance_store.h"
+#include "node/store/networks/interface_store.h"
+#include "node/store/networks/network_store.h"
+#include "node/store/nodes/node_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 #include "node/types/error.h"

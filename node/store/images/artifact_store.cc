@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/artifact_store.h"
+#include "node/store/images/artifact_store.h"
 
 #include <algorithm>
 #include <map>
 
 #include "node/base/uuid.h"
+#include "node/store/access/leftovers.h"
 #include "node/store/event_store.h"
-#include "node/store/leftovers.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/namespace_store.h"
+#include "node/store/access/namespace_store.h"
 
 #include <algorithm>
 #include <sstream>
 
 #include <fmt/ranges.h>
-#include "node/store/artifact_store.h"
-#include "node/store/instance_states.h"
-#include "node/store/leftovers.h"
-#include "node/store/namespace_limits.h"
+#include "node/store/access/leftovers.h"
+#include "node/store/access/namespace_limits.h"
+#include "node/store/images/artifact_store.h"
+#include "node/store/instances/instance_states.h"
 #include "node/store/select.h"
 
 namespace sf::store {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/device_claims.h"
+#include "node/store/instances/device_claims.h"
 
 #include <fmt/ranges.h>
 
@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "node/store/instance_store.h"
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
+#include "node/store/instances/instance_store.h"
 #include "node/types/error.h"
 
 namespace sf::store {

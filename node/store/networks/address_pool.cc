@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/address_pool.h"
+#include "node/store/networks/address_pool.h"
 
 #include "node/store/records.h"
 #include "node/types/error.h"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/node_store.h"
+#include "node/store/nodes/node_store.h"
 
 #include <unistd.h>
 
-#include "node/store/cluster_store.h"
-#include "node/store/instance_states.h"
-#include "node/store/instance_store.h"
-#include "node/store/role_store.h"
+#include "node/store/instances/instance_states.h"
+#include "node/store/instances/instance_store.h"
+#include "node/store/nodes/cluster_store.h"
+#include "node/store/nodes/role_store.h"
 #include "node/store/schema.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"

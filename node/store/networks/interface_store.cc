@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/interface_store.h"
+#include "node/store/networks/interface_store.h"
 
 #include <fmt/ranges.h>
 
@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "node/base/uuid.h"
-#include "node/store/address_pool.h"
-#include "node/store/namespace_limits.h"
-#include "node/store/network_store.h"
+#include "node/store/access/namespace_limits.h"
+#include "node/store/networks/address_pool.h"
+#include "node/store/networks/network_store.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 

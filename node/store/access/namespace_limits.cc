@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "node/base/number.h"
-#include "node/store/instance_store.h"
+#include "node/store/instances/instance_store.h"
 #include "node/types/error.h"
 
 namespace sf::store {

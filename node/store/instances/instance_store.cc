@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/instance_store.h"
+#include "node/store/instances/instance_store.h"
 
 #include <fmt/format.h>
 
@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "node/base/request_scope.h"
-#include "node/store/agent_operation_store.h"
-#include "node/store/device_claims.h"
 #include "node/store/event_store.h"
-#include "node/store/instance_states.h"
-#include "node/store/interface_store.h"
+#include "node/store/instances/agent_operation_store.h"
+#include "node/store/instances/device_claims.h"
+#include "node/store/instances/instance_states.h"
+#include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/leftovers.h"
+#include "node/store/access/leftovers.h"
 
 #include "node/base/number.h"
 #include "node/types/error.h"

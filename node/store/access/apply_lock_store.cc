@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/apply_lock_store.h"
+#include "node/store/access/apply_lock_store.h"
 
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/types/apply_lock.h"
 #include "node/types/error.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/work_store.h"
+#include "node/store/nodes/work_store.h"
 
 namespace sf::store {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/instance_states.h"
+#include "node/store/instances/instance_states.h"
 
 #include <fmt/ranges.h>
 

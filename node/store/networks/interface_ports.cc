@@ -10,10 +10,10 @@
 
 #include "node/base/port_ranges.h"
 #include "node/model/namespace.h"
-#include "node/store/address_pool.h"
-#include "node/store/cluster_store.h"
-#include "node/store/interface_store.h"
-#include "node/store/node_store.h"
+#include "node/store/networks/address_pool.h"
+#include "node/store/networks/interface_store.h"
+#include "node/store/nodes/cluster_store.h"
+#include "node/store/nodes/node_store.h"
 #include "node/types/error.h"
 
 namespace sf::store {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes an existing blob a version of an artifact.
-#include "node/store/artifact_store.h"
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
+#include "node/store/images/artifact_store.h"
 
 namespace sf::store {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/store/upload_store.h"
+#include "node/store/images/upload_store.h"
 
 #include "node/base/uuid.h"
-#include "node/store/namespace_limits.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/select.h"
 
 namespace sf::store {
