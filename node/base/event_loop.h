@@ -11,7 +11,8 @@ namespace sf {
 
 /// A libuv loop. The thread that calls Run() is its thread: all callbacks run there, one at a time.
 /// The process has two: the main one, which comments call "loop" and where nothing may block, and
-/// one for the agents in guests (reconcile/agents), so that no guest can keep the main one busy.
+/// one for the agents in guests (reconcile/agents/agents), so that no guest can keep the main one
+/// busy.
 ///
 /// Thread: construct, Every(), OnSignal() and Run() on one thread, or before it begins; Post() and
 /// Stop() from any.

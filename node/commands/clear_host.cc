@@ -23,7 +23,7 @@
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/options/config_file.h"
-#include "node/reconcile/network_services.h"
+#include "node/reconcile/networks/network_services.h"
 #include "templates/render.h"
 
 namespace sf {

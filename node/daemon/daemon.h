@@ -9,7 +9,7 @@
 
 #include "node/base/log.h"
 #include "node/daemon/parts.h"
-#include "node/reconcile/due_instances.h"
+#include "node/reconcile/instances/due_instances.h"
 
 namespace sf {
 

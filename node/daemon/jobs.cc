@@ -16,7 +16,7 @@
 #include "node/daemon/settings.h"
 #include "node/protocols/local_api.h"
 #include "node/reconcile/disposal.h"
-#include "node/reconcile/due_instances.h"
+#include "node/reconcile/instances/due_instances.h"
 #include "node/reconcile/lost_nodes.h"
 #include "node/store/reap.h"
 

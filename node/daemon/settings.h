@@ -20,9 +20,9 @@
 #include "node/model/instance.h"
 #include "node/model/node_record.h"
 #include "node/options/config.h"
-#include "node/reconcile/agents.h"
-#include "node/reconcile/blob_shelf.h"
-#include "node/reconcile/network_services.h"
+#include "node/reconcile/agents/agents.h"
+#include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/networks/network_services.h"
 #include "node/store/store.h"
 
 namespace sf {

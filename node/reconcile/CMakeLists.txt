@@ -1,35 +1,35 @@
 # SPDX-License-Identifier: Apache-2.0
 sf_library(sf_reconcile
-  agent_operation_job.cc
-  agent_run.cc
-  agent_talk.cc
-  agents.cc
-  blob_copier.cc
-  blob_shelf.cc
-  boot_watch.cc
-  copy_keeper.cc
-  copy_plan.cc
+  agents/agent_operation_job.cc
+  agents/agent_run.cc
+  agents/agent_talk.cc
+  agents/agents.cc
+  agents/boot_watch.cc
   disposal.cc
-  due_instances.cc
-  group_keeper.cc
-  group_plan.cc
-  image_fetcher.cc
-  instance_builder.cc
-  instance_power.cc
-  instance_removal.cc
+  groups/group_keeper.cc
+  groups/group_plan.cc
+  images/blob_copier.cc
+  images/blob_shelf.cc
+  images/copy_keeper.cc
+  images/copy_plan.cc
+  images/image_fetcher.cc
+  images/snapshot_taker.cc
+  instances/due_instances.cc
+  instances/instance_builder.cc
+  instances/instance_power.cc
+  instances/instance_removal.cc
+  instances/nvram.cc
   job_places.cc
   lost_nodes.cc
-  mesh_encryption.cc
-  mesh_keeper.cc
-  mesh_prober.cc
-  probe_rounds.cc
-  public_port_keeper.cc
-  mesh_peers.cc
-  network_services.cc
-  nvram.cc
+  networks/mesh_encryption.cc
+  networks/mesh_keeper.cc
+  networks/mesh_peers.cc
+  networks/mesh_prober.cc
+  networks/network_services.cc
+  networks/probe_rounds.cc
+  networks/public_port_keeper.cc
+  networks/wanted_networks.cc
   plan.cc
-  reconciler.cc
-  snapshot_taker.cc
-  wanted_networks.cc)
+  reconciler.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

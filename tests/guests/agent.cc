@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// An agent for test guests: the other side of reconcile/agents, written independently from the
-// description of the protocol. `agent DEVICE` serves a virtio-serial port until it is killed. The
-// system counts as booted when /run/booted exists.
+// An agent for test guests: the other side of reconcile/agents/agents, written independently from
+// the description of the protocol. `agent DEVICE` serves a virtio-serial port until it is killed.
+// The system counts as booted when /run/booted exists.
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>

@@ -49,7 +49,7 @@ INCLUDES = (
                                 "node/model/", "node/types/", "gossip/member.h", "gossip/advert.h", "node/base/")),
     ("node/reconcile/plan.", ("node/reconcile/plan.h", "node/cluster/cluster_view.h", "node/model/",
                               "node/base/")),
-    ("node/reconcile/copy_plan.", ("node/reconcile/copy_plan.h", "node/model/", "node/base/")),
+    ("node/reconcile/images/copy_plan.", ("node/reconcile/images/copy_plan.h", "node/model/", "node/base/")),
     ("node/reconcile/", ("node/reconcile/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
                          "compute/", "net/", "images/", "templates/", "node/protocols/tcp_port.h", "node/base/")),
     # Requests are checked before they become rows, by the pure functions of compute and images.
@@ -107,7 +107,7 @@ HINT_FILE_LINES = 500
 MAX_FUNCTION_LINES = 60
 
 # Code that gets times and random numbers as arguments, so that it can be simulated.
-PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(copy_)?plan\.")
+PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(images/copy_)?plan\.")
 IMPURE = re.compile(
     r"::now\(|<(thread|mutex|iostream|fstream|random|unordered_map|unordered_set|sys/socket\.h)>"
     r"|std::(j?thread|mutex|cout|cerr|random_device|unordered_\w+)|\b(rand|socket|time|sleep)\("

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // /groups: instances that are kept at a number. Calls only write what should be; the node that
-// serves the networks makes and replaces the members (reconcile/group_keeper.h).
+// serves the networks makes and replaces the members (reconcile/groups/group_keeper.h).
 #include <algorithm>
 #include <set>
 #include <utility>

@@ -13,7 +13,7 @@
 namespace sf::control {
 
 // These functions only store the wanted state. The node that serves the networks makes and replaces
-// the members: see node/reconcile/group_keeper.h.
+// the members: see node/reconcile/groups/group_keeper.h.
 
 Result<Group> CreateGroup(Context& context, const Request& request);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/agent_run.h"
+#include "node/reconcile/agents/agent_run.h"
 
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"

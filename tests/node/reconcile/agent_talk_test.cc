@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/agent_talk.h"
+#include "node/reconcile/agents/agent_talk.h"
 
 #include "tests/catch.h"
 

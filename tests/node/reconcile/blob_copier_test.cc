@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/blob_copier.h"
+#include "node/reconcile/images/blob_copier.h"
 
 #include <map>
 #include <set>

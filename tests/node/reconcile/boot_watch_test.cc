@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/boot_watch.h"
+#include "node/reconcile/agents/boot_watch.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/copy_plan.h"
+#include "node/reconcile/images/copy_plan.h"
 
 #include <fmt/format.h>
 

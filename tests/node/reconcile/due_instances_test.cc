@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/due_instances.h"
+#include "node/reconcile/instances/due_instances.h"
 
 #include "tests/catch.h"
 

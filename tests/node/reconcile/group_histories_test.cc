@@ -2,7 +2,7 @@
 // Follows the planner through all short histories of small groups.
 #include <algorithm>
 
-#include "node/reconcile/group_plan.h"
+#include "node/reconcile/groups/group_plan.h"
 #include "tests/catch.h"
 
 namespace sf::reconcile::histories {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/group_plan.h"
+#include "node/reconcile/groups/group_plan.h"
 
 #include "tests/catch.h"
 

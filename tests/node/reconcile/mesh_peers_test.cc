@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/mesh_peers.h"
+#include "node/reconcile/networks/mesh_peers.h"
 
 #include "tests/catch.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/probe_rounds.h"
+#include "node/reconcile/networks/probe_rounds.h"
 
 #include <set>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/reconcile/wanted_networks.h"
+#include "node/reconcile/networks/wanted_networks.h"
 #include "tests/catch.h"
 
 namespace {

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/agents/boot_watch.h"
+
+#include <fmt/ranges.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/base/json_text.h"
+
+namespace sf::reconcile {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kLongestKeyList = 32 << 10;
+
+bool SaysBooted(const json& packet) {
+  return packet.value("result", json()) == true || TextAt(packet, "message") == "degraded";
+}
+
+void Learn(LoginFacts& facts, const std::string& user, const std::vector<std::string>& host_keys) {
+  if (IsLoginUser(user)) facts.user = user;
+  if (!host_keys.empty()) facts.host_keys = fmt::to_string(fmt::join(host_keys, "\n"));
+}
+
+}  // namespace
+
+BootWatch::BootWatch(LoginFacts known, Time now)
+    : facts_(std::move(known)), last_text_(now), stop_expected_(now) {
+  if (!facts_.boot) facts_.boot = BootState::kUnknown;
+}
+
+void BootWatch::ReadConsole(std::string_view text, Time now) {
+  if (text.empty() || has_own_agent_) return;
+  last_text_ = now;
+  const BootState before = signs_.boot();
+  signs_.Read(text);
+  Learn(facts_, signs_.user(), signs_.host_keys());
+  if (signs_.boot() == before) return;
+  facts_.boot = signs_.boot();
+  if (!signs_.host_keys().empty()) facts_.from_agent = false;
+}
+
+void BootWatch::Hear(const json& packet, Time now) {
+  if (packet.value("config_drive_agent", json()) == true) return HearOwnAgent(packet, now);
+  const std::string command = TextAt(packet, "command");
+  if (command == "agent-start") {
+    has_own_agent_ = false;
+    if (facts_.boot == BootState::kStopping) facts_.boot = BootState::kUnknown;
+  } else if (command == "is-system-running-response" && facts_.boot != BootState::kStopping &&
+             SaysBooted(packet)) {
+    facts_.boot = BootState::kComplete;
+  }
+}
+
+void BootWatch::HearOwnAgent(const json& packet, Time now) {
+  const std::string command = TextAt(packet, "command");
+  if (command == "agent-stop") {
+    ExpectStop(now);
+    has_own_agent_ = false;
+    if_not_stopped_ = BootState::kUnknown;
+    return;
+  }
+  // Until it has stopped, the guest still reports the old boot.
+  if (facts_.boot == BootState::kStopping && command != "agent-start") return;
+  has_own_agent_ = facts_.from_agent = true;
+  facts_.boot = SaysBooted(packet) ? BootState::kComplete : BootState::kConfiguring;
+  Learn(facts_, TextAt(packet, "login_user"),
+        FindHostKeys(TextAt(packet, "host_keys").substr(0, kLongestKeyList)));
+}
+
+void BootWatch::Reset() {
+  facts_.boot = BootState::kUnknown;
+  signs_ = {};
+  has_own_agent_ = false;
+}
+
+void BootWatch::ExpectStop(Time now) {
+  if (facts_.boot != BootState::kStopping)
+    if_not_stopped_ = facts_.boot.value_or(BootState::kUnknown);
+  facts_.boot = BootState::kStopping;
+  stop_expected_ = now;
+  signs_ = {};
+}
+
+void BootWatch::Tick(Time now) {
+  if (facts_.boot == BootState::kStopping && now - stop_expected_ >= kStopPatience)
+    facts_.boot = if_not_stopped_;
+  if (facts_.boot == BootState::kConfiguring && !has_own_agent_ && !signs_.host_keys().empty() &&
+      signs_.boot() == BootState::kConfiguring && now - last_text_ >= kQuietAfterKeys) {
+    facts_.boot = BootState::kComplete;
+  }
+}
+
+}  // namespace sf::reconcile

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/images/blob_shelf.h"
+
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+#include "compute/capacity.h"
+#include "compute/instance_files.h"
+#include "images/qcow2.h"
+#include "node/base/file.h"
+#include "node/base/log.h"
+#include "node/base/number.h"
+#include "node/reconcile/lost_nodes.h"
+
+namespace sf::reconcile {
+namespace {
+
+/// Time for the creator of a new file to use it.
+constexpr std::chrono::minutes kCopyGrace{10};
+
+/// The nodes that are not lost, with their unreserved space.
+std::vector<CopyNode> ToCopyNodes(std::vector<NodeRecord> rows, const ClusterView& view,
+                                  const Watch& watch) {
+  const auto lost = FindLost(view, rows, watch);
+  std::erase_if(rows, [&](const NodeRecord& row) { return std::ranges::count(lost, row.name); });
+  std::vector<CopyNode> nodes;
+  for (NodeRecord& row : rows) {
+    CorrectState(row, view);
+    const std::int64_t room_gb = row.limit.disk_gb - row.used.disk_gb;
+    nodes.push_back({row.name, row.state == "created", room_gb << 30});
+  }
+  return nodes;
+}
+
+std::uint64_t UnusedRoomOf(const Instance& instance, const ShelfSettings& settings) {
+  const compute::InstanceFiles files(settings.folder.parent_path() / "instances", instance.uuid);
+  std::uint64_t room = static_cast<std::uint64_t>(DiskTotalGb(instance)) * kGigabyte;
+  for (std::size_t i = 0; i < instance.disks.size(); ++i)
+    room -= std::min(room, images::AllocatedBytes(files.Disk(i)));
+  return room;
+}
+
+/// Returns the room of the instances that wait for their images, and whose predecessors may be gone
+/// for good. They must not fail because their own room stays free.
+std::uint64_t RoomOfSuccessors(const store::Picture& rows, const ShelfSettings& settings) {
+  std::uint64_t room = 0;
+  for (const Instance* const instance : rows.List({.node = settings.self})) {
+    const bool replaces = !instance->spec.replaces.empty() || !instance->member.group.empty();
+    if (replaces && IsUnderConstruction(instance->state)) room += UnusedRoomOf(*instance, settings);
+  }
+  return room;
+}
+
+/// The digests of the images that disks on this host are based on. A row can name another one, if
+/// the node died before it had recorded the right one.
+Result<std::set<std::string>> ImagesBelowDisks(const ShelfSettings& settings) {
+  const std::filesystem::path instances = settings.folder.parent_path() / "instances";
+  std::set<std::string> digests;
+  for (const auto& entry : ListFolder(settings.folder.parent_path() / "lost-found")) {
+    for (const auto& base : ListFolder(entry / "bases")) digests.insert(base.stem());
+  }
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(instances, error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry->path().extension() != ".qcow2") continue;
+    const auto backing = images::ReadBackingFile(entry->path());
+    if (backing && *backing) digests.insert((*backing)->stem());
+  }
+  if (!error || error == std::errc::no_such_file_or_directory) return digests;
+  return Fail(Code::kInternal, "cannot list {}: {}", instances.string(), error.message());
+}
+
+}  // namespace
+
+/// A copy in progress. This node knows it, and so do the others, unless that could not be recorded.
+class BlobShelf::UnderWay {
+ public:
+  static Result<UnderWay> Begin(BlobShelf& shelf, const BlobId& blob) {
+    UnderWay one(shelf, blob);
+    {
+      const std::lock_guard lock(shelf.mutex_);
+      if (!shelf.under_way_.insert(blob).second) {
+        one.shelf_ = nullptr;
+        return Fail(Code::kNotReady, "blob {} is being copied already", blob);
+      }
+    }
+    TRY(shelf.store_.blob_copies.Begin(blob, shelf.settings_.self));
+    return one;
+  }
+  UnderWay(UnderWay&& other) noexcept
+      : shelf_(std::exchange(other.shelf_, nullptr)), blob_(other.blob_), here_(other.here_) {}
+  UnderWay& operator=(UnderWay&&) = delete;
+  ~UnderWay() {
+    if (shelf_ == nullptr) return;
+    // If this fails, RecordHeld() and Plan() correct the database later.
+    (void)shelf_->store_.blob_copies.End(blob_, shelf_->settings_.self, here_);
+    const std::lock_guard lock(shelf_->mutex_);
+    shelf_->under_way_.erase(blob_);
+  }
+  void IsHere() { here_ = true; }
+
+ private:
+  UnderWay(BlobShelf& shelf, BlobId blob) : shelf_(&shelf), blob_(std::move(blob)) {}
+
+  BlobShelf* shelf_;
+  const BlobId blob_;
+  bool here_ = false;
+};
+
+Result<images::BlobFile> BlobShelf::Bring(const Blob& blob, const std::stop_token& stop) {
+  if (const auto path = files_.Find(blob.sha256)) {
+    return images::BlobFile{
+        {blob.sha256, blob.sha512}, static_cast<std::uint64_t>(blob.size), *path};
+  }
+  UnderWay under_way = TRY(UnderWay::Begin(*this, blob.uuid));
+  // The file may be here as an image, if a thin snapshot on another node has made it a stored one.
+  const auto image = cache_.FindDigest(blob.sha256);
+  const bool is_same = image && image->file_sha256 == blob.sha256;
+  auto file = is_same ? TRY(StoreFileOf(*image, images::Digests{blob.sha256, blob.sha512}))
+                      : TRY(Copy(blob, stop));
+  under_way.IsHere();
+  return file;
+}
+
+Result<images::BlobFile> BlobShelf::Copy(const Blob& blob, const std::stop_token& stop) {
+  const auto bytes = static_cast<std::uint64_t>(blob.size);
+  TRY(EnsureRoom(bytes));
+  auto holders = TRY(store_.image_sources.Holders(blob.uuid));
+  const auto part = files_.NewPart();
+  const auto from = copier_.Copy(blob.uuid, std::move(holders), part, {}, stop);
+  if (!from) {
+    std::error_code ignored;
+    std::filesystem::remove(part, ignored);
+    const Error& error = from.error();
+    const bool given_up = error.code == Code::kUnavailable && !stop.stop_requested();
+    return Fail(given_up ? Code::kNotFound : error.code, "{}", error.message);
+  }
+  log::Info("blob copied blob={} node={} bytes={}", blob.uuid, from->node, from->bytes);
+  // The file was compared with the row, which has the digest of the blob.
+  return files_.Keep(part, images::Digests{blob.sha256, blob.sha512}, from->file_sha256);
+}
+
+Result<images::BlobFile> BlobShelf::StoreFileOf(const images::CachedImage& image,
+                                                std::optional<images::Digests> digests) {
+  const auto part = files_.NewPart();
+  TRY(images::LinkOrCopy(image.path, part));
+  return files_.Keep(part, std::move(digests));
+}
+
+Result<Blob> BlobShelf::StoreImage(const std::string& sha256) {
+  const auto image = cache_.FindDigest(sha256);
+  if (!image) return Fail(Code::kNotFound, "image {} is not in the cache", sha256);
+  // A thin snapshot has a file of its own in the cache, which is complete. Others may be stored in
+  // another format than the cache has.
+  for (const std::string& digest : {sha256, image->file_sha256}) {
+    const auto known = TRY(store_.blobs.List({.sha256 = digest}));
+    if (known.empty() || !known[0].blob.stored) continue;
+    const bool is_disk = digest == image->file_sha256 || !known[0].blob.depends_on.empty();
+    if (is_disk) return known[0].blob;
+  }
+  const images::BlobFile file = TRY(StoreFileOf(*image, std::nullopt));
+  Blob blob;
+  blob.sha256 = file.digests.sha256;
+  blob.sha512 = file.digests.sha512;
+  blob.size = static_cast<std::int64_t>(file.bytes);
+  blob.virtual_size = static_cast<std::int64_t>(image->virtual_bytes);
+  blob.source_format = ToString(images::DiskFormat::kQcow2);
+  blob.fetched_at = images::UnixNow();
+  return store_.blobs.Store(settings_.self, blob);
+}
+
+// The scheduler promises all but the reserve. So files may use half of it, or else a node whose
+// room is all promised could not fetch the images for those disks.
+std::uint64_t BlobShelf::KeptFree() const {
+  const auto rows = rows_.Last();
+  std::uint64_t promised = 0;
+  for (const Instance* const instance : rows->List({.node = settings_.self})) {
+    if (TakesRoom(*instance) && !IsEnding(instance->state))
+      promised += UnusedRoomOf(*instance, settings_);
+  }
+  return std::max(settings_.reserve_bytes, promised + settings_.reserve_bytes / 2);
+}
+
+Result<std::uint64_t> BlobShelf::Missing(std::uint64_t more) const {
+  const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.folder)).free_bytes;
+  const std::uint64_t wanted = KeptFree() + more;
+  return wanted - std::min(wanted, free);
+}
+
+Result<CopyPlan> BlobShelf::Plan() {
+  const auto view = cluster_();
+  const auto up = std::chrono::steady_clock::now() - started_;
+  const auto nodes =
+      ToCopyNodes(TRY(rows_.Known(store::Heartbeats::kNeeded))->nodes, *view,
+                  {.grace = settings_.lost_grace,
+                   .since_start = std::chrono::duration_cast<std::chrono::seconds>(up)});
+  auto blobs = TRY(store_.blob_copies.List());
+  TRY(ForgetEnded(blobs));
+  return PlanCopies({blobs, nodes, settings_.self, settings_.copies});
+}
+
+// If a crash ended a copy, or its end could not be recorded, the other nodes would wait for it for
+// ever.
+Result<void> BlobShelf::ForgetEnded(std::vector<BlobCopies>& blobs) {
+  std::set<BlobId> under_way;
+  {
+    const std::lock_guard lock(mutex_);
+    under_way = under_way_;
+  }
+  for (BlobCopies& blob : blobs) {
+    if (under_way.contains(blob.blob) || blob.coming.erase(settings_.self) == 0) continue;
+    TRY(store_.blob_copies.End(blob.blob, settings_.self, /*here=*/false));
+  }
+  return {};
+}
+
+Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
+  const std::uint64_t missing = TRY(Missing(more));
+  if (missing == 0) return {};
+  // Fails if the database is another cluster's, in which no image would be in use.
+  TRY(rows_.Fresh());
+  auto in_use = TRY(store_.artifacts.DigestsUsedOn(settings_.self));
+  in_use.merge(TRY(ImagesBelowDisks(settings_)));
+  const std::uint64_t freed = TRY(cache_.Evict(missing, in_use));
+  if (freed > 0) log::Info("images evicted bytes={}", freed);
+  if (TRY(Missing(more)) == 0) return {};
+  for (const BlobId& blob : TRY(Plan()).may_drop) {
+    const auto found = TRY(store_.blobs.List({.uuid = blob}));
+    if (found.empty()) continue;
+    const bool gone = TRY(files_.GiveUp(found[0].blob.sha256, kCopyGrace, [&] {
+      return store_.blob_copies.GiveUp(blob, settings_.self, settings_.copies);
+    }));
+    if (gone) log::Info("copy of a blob given up blob={} bytes={}", blob, found[0].blob.size);
+    if (gone && TRY(Missing(more)) == 0) break;
+  }
+  return {};
+}
+
+Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
+  TRY(MakeRoom(bytes));
+  const std::uint64_t missing = TRY(Missing(bytes));
+  if (missing == 0) return {};
+  const std::uint64_t kept_free = KeptFree();
+  const std::uint64_t beyond_reserve = kept_free - settings_.reserve_bytes;
+  if (missing <= std::min(RoomOfSuccessors(*rows_.Last(), settings_), beyond_reserve)) return {};
+  return Fail(Code::kNoCapacity,
+              "node {} has no room: {} more bytes must be free for {}, because {} stay free "
+              "(DISK_RESERVE, and the room that was promised to disks)",
+              settings_.self, missing, bytes, kept_free);
+}
+
+std::uint64_t BlobShelf::Reclaimable() const {
+  const auto in_use = ImagesBelowDisks(settings_);
+  return in_use ? cache_.Evictable(*in_use) : 0;
+}
+
+Result<void> BlobShelf::RecordHeld() {
+  return store_.blobs.RecordHeld(settings_.self, [this]() -> Result<store::HeldFiles> {
+    store::HeldFiles held;
+    for (const images::ImageRecord& image : cache_.Held()) {
+      held.cached[image.sha256] = {static_cast<std::int64_t>(image.file_bytes), image.file_sha256,
+                                   image.sha512};
+    }
+    const auto stored = TRY(files_.Files());
+    for (const auto& [sha256, bytes] : stored) held.stored[sha256] = {bytes, sha256};
+    return held;
+  });
+}
+
+Result<std::vector<std::string>> BlobShelf::Names() const {
+  auto names = cache_.Names();
+  for (const auto& [sha256, bytes] : TRY(files_.Files())) names.push_back("#sha256=" + sha256);
+  return names;
+}
+
+}  // namespace sf::reconcile

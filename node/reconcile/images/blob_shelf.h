@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "images/blob_files.h"
+#include "images/image_cache.h"
+#include "node/cluster/cluster_view.h"
+#include "node/reconcile/images/blob_copier.h"
+#include "node/reconcile/images/copy_plan.h"
+#include "node/store/cache/current_picture.h"
+#include "node/store/store.h"
+
+namespace sf::reconcile {
+
+struct ShelfSettings {
+  NodeId self;
+  std::filesystem::path folder;  ///< on the file system of all these files
+  std::uint64_t reserve_bytes = 0;
+  std::size_t copies = 1;  ///< of each stored blob
+  std::chrono::seconds lost_grace{};
+};
+
+/// The blobs on this node: the files of stored ones, and images in the cache. Copies files here,
+/// deletes files of which other nodes have enough copies, and keeps the disk and the database
+/// consistent.
+///
+/// Thread: worker.
+class BlobShelf {
+ public:
+  struct Options {
+    ShelfSettings settings;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    images::ImageCache& cache;
+    images::BlobFiles& files;
+    BlobCopier& copier;
+    ReadCluster cluster;
+  };
+
+  explicit BlobShelf(Options options)
+      : settings_(std::move(options.settings)),
+        store_(options.store),
+        rows_(options.rows),
+        cache_(options.cache),
+        files_(options.files),
+        copier_(options.copier),
+        cluster_(std::move(options.cluster)) {}
+
+  /// The file of a stored blob. Copies it from another node if it is not here. kNotReady: it is
+  /// being copied, or the nodes that have it are busy. kNoCapacity. kNotFound: no node could
+  /// provide it.
+  Result<images::BlobFile> Bring(const Blob& blob, const std::stop_token& stop);
+
+  /// The stored blob whose disk is that of the cached image `sha256`, so that a thin snapshot can
+  /// add to it. Without one, stores the image's file.
+  Result<Blob> StoreImage(const std::string& sha256);
+
+  /// Decides which blobs to copy, and which files may be deleted now.
+  Result<CopyPlan> Plan();
+
+  /// The bytes that no image, upload or snapshot may take: the reserve, and the room that disks
+  /// were promised and have not used yet.
+  std::uint64_t KeptFree() const;
+  /// If less than KeptFree() and `more` bytes are free, deletes images that no instance here uses,
+  /// and then files of which other nodes have enough copies.
+  Result<void> MakeRoom(std::uint64_t more = 0);
+
+  /// MakeRoom(), and kNoCapacity if that was not enough.
+  Result<void> EnsureRoom(std::uint64_t bytes);
+
+  /// The size of the cached images that no disk here uses.
+  std::uint64_t Reclaimable() const;
+
+  /// Tells the database which images and stored blobs are on this node.
+  Result<void> RecordHeld();
+  /// Counts the digests that the database may lack until the next RecordHeld().
+  std::uint64_t late_digests() const { return cache_.late_digests(); }
+
+  /// The names of images that disks can use without a copy from elsewhere, the most likely first.
+  Result<std::vector<std::string>> Names() const;
+
+ private:
+  class UnderWay;
+
+  Result<images::BlobFile> Copy(const Blob& blob, const std::stop_token& stop);
+  /// Gives the file of an image a second name. Reads it if its `digests` are not known.
+  Result<images::BlobFile> StoreFileOf(const images::CachedImage& image,
+                                       std::optional<images::Digests> digests);
+  Result<void> ForgetEnded(std::vector<BlobCopies>& blobs);
+  Result<std::uint64_t> Missing(std::uint64_t more) const;
+
+  const ShelfSettings settings_;
+  store::Store& store_;
+  store::CurrentPicture& rows_;
+  images::ImageCache& cache_;
+  images::BlobFiles& files_;
+  BlobCopier& copier_;
+  const ReadCluster cluster_;
+  const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
+  std::mutex mutex_;  // guards under_way_
+  std::set<BlobId> under_way_;
+};
+
+}  // namespace sf::reconcile

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/images/copy_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/base/log.h"
+
+namespace sf::reconcile {
+namespace {
+
+constexpr int kCopyLookTicks = 300;
+constexpr int kPauseTicks = 10;  ///< between plans that others cause
+constexpr int kCopyTicks = 30;   ///< until a failed copy is retried
+constexpr int kRetryTicks = 3;
+
+}  // namespace
+
+CopyKeeper::CopyKeeper(Options options)
+    : loop_(options.loop),
+      workers_(options.workers),
+      store_(options.store),
+      shelf_(options.shelf),
+      most_copies_(options.most_copies),
+      wake_other_(std::move(options.wake_other)),
+      looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }) {
+  options.metrics.Gauge("shakenfist_blob_copies_under_way",
+                        "Stored blobs that this node copies just now.", under_way_);
+  options.metrics.Gauge(
+      "shakenfist_blobs_with_too_few_copies",
+      "Stored blobs of the cluster of which fewer nodes have a copy than should and could.",
+      too_few_);
+  options.metrics.Gauge("shakenfist_blobs_out_of_reach",
+                        "Stored blobs of the cluster that no node has which answers.",
+                        out_of_reach_);
+}
+
+void CopyKeeper::Wake() {
+  loop_.Post([this] { looking_.BeginIn(std::max(1, looked_at_ + kPauseTicks - ticks_)); });
+}
+
+void CopyKeeper::Tick() {
+  ++ticks_;
+  if (store_.blobs.stores() != stores_ || shelf_.late_digests() != digests_) looking_.BeginIn(1);
+  looking_.Tick();
+}
+
+void CopyKeeper::Stop() {
+  looking_.Stop();
+  stop_.request_stop();
+}
+
+PeriodicJob::Finish CopyKeeper::Look() {
+  const std::uint64_t stores = store_.blobs.stores();
+  const bool stored_here = stores_.exchange(stores) != stores;
+  const std::uint64_t digests = shelf_.late_digests();
+  // The next image, or the maintenance, repeats it after an error.
+  if (digests_.exchange(digests) != digests) (void)shelf_.RecordHeld();
+  return [this, stored_here, plan = shelf_.Plan()] { OnLooked(plan, stored_here); };
+}
+
+void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
+  looked_at_ = ticks_;
+  std::string error = plan ? "" : plan.error().message;
+  if (plan && plan->without_room > 0) error = "no node has room for more copies of some blobs";
+  if (error_.Changes(error)) log::Warn("blobs lack copies error={}", error);
+  if (!plan || plan->too_few > 0) looking_.BeginIn(kCopyTicks);
+  if (!plan) return;
+  too_few_ = plan->too_few;
+  out_of_reach_ = plan->out_of_reach;
+  if (stored_here) std::ranges::for_each(plan->others, wake_other_);
+  std::erase_if(failed_, [&](const auto& one) {
+    return !copying_.contains(one.first) && std::ranges::count(plan->to_copy, one.first) == 0;
+  });
+  for (const BlobId& blob : plan->to_copy) Copy(blob);
+}
+
+void CopyKeeper::Copy(const BlobId& blob) {
+  if (copying_.size() >= most_copies_ || copying_.contains(blob)) return;
+  const auto failed = failed_.find(blob);
+  if (failed != failed_.end() && failed->second.again_at > ticks_) {
+    return looking_.BeginIn(failed->second.again_at - ticks_);
+  }
+  const bool taken = workers_.Submit("copy " + blob.value, [this, blob] {
+    loop_.Post([this, blob, copied = Bring(blob)] { OnCopied(blob, copied); });
+  });
+  if (taken) copying_.insert(blob);
+  under_way_ = copying_.size();
+}
+
+Result<void> CopyKeeper::Bring(const BlobId& blob) {
+  const auto found = TRY(store_.blobs.List({.uuid = blob}));
+  if (!found.empty()) TRY(shelf_.Bring(found[0].blob, stop_.get_token()));
+  return {};
+}
+
+// Each end causes a new plan, which includes copies that had to wait for a free place.
+void CopyKeeper::OnCopied(const BlobId& blob, const Result<void>& copied) {
+  copying_.erase(blob);
+  under_way_ = copying_.size();
+  looking_.BeginIn(1);
+  if (copied) {
+    failed_.erase(blob);
+    return;
+  }
+  const bool busy = copied.error().code == Code::kNotReady;
+  Failure& failure = failed_[blob];
+  failure.again_at = ticks_ + (busy ? kRetryTicks : kCopyTicks);
+  const std::string& error = copied.error().message;
+  if (busy || !failure.error.Changes(error)) return;
+  log::Warn("a blob was not copied blob={} error={}", blob, error);
+}
+
+}  // namespace sf::reconcile

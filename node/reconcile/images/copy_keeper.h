@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <stop_token>
+
+#include "node/base/event_loop.h"
+#include "node/base/metrics.h"
+#include "node/base/periodic_job.h"
+#include "node/base/worker_pool.h"
+#include "node/reconcile/images/blob_shelf.h"
+#include "node/store/store.h"
+
+namespace sf::reconcile {
+
+/// Keeps the wanted number of copies of each stored blob, as far as this node can: plans, makes its
+/// copies, a few at a time, and plans again. Several wake-ups count as one, and a lost wake-up
+/// costs at most one period.
+///
+/// Thread: loop, but for Wake(). Invariant: one look at a time, one job per blob at a time.
+class CopyKeeper {
+ public:
+  /// Asks another node to plan. The hint may be lost.
+  using WakeOther = std::function<void(const NodeId&)>;
+
+  struct Options {
+    EventLoop& loop;
+    WorkerPool& workers;
+    store::Store& store;
+    BlobShelf& shelf;
+    std::size_t most_copies = 0;
+    WakeOther wake_other;
+    Metrics& metrics;
+  };
+
+  explicit CopyKeeper(Options options);
+
+  /// Blobs, nodes or their files may have changed. Frequent calls are combined. Thread: any.
+  void Wake();
+  /// Call every second. Plans if there was a reason, and at the latest a whole period after the
+  /// last time.
+  void Tick();
+  /// Begins no new copies, and ends those in progress.
+  void Stop();
+
+  /// Stored blobs of the cluster whose nodes are all away.
+  std::uint64_t out_of_reach() const { return out_of_reach_; }  // any
+
+ private:
+  /// The last failure to copy a blob. It is not retried at once, so that other blobs get their
+  /// turn.
+  struct Failure {
+    LastError error = {};
+    int again_at = 0;
+  };
+
+  PeriodicJob::Finish Look();  // worker
+  void OnLooked(const Result<CopyPlan>& plan, bool stored_here);
+  void Copy(const BlobId& blob);
+  Result<void> Bring(const BlobId& blob);  // worker
+  void OnCopied(const BlobId& blob, const Result<void>& copied);
+
+  EventLoop& loop_;
+  WorkerPool& workers_;
+  store::Store& store_;
+  BlobShelf& shelf_;
+  const std::size_t most_copies_;
+  const WakeOther wake_other_;
+
+  PeriodicJob looking_;
+  int ticks_ = 0;
+  int looked_at_ = 0;                       ///< in ticks
+  std::atomic<std::uint64_t> stores_ = 0;   ///< blobs stored here when it last looked
+  std::atomic<std::uint64_t> digests_ = 0;  ///< likewise, of images
+  std::set<BlobId> copying_;
+  std::map<BlobId, Failure> failed_;
+  LastError error_;
+  std::stop_source stop_;
+
+  // Results of the last plan, for the metrics.
+  Count under_way_ = 0;
+  Count too_few_ = 0;
+  Count out_of_reach_ = 0;
+};
+
+}  // namespace sf::reconcile

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/images/image_fetcher.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "images/image_ref.h"
+#include "node/base/log.h"
+
+namespace sf::reconcile {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr std::chrono::seconds kProgressPeriod{1};
+constexpr int kProgressesPerEvent = 5;
+
+Blob ToBlob(const images::CachedImage& image) {
+  Blob blob;
+  blob.sha256 = image.sha256;
+  blob.sha512 = image.sha512;
+  blob.size = static_cast<std::int64_t>(image.file_bytes);
+  blob.fetched_size = static_cast<std::int64_t>(image.fetched_bytes);
+  blob.virtual_size = static_cast<std::int64_t>(image.virtual_bytes);
+  blob.source_format = image.source_format;
+  blob.fetched_at = image.fetched_at;
+  return blob;
+}
+
+/// The right to ask a source. Only one node at a time has it.
+class Claim {
+ public:
+  /// kNotReady: another node that is alive has it.
+  static Result<Claim> Take(store::ImageSourceStore& sources, const BlobCopier& copier,
+                            const NodeId& self, const std::string& url) {
+    NodeId asker = TRY(sources.Claim(url, self));
+    if (asker != self && !copier.CanReach(asker)) asker = TRY(sources.Claim(url, self, asker));
+    if (asker == self) return Claim(sources, self, url);
+    return Fail(Code::kNotReady, "node {} is fetching {}", asker, url);
+  }
+  Claim(Claim&& other) noexcept
+      : sources_(std::exchange(other.sources_, nullptr)), self_(other.self_), url_(other.url_) {}
+  Claim& operator=(Claim&&) = delete;
+  ~Claim() {
+    // If this fails, ForgetClaims() releases it later.
+    if (sources_ != nullptr) (void)sources_->Release(url_, self_);
+  }
+
+ private:
+  Claim(store::ImageSourceStore& sources, NodeId self, std::string url)
+      : sources_(&sources), self_(std::move(self)), url_(std::move(url)) {}
+
+  store::ImageSourceStore* sources_;
+  const NodeId self_;
+  const std::string url_;
+};
+
+}  // namespace
+
+/// Writes the progress of one fetch to the database, but only once a period.
+class ImageFetcher::ProgressReport {
+ public:
+  ProgressReport(store::ArtifactStore& artifacts, const std::string& url)
+      : artifacts_(artifacts), url_(url) {}
+
+  void operator()(std::uint64_t done, std::uint64_t total) {
+    if (Clock::now() < next_) return;
+    next_ = Clock::now() + kProgressPeriod;
+    const bool with_event = count_++ % kProgressesPerEvent == 0;
+    // An error does not matter: the next call writes newer figures.
+    (void)artifacts_.RecordProgress(url_, static_cast<std::int64_t>(done),
+                                    static_cast<std::int64_t>(total), with_event, from);
+  }
+
+  NodeId from;         ///< which node the bytes come from; empty: the source
+  NodeId copied_from;  ///< which node gave all of them
+
+ private:
+  store::ArtifactStore& artifacts_;
+  const std::string& url_;
+  Clock::time_point next_ = Clock::now() + kProgressPeriod;
+  int count_ = 0;
+};
+
+ImageFetcher::ImageFetcher(Options options)
+    : self_(std::move(options.self)),
+      store_(options.store),
+      cache_(options.cache),
+      shelf_(options.shelf),
+      copier_(options.copier) {
+  options.metrics.Counter(
+      "shakenfist_image_requests_total",
+      "What asking the source of an image came to; stale: it was away, and the copy "
+      "here had to do.",
+      "result",
+      {{"fetched", fetched_}, {"confirmed", confirmed_}, {"stale", stale_}, {"failed", failed_}});
+  options.metrics.Counter("shakenfist_image_fetched_bytes_total",
+                          "Bytes of images had from their sources.", fetched_bytes_);
+  options.metrics.Gauge("shakenfist_image_cache_images", "Images in the cache of this node.",
+                        [this] { return static_cast<double>(cache_.Held().size()); });
+  options.metrics.Gauge("shakenfist_image_cache_bytes", "What their files take up.", [this] {
+    std::uint64_t bytes = 0;
+    for (const images::ImageRecord& image : cache_.Held()) bytes += image.file_bytes;
+    return static_cast<double>(bytes);
+  });
+}
+
+Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_asked_us,
+                                 const std::stop_token& stop) {
+  const auto source = images::ParseImageSource(url);
+  if (!source) return store_.artifacts.RecordFailure(url, source.error().message);
+  if (images::BlobOf(*source)) return FetchBlob(url, *source, stop);
+  TRY(shelf_.MakeRoom());
+  ProgressReport report(store_.artifacts, url);
+  const bool worth_asking = TRY(AskPeers(*source, report, stop));
+  const bool must_ask = refresh_asked_us > 0 && !source->pinned();
+  if (!must_ask && cache_.FreshEnough(*source)) {
+    return Record(url, TRY(cache_.Fetch(*source, {}, stop)), report, refresh_asked_us);
+  }
+  const Claim claim = TRY(Claim::Take(store_.image_sources, copier_, self_, source->url));
+  // The node that asked the source before has recorded the answer.
+  if (worth_asking) TRY(AskPeers(*source, report, stop));
+  if (must_ask) cache_.Expire(source->url);
+  report.from = {};
+  const auto image = cache_.Fetch(*source, std::ref(report), stop);
+  if (stop.stop_requested()) return Fail(Code::kUnavailable, "the fetch of {} was stopped", url);
+  if (!image) {
+    ++failed_;
+    log::Warn("image not fetched url={} error={}", url, image.error().message);
+    // The artifact first: a crash in between leaves instances that wait, and the next pass fetches
+    // and fails again for them.
+    TRY(store_.artifacts.RecordFailure(url, image.error().message));
+    return store_.instances.FailWaitingFor(self_, url, image.error().message);
+  }
+  ++(image->fresh ? fetched_ : image->stale_reason.empty() ? confirmed_ : stale_);
+  if (image->fresh) {
+    fetched_bytes_ += image->fetched_bytes;
+    log::Info("image fetched url={} bytes={}", url, image->fetched_bytes);
+  }
+  if (!image->no_disk.empty()) return RecordFile(url, *image, refresh_asked_us);
+  TRY(Record(url, *image, report, refresh_asked_us));
+  // The location of the file is recorded already, so a node that reads this finds it there.
+  return Tell(source->url);
+}
+
+// Uses what others know as if this node had asked the source itself, even if that is too old to
+// rely on. Then the source is asked, and confirms it without sending it again, does not answer, or
+// has a new image, and the copy was in vain.
+Result<bool> ImageFetcher::AskPeers(const images::ImageUrl& image, ProgressReport& report,
+                                    const std::stop_token& stop) {
+  if (image.pinned() && cache_.Find(image)) return true;
+  const auto known = TRY(image.pinned() ? store_.image_sources.FindDigest(image.digest())
+                                        : store_.image_sources.FindUrl(image.url));
+  if (!known) return true;
+  const double heard_at = images::UnixNow() - known->age_s;
+  const auto told = cache_.Told(image.url);
+  if (!image.pinned() && told && told->checked_at >= heard_at) return true;
+  if (!cache_.FindDigest(known->blob.sha256)) {
+    const auto copied = Copy(*known, report, stop);
+    if (!copied && copied.error().code == Code::kNotReady) return tl::unexpected(copied.error());
+    if (!copied) {
+      log::Info("image not copied url={} error={}", image.url, copied.error().message);
+      return copied.error().code == Code::kNotFound;
+    }
+  }
+  if (image.sha512) cache_.LearnSha512(known->blob.sha256, *image.sha512);
+  if (!image.pinned()) {
+    cache_.Learn({image.url, {known->etag, known->last_modified}, known->blob.sha256, heard_at});
+  }
+  return true;
+}
+
+Result<void> ImageFetcher::Copy(const store::KnownImage& known, ProgressReport& report,
+                                const std::stop_token& stop) {
+  const Blob& blob = known.blob;
+  auto holders = copier_.Reachable(TRY(store_.image_sources.Holders(blob.uuid)));
+  if (holders.empty()) return Fail(Code::kNotFound, "no node that answers has it");
+  TRY(shelf_.EnsureRoom(static_cast<std::uint64_t>(blob.size)));
+  return cache_.Adopt([&](const std::filesystem::path& path) -> Result<images::ImageRecord> {
+    const auto progress = [&](const NodeId& from, std::uint64_t done, std::uint64_t total) {
+      report.from = from;
+      report(done, total);
+    };
+    const auto from = TRY(copier_.Copy(blob.uuid, std::move(holders), path, progress, stop));
+    log::Info("image copied sha256={} node={} bytes={}", blob.sha256, from.node, from.bytes);
+    report.copied_from = from.node;
+    return images::ImageRecord{.sha256 = blob.sha256,
+                               .sha512 = blob.sha512,
+                               .fetched_bytes = static_cast<std::uint64_t>(blob.fetched_size),
+                               .file_sha256 = from.file_sha256,
+                               .source_format = blob.source_format,
+                               .fetched_at = blob.fetched_at};
+  });
+}
+
+Result<void> ImageFetcher::Record(const std::string& url, const images::CachedImage& image,
+                                  const ProgressReport& report, std::int64_t refresh_asked_us) {
+  std::string note = image.stale_reason;
+  if (note.empty() && !report.copied_from.empty()) {
+    note = fmt::format("image copied from node {}", report.copied_from);
+  }
+  const BlobLocation here{self_, static_cast<std::int64_t>(image.file_bytes), image.file_sha256};
+  TRY(store_.artifacts.RecordFetched(url, ToBlob(image), note, here,
+                                     {refresh_asked_us, image.stale_reason}));
+  return shelf_.RecordHeld();
+}
+
+// In the same order as for a failed fetch, for the same reason.
+Result<void> ImageFetcher::RecordFile(const std::string& url, const images::CachedImage& file,
+                                      std::int64_t refresh_asked_us) {
+  const Blob blob = TRY(store_.blobs.Store(self_, ToBlob(file)));
+  TRY(store_.artifacts.RecordFetched(url, blob, "file fetched; " + file.no_disk, {},
+                                     {refresh_asked_us}));
+  return store_.instances.FailWaitingFor(self_, url, file.no_disk);
+}
+
+// Also records that the source did not answer. The cached copy is then used for as long as after an
+// answer. Otherwise, every node would wait for a source that is away.
+Result<void> ImageFetcher::Tell(const std::string& url) {
+  const auto told = cache_.Told(url);
+  if (!told) return {};
+  store::KnownImage known;
+  known.blob.sha256 = told->sha256;
+  known.etag = told->validators.etag;
+  known.last_modified = told->validators.last_modified;
+  known.age_s = std::max(0.0, images::UnixNow() - told->checked_at);
+  return store_.image_sources.Record(url, known);
+}
+
+Result<void> ImageFetcher::ForgetClaims() {
+  return store_.image_sources.KeepClaims(self_, cache_.Fetching());
+}
+
+// A blob exists already, so a failure affects only the instances that wait for it. Making an image
+// of it is also its inspection, so the verdict is that of a real build.
+Result<void> ImageFetcher::FetchBlob(const std::string& source, const images::ImageUrl& image,
+                                     const std::stop_token& stop) {
+  const BlobId id(*images::BlobOf(image));
+  Result<void> brought;
+  if (!cache_.FindDigest(*image.sha256)) {
+    TRY(shelf_.MakeRoom());
+    ProgressReport report(store_.artifacts, source);
+    brought = BringBlob(id, report, stop);
+  }
+  if (const auto disk = cache_.FindDigest(*image.sha256))
+    TRY(store_.blobs.RecordDisk(id, disk->virtual_bytes));
+  if (brought) return {};
+  const Code code = brought.error().code;
+  if (stop.stop_requested() || code == Code::kUnavailable || code == Code::kNotReady) {
+    return brought;
+  }
+  log::Warn("blob not usable source={} error={}", source, brought.error().message);
+  TRY(store_.blobs.RecordNoDisk(id, Inspection::kFailed, brought.error().message));
+  return store_.instances.FailWaitingFor(self_, source, brought.error().message);
+}
+
+Result<void> ImageFetcher::BringBlob(const BlobId& id, ProgressReport& report,
+                                     const std::stop_token& stop) {
+  const auto found = TRY(store_.blobs.List({.uuid = id}));
+  if (found.empty()) return Fail(Code::kNotFound, "blob {} not found", id);
+  const Blob& blob = found[0].blob;
+  if (!blob.stored) {
+    const auto known = TRY(store_.image_sources.FindDigest(blob.sha256));
+    if (!known) return Fail(Code::kNotFound, "blob {} not found", id);
+    TRY(Copy(*known, report, stop));
+    return shelf_.RecordHeld();
+  }
+  std::vector<std::filesystem::path> bases;
+  for (const Blob& base : TRY(store_.blobs.BasesOf(id))) {
+    bases.push_back(TRY(shelf_.Bring(base, stop)).path);
+  }
+  const auto admitted = cache_.AdmitStored(TRY(shelf_.Bring(blob, stop)), bases, stop);
+  if (admitted) return {};
+  const Error& error = admitted.error();
+  if (error.code == Code::kInvalid || error.code == Code::kCorrupt)
+    TRY(store_.blobs.RecordNoDisk(id, Inspection::kNoDisk, error.message));
+  return Fail(error.code, "blob {}: {}", id, error.message);
+}
+
+}  // namespace sf::reconcile

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "images/image_cache.h"
+#include "node/base/metrics.h"
+#include "node/reconcile/images/blob_copier.h"
+#include "node/reconcile/images/blob_shelf.h"
+#include "node/store/store.h"
+
+namespace sf::reconcile {
+
+/// Fetches images to this node and records the result: progress, then a version of the artifact, or
+/// an error of the artifact and of the instances that wait for it. A file that is not a disk image
+/// also becomes a version, and only the waiting instances fail.
+///
+/// Images that another node has are copied from there. Only one node at a time asks a source.
+/// Meanwhile, others get kNotReady, and later copy the image from that node.
+///
+/// Thread: worker.
+class ImageFetcher {
+ public:
+  struct Options {
+    NodeId self;
+    store::Store& store;
+    images::ImageCache& cache;
+    BlobShelf& shelf;
+    BlobCopier& copier;
+    Metrics& metrics;
+  };
+
+  explicit ImageFetcher(Options options);
+
+  /// An Error means that the result could not be recorded, or that the fetch was stopped.
+  /// kNotReady: other nodes are fetching it, so try again. With `refresh_asked_us` (see
+  /// store::Refresh), the source is asked even if the cached copy is recent.
+  Result<void> Fetch(const std::string& url, std::int64_t refresh_asked_us,
+                     const std::stop_token& stop);
+
+  /// Releases claims of sources that this node no longer asks.
+  Result<void> ForgetClaims();
+
+  /// The names of images that are on this node, to announce them to others.
+  Result<std::vector<std::string>> Names() const { return shelf_.Names(); }
+
+ private:
+  class ProgressReport;
+
+  Result<void> FetchBlob(const std::string& source, const images::ImageUrl& image,
+                         const std::stop_token& stop);
+  /// Copies the image of a blob into the cache. kUnavailable: try again later.
+  Result<void> BringBlob(const BlobId& id, ProgressReport& report, const std::stop_token& stop);
+
+  /// Copies an image from other nodes into the cache, with what they know about its source. False:
+  /// all that have it have failed, and need not be asked again.
+  Result<bool> AskPeers(const images::ImageUrl& image, ProgressReport& report,
+                        const std::stop_token& stop);
+  Result<void> Copy(const store::KnownImage& known, ProgressReport& report,
+                    const std::stop_token& stop);
+  Result<void> Record(const std::string& url, const images::CachedImage& image,
+                      const ProgressReport& report, std::int64_t refresh_asked_us);
+  /// Records a file that is not a disk image, and fails the instances that wait for one.
+  Result<void> RecordFile(const std::string& url, const images::CachedImage& file,
+                          std::int64_t refresh_asked_us);
+  /// Records the answer of the source of `url` for the other nodes.
+  Result<void> Tell(const std::string& url);
+
+  const NodeId self_;
+  store::Store& store_;
+  images::ImageCache& cache_;
+  BlobShelf& shelf_;
+  BlobCopier& copier_;
+
+  // Results of requests to sources.
+  Count fetched_ = 0;
+  Count fetched_bytes_ = 0;
+  Count confirmed_ = 0;  ///< the cached copy is still valid
+  Count stale_ = 0;      ///< the cached copy was used because the source was away
+  Count failed_ = 0;
+};
+
+}  // namespace sf::reconcile

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "compute/domain_spec.h"
+#include "compute/hypervisor.h"
+#include "compute/instance_files.h"
+#include "compute/memory_kills.h"
+#include "images/image_cache.h"
+#include "node/base/metrics.h"
+#include "node/model/instance.h"
+#include "node/model/network.h"
+#include "node/reconcile/disposal.h"
+#include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/steps.h"
+#include "node/store/cache/current_picture.h"
+#include "node/store/store.h"
+#include "templates/render.h"
+
+namespace sf::reconcile {
+
+/// Adds this node to the mesh of a network, if necessary, and creates the host's end of an
+/// interface in it. Thread: worker.
+struct MeshEnd {
+  std::string tap;
+  int mtu = 1500;
+};
+struct Plugs {
+  std::function<Result<MeshEnd>(const Network&, const Interface&)> join;
+  std::function<Result<void>(const InstanceId&)> leave;  ///< removes all interfaces of the instance
+};
+
+/// Settings for all instances of this host.
+struct HostSettings {
+  NodeId self;
+  std::string cluster_id;
+  std::string zone;
+  std::filesystem::path instances_folder;
+  std::function<compute::VirtType()> virt_type;  ///< for a guest that starts now
+  std::string console_address;                   ///< where serial consoles and screens listen
+  std::string dns_server;                        ///< for guests of networks with NAT; may be empty
+  int iops = 0;                                  ///< GUEST_IOPS
+  std::function<std::vector<PciDevice>()> pci_devices = {};  ///< as they are now
+};
+
+/// The steps from a row to a running domain, and back. All steps are idempotent, so after a crash
+/// the operation is simply repeated. A step that fails undoes its work and records the reason in
+/// the row.
+///
+/// Thread: worker, one job per instance at a time.
+class InstanceBuilder {
+ public:
+  struct Options {
+    HostSettings settings;
+    store::Store& store;
+    store::CurrentPicture& rows;
+    images::ImageCache& cache;
+    BlobShelf& shelf;
+    Disposal& disposal;
+    compute::Hypervisor& hypervisor;
+    Plugs plugs;
+    const Templates& templates;
+    Metrics& metrics;
+  };
+
+  explicit InstanceBuilder(Options options)
+      : settings_(std::move(options.settings)),
+        store_(options.store),
+        rows_(options.rows),
+        cache_(options.cache),
+        shelf_(options.shelf),
+        disposal_(options.disposal),
+        hypervisor_(options.hypervisor),
+        plugs_(std::move(options.plugs)),
+        templates_(options.templates),
+        metrics_(options.metrics) {}
+
+  /// In the end, the row is created, in error, or in a state that its owner has caused meanwhile.
+  /// An Error means that the result could not be recorded, and the next pass tries again.
+  Result<void> Build(const InstanceId& id);
+
+  /// Starts a built instance whose domain is gone or was interrupted. Keeps its disks. It fails
+  /// only if they are gone or damaged: after a fault of the host, it waits and is tried again.
+  Result<void> Restart(const InstanceId& id);
+
+  /// Creates the host's ends of its NICs, which its domain needs to start. Defines the domain anew
+  /// and starts it, unless it runs.
+  Result<void> PrepareStart(const InstanceId& id);
+
+  /// Switches off a built instance, if that is still what its row wants.
+  Result<void> Stop(const InstanceId& id);
+
+  /// Reports that its guest is stalled. Lets it go on if the host has room, unless its owner has
+  /// paused it meanwhile.
+  Result<void> Resume(const InstanceId& id);
+  /// Records the power state of its domain, and whether it was switched off on purpose.
+  Result<void> RecordPower(const InstanceId& id);
+
+  /// Plugs in those interfaces of a built instance that its domain does not have yet. If libvirt
+  /// refuses one, it is in error and not tried again.
+  Result<void> Plug(const InstanceId& id);
+
+  /// Removes the domain and the files, then ends the row, if there is one in delete-wait.
+  Result<void> Remove(const InstanceId& id, Ending ending);
+
+  /// Removes the domain and the NICs of a replaced instance, and lets its successor be built.
+  Result<void> Retire(const InstanceId& id, const InstanceId& successor);
+
+  /// See compute::MemoryKills.
+  void ForgetOldKills() { kills_.ForgetOld(); }
+
+ private:
+  struct Images {
+    std::vector<std::optional<images::CachedImage>> of_disk;  ///< unset for a blank disk
+  };
+
+  /// An interface of the instance, with the data for its guest and its domain.
+  struct Nic {
+    Interface interface;
+    Network network;
+    MeshEnd end;
+  };
+
+  Result<void> MakeAndStart(Instance& instance, const Images& images, Steps& steps);
+  Result<std::vector<Nic>> JoinMeshes(const Instance& instance) const;
+  Result<Network> FindNetwork(const NetworkId& id) const;
+  Result<Images> FindImages(const Instance& instance) const;
+  /// Records what only the images tell: the room that disks take, and which of them are CDs.
+  Result<void> FitDisks(Instance& instance, const Images& images);
+  Result<void> MakeDisks(const Instance& instance, const Images& images) const;
+  Result<void> WriteConfigDrive(const Instance& instance, const std::vector<Nic>& nics) const;
+  Result<void> Start(Instance& instance, const std::vector<Nic>& nics, Steps& steps);
+  Result<void> AvoidTakenPorts(Instance& instance);
+  Result<compute::DomainSpec> ToDomainSpec(const Instance& instance,
+                                           const std::vector<Nic>& nics) const;
+  /// kConflict if one of its devices is gone or in doubt.
+  Result<std::vector<PciDevice>> DevicesOf(const Instance& instance) const;
+  /// Like Disposal::Decide(), but silences the guest while a snapshot holds its ending back.
+  Result<DiskFate> AwaitSnapshots(const InstanceId& id, Ending ending);
+  /// If its disks are set aside, its UEFI variables and the state of its TPM stay with them.
+  Result<void> RemoveDomain(const DiskFate& fate);
+  Result<void> RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps);
+  Result<bool> Runs(const InstanceId& id) const;
+  Result<void> OnFailedRestart(const Instance& instance, bool has_domain, const Error& error);
+  /// After an attempt to start or resume an instance, the next one waits for a while.
+  void Rest(const InstanceId& id);
+  bool IsResting(const InstanceId& id);
+  compute::InstanceFiles FilesOf(const InstanceId& id) const {
+    return {settings_.instances_folder, id};
+  }
+
+  const HostSettings settings_;
+  store::Store& store_;
+  store::CurrentPicture& rows_;
+  images::ImageCache& cache_;
+  BlobShelf& shelf_;
+  Disposal& disposal_;
+  compute::Hypervisor& hypervisor_;
+  const Plugs plugs_;
+  const Templates& templates_;
+  Metrics& metrics_;
+  compute::MemoryKills kills_;
+  std::mutex mutex_;  // guards resting_until_
+  std::map<InstanceId, std::chrono::steady_clock::time_point> resting_until_;
+};
+
+}  // namespace sf::reconcile

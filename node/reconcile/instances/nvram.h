@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+
+#include "node/model/instance.h"
+#include "node/reconcile/images/blob_shelf.h"
+#include "node/store/store.h"
+
+namespace sf::reconcile {
+
+/// Creates `to`, the firmware's memory of an instance, from its nvram_template, unless it exists.
+/// Without a template, libvirt creates an empty one. Drops what follows the last whole block,
+/// because snapshots have a mark there. kUnavailable: try again later.
+///
+/// Thread: worker.
+Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
+                       const std::filesystem::path& to);
+
+}  // namespace sf::reconcile

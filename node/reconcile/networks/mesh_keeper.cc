@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/networks/mesh_keeper.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "net/mesh.h"
+#include "node/base/log.h"
+#include "node/reconcile/networks/mesh_peers.h"
+
+namespace sf::reconcile {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int kMeshTicks = 10;
+constexpr int kTicksUntilSettled = 2;
+
+/// `instance`: that of the interface; null if its row is not known yet.
+Result<net::GuestNic> ToGuestNic(const Instance* instance, const Interface& interface,
+                                 const Network& network, int mtu) {
+  net::GuestNic nic{.interface = interface.uuid,
+                    .instance = interface.instance,
+                    .vni = network.vni,
+                    .mtu = mtu,
+                    .mac = interface.mac,
+                    .timed = instance != nullptr && !instance->member.group.empty()};
+  if (network.any_address) nic.gateway = network.netblock.gateway();
+  if (!interface.ipv4.empty()) nic.addresses.insert(TRY(IpAddress::Parse(interface.ipv4)));
+  for (const std::string& routed : network.routed) {
+    nic.addresses.insert(TRY(IpAddress::Parse(routed)));
+  }
+  return nic;
+}
+
+std::map<net::Vni, NetworkId> Networks(const store::Picture& rows) {
+  std::map<net::Vni, NetworkId> networks;
+  for (const auto& [id, network] : rows.networks) {
+    if (network->vni != 0) networks[network->vni] = id;
+  }
+  return networks;
+}
+
+/// Whether a NIC exists that is not among `nics`.
+bool HasUnwanted(const std::vector<net::GuestNic>& nics, const net::GuestNics::Present& present) {
+  std::set<std::string> wanted;
+  for (const net::GuestNic& nic : nics) wanted.insert(net::TapName(nic.interface));
+  const auto name = [](const auto& tap) -> const std::string& { return tap.first; };
+  return !std::ranges::includes(wanted, present.chains) ||
+         !std::ranges::includes(wanted, present.taps, {}, {}, name);
+}
+
+/// Members fall silent so long before the grace period ends: the clocks of two nodes may differ,
+/// and the kernel needs time to load the rules.
+constexpr auto kSafety = 5s;
+/// Others need longer than this to find a node dead.
+constexpr auto kWithoutDatabase = 5s;
+constexpr auto kSoon = 3s;
+
+}  // namespace
+
+MeshKeeper::MeshKeeper(Options options)
+    : self_(std::move(options.self)),
+      loop_(options.loop),
+      rows_(options.rows),
+      guard_(options.settings, options.templates),
+      nics_(options.settings.cluster_id, options.templates),
+      encryption_(self_, options.settings),
+      cluster_(std::move(options.cluster)),
+      prober_(options.loop, options.settings, options.metrics),
+      mesh_(std::move(options.settings)),
+      on_pass_(std::move(options.on_pass)),
+      job_(options.loop, options.workers, "meshes", kMeshTicks,
+           [this] { return [this, pass = Keep()] { OnKept(pass); }; }),
+      filters_job_(options.loop, options.workers, "filters", kMeshTicks, [this] {
+        return [this, restored = RestoreFilters()] {
+          if (!restored) job_.Begin();
+          on_pass_();
+        };
+      }) {
+  WatchFilters();
+  options.metrics.Counter(
+      "shakenfist_mesh_dropped_packets_total",
+      "Packets to the mesh port that were dropped, because no node had sent them, or in clear.",
+      [this] { return guard_.dropped(); });
+  options.metrics.Gauge("shakenfist_mesh_encrypted",
+                        "1 if this node sends and accepts only encrypted frames.",
+                        [this] { return IsEncrypted(); });
+  options.metrics.Gauge("shakenfist_mesh_encryption_problem",
+                        "1 if WireGuard does not lead to all living nodes.",
+                        [this] { return !encrypted_.Read()->problem.empty(); });
+}
+
+void MeshKeeper::Tick() {
+  // A pass repairs what is ours to repair, and looks for the cause of the rest.
+  if (prober_.Tick(*cluster_())) job_.Begin();
+  job_.Tick();
+}
+
+void MeshKeeper::Describe(NodeRecord& node) {
+  const auto state = encrypted_.Read();
+  const auto key = encryption_.PublicKey();
+  node.mesh_key = key.value_or("");
+  node.mesh_stage = static_cast<int>(state->stage);
+  node.mesh_problem = key ? state->problem : key.error().message;
+}
+
+void MeshKeeper::WatchFilters() {
+  if (!notices_) return log::Warn("{}", notices_.error().message);
+  const auto read = [this] {
+    if (notices_->WasTableDeleted()) filters_job_.Begin();
+    // libuv stops watching at an error, such as lost notices.
+    watch_->Want(false, false);
+    watch_->Want(true, false);
+  };
+  watch_.emplace(loop_, notices_->descriptor(), read, [] {});
+  watch_->Want(true, false);
+}
+
+Result<void> MeshKeeper::RestoreFilters() {
+  const net::Kernel kernel = TRY(mesh_.Read());
+  const auto guarded = guard_.Keep(Senders(kernel));
+  const std::size_t count = TRY(nics_.RestoreRules(TRY(Nics(*rows_.Last(), kernel))));
+  if (count > 0)
+    log::Warn("the filters of guests were removed, and are loaded again nics={}", count);
+  return guarded;
+}
+
+Result<MeshKeeper::Pass> MeshKeeper::Keep() {
+  const auto nics = nics_.Read();
+  const net::Kernel kernel = TRY(mesh_.Read());
+  const auto rows = RowsFor(kernel, nics);
+  if (!rows) peers_changed_ = true;
+
+  net::WantedMeshes wanted = Meshes(rows ? rows->get() : nullptr, kernel);
+  const bool fails = !prober_.problem().empty();
+  if (fails) log::IfFailed("reading the packet filter", guard_.ReadFilterAgain());
+  const auto state =
+      encryption_.Keep(*rows.value_or(rows_.Last()), rows.has_value(), *cluster_(), fails);
+  wanted.encrypted = state.stage >= net::Encryption::kSending;
+  if (state.problem != encrypted_.Read()->problem && !state.problem.empty())
+    log::Warn("{}", state.problem);
+  encrypted_.Write({encrypted_.Read()->stage, state.problem, state.broken});
+  Pass pass;
+  pass.settled = rows.has_value() && state.problem.empty();
+  pass.outcome = TRY(mesh_.Keep(wanted, kernel));
+  if (const std::size_t changed = pass.outcome.changed; changed > 0) {
+    log::Info("meshes changed networks={} all={}", changed, wanted.networks.size());
+  }
+  if (const auto linked = mesh_.KeepNodeLink(wanted, kernel); !linked) {
+    pass.outcome.errors[NetworkId("of the nodes")] = linked.error();
+  } else if (!wanted.peers.empty()) {
+    const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
+    pass.line = {mtu - (wanted.encrypted ? net::kWireGuardOverhead : 0), wanted.encrypted};
+  }
+  const auto guarded = guard_.Keep(Senders(kernel));
+  if (!nics) {
+    pass.nics = tl::unexpected(nics.error());
+  } else if (rows) {
+    const auto wanted_nics = Nics(**rows, kernel);
+    pass.nics = wanted_nics ? nics_.Keep(*wanted_nics, *nics)
+                            : Result<void>(tl::unexpected(wanted_nics.error()));
+  }
+  if (!guarded) pass.nics = guarded;
+  if (guarded && pass.outcome.errors.empty()) encrypted_.Write(state);
+  return pass;
+}
+
+// A row is written before its links are created. So a link that is missing in rows from after its
+// listing belongs to a deleted object, and not to one that Join() has just created.
+Result<store::CurrentPicture::Rows> MeshKeeper::RowsFor(
+    const net::Kernel& kernel, const Result<net::GuestNics::Present>& nics) {
+  // The row of a peer that is gone tells whether it may still have guests. WireGuard needs the key
+  // of a new one.
+  const bool has_gone = HasGonePeer(*cluster_(), net::FindPeers(mesh_.settings(), kernel));
+  if (peers_changed_.exchange(false) && (has_gone || Stage() != net::Encryption::kOff))
+    rows_.Invalidate();
+  auto rows = TRY(rows_.Known(has_gone ? store::Heartbeats::kNeeded : store::Heartbeats::kUnused));
+  if (!HasUnwanted(*rows, kernel, nics)) return rows;
+  return TRY(rows_.Fresh()).picture();
+}
+
+bool MeshKeeper::HasUnwanted(const store::Picture& rows, const net::Kernel& kernel,
+                             const Result<net::GuestNics::Present>& nics) const {
+  if (net::HasUnwanted(mesh_.settings(), Networks(rows), kernel)) return true;
+  const auto wanted = Nics(rows, kernel);
+  return wanted && nics && reconcile::HasUnwanted(*wanted, *nics);
+}
+
+net::WantedMeshes MeshKeeper::Meshes(const store::Picture* rows, const net::Kernel& kernel) const {
+  net::WantedMeshes wanted{.networks = {}, .peers = Peers(rows, kernel)};
+  if (rows == nullptr) {
+    wanted.networks = net::FindMeshes(mesh_.settings(), kernel);
+    wanted.networks.merge(Networks(*rows_.Last()));  // After a boot there are no links.
+  } else {
+    wanted.networks = Networks(*rows);
+  }
+  return wanted;
+}
+
+std::set<IpAddress> MeshKeeper::Peers(const store::Picture* rows, const net::Kernel& kernel) const {
+  return ChoosePeers(*cluster_(), rows == nullptr ? nullptr : &rows->nodes,
+                     net::FindPeers(mesh_.settings(), kernel));
+}
+
+// Also nodes that are no peers: one that was cut off must hear that another one serves.
+net::HostGuard::Senders MeshKeeper::Senders(const net::Kernel& kernel) const {
+  const auto rows = rows_.Last();
+  std::set<IpAddress> senders = Peers(rows_.away() ? nullptr : rows.get(), kernel);
+  for (const NodeRecord& node : rows->nodes) {
+    if (const auto ip = IpAddress::Parse(node.ip)) senders.insert(*ip);
+  }
+  return {senders, Stage() == net::Encryption::kOnly ? encryption_.link() : ""};
+}
+
+Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,
+                                                    const net::Kernel& kernel) const {
+  const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
+  std::vector<net::GuestNic> nics;
+  for (const Instance* const instance : rows.List({.node = self_})) {
+    // A member of a group finishes its connections until delete_at.
+    if (instance->state == InstanceState::kDeleteWait && instance->delete_at <= rows.as_of)
+      continue;
+    for (const Interface& interface : instance->interfaces) {
+      const auto network = rows.networks.find(interface.network);
+      // libvirt has refused it, or its network is newer than the list.
+      if (interface.state == "error" || network == rows.networks.end()) continue;
+      nics.push_back(TRY(ToGuestNic(instance, interface, *network->second, mtu)));
+    }
+  }
+  return nics;
+}
+
+void MeshKeeper::OnKept(const Result<Pass>& pass) {
+  on_pass_();
+  if (!pass) {
+    LogNew({{NetworkId("all"), pass.error()}});
+    return job_.BeginIn(1);
+  }
+  prober_.SetLine(pass->line);
+  if (!pass->settled) job_.BeginIn(kTicksUntilSettled);
+  LogNew(pass->outcome.errors);
+  const std::string error = pass->nics ? "" : pass->nics.error().message;
+  if (nics_error_.Changes(error)) log::Warn("NICs are not as they should be error={}", error);
+}
+
+// Otherwise, permanent errors would fill the log.
+void MeshKeeper::LogNew(const std::map<NetworkId, Error>& errors) {
+  std::erase_if(errors_, [&](const auto& one) { return !errors.contains(one.first); });
+  for (const auto& [network, error] : errors) {
+    if (!errors_[network].Changes(error.message)) continue;
+    log::Warn("no mesh network={} error={}", network, error.message);
+  }
+}
+
+Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interface) {
+  // A start does not wait for newer rows: if they differ, they wake a pass.
+  const auto rows = rows_.Last();
+  const bool current = !rows_.away();
+  const bool encrypted = Stage() >= net::Encryption::kSending;
+  // An instance may start before the first pass has made the link and its rules.
+  if (encrypted && encrypted_.Read()->stage < net::Encryption::kSending)
+    (void)encryption_.Keep(*rows, current, *cluster_());
+  const net::Kernel kernel = TRY(mesh_.Read());
+  const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
+  const net::WantedMeshes wanted{.networks = {{network.vni, network.uuid}},
+                                 .peers = Peers(current ? rows.get() : nullptr, kernel),
+                                 .all = false,
+                                 .encrypted = encrypted};
+  const auto outcome = TRY(mesh_.Keep(wanted, kernel));
+  const auto error = outcome.errors.find(network.uuid);
+  if (error != outcome.errors.end()) return tl::unexpected(error->second);
+  TRY(guard_.Cover(network.vni, Senders(kernel)));
+  const auto last = rows_.Last();
+  const auto row = last->instances.find(interface.instance);
+  const Instance* const instance = row == last->instances.end() ? nullptr : row->second.get();
+  const net::GuestNic nic = TRY(ToGuestNic(instance, interface, network, mtu));
+  TRY(nics_.Make({&nic, 1}));
+  return MeshEnd{net::TapName(interface.uuid), mtu - (encrypted ? net::kWireGuardOverhead : 0)};
+}
+
+Result<void> MeshKeeper::LetMembersSend(const store::Picture& rows,
+                                        std::optional<std::chrono::seconds> time) {
+  std::set<std::string> taps;
+  for (const Instance* const instance : rows.List({.node = self_})) {
+    // A member answers its last requests before this node deletes it. Only then is another one
+    // made.
+    const bool may_send = IsThere(*instance) || instance->state == InstanceState::kDeleteWait;
+    if (instance->member.group.empty() || !may_send) continue;
+    for (const Interface& interface : instance->interfaces) {
+      taps.insert(net::TapName(interface.uuid));
+    }
+  }
+  return taps.empty() ? Result<void>() : nics_.Allow(taps, time);
+}
+
+bool SeesHalf(const ClusterView& view) {
+  std::size_t all = 0;
+  std::size_t alive = 0;
+  for (const MemberView& member : view.members) {
+    if (member.state == gossip::MemberState::kLeft) continue;
+    ++all;
+    if (member.state <= gossip::MemberState::kSuspect) ++alive;
+  }
+  return 2 * alive >= all;
+}
+
+// The rows must be newer than the heartbeat: others may have taken the places of members here.
+void MemberVoice::OnHeartbeat(Clock::time_point sent, const store::FreshRows& rows) {
+  const auto left =
+      std::chrono::floor<std::chrono::seconds>(sent + grace_ - kSafety - Clock::now());
+  if (left > 0s) Allow(*rows, left);
+}
+
+bool MemberVoice::EndsSoon() const {
+  const auto left = until_.load() - Clock::now();
+  return left > 0s && left < kSoon;
+}
+
+void MemberVoice::Prolong(const ClusterView& view) {
+  if (EndsSoon() && SeesHalf(view)) Allow(*rows_.Last(), kWithoutDatabase);
+}
+
+void MemberVoice::OnStop() { Allow(*rows_.Last(), std::nullopt); }
+
+void MemberVoice::Allow(const store::Picture& rows, std::optional<std::chrono::seconds> time) {
+  const auto begun = Clock::now();
+  const auto allowed = meshes_.LetMembersSend(rows, time);
+  if (!allowed) {
+    log::Warn("members of groups may fall silent error={}", allowed.error().message);
+  } else if (time) {
+    until_ = begun + *time;
+  }
+}
+
+}  // namespace sf::reconcile

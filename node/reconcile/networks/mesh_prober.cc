@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/networks/mesh_prober.h"
+
+#include <fmt/ranges.h>
+
+#include <utility>
+#include <vector>
+
+#include "net/node_link.h"
+#include "node/base/log.h"
+#include "node/base/release.h"
+
+namespace sf::reconcile {
+
+MeshProber::MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metrics& metrics)
+    : settings_(settings),
+      socket_(net::ProbeSocket::Open(net::NodeLink::Of(settings.cluster_id).index)),
+      rounds_(ThisRelease()) {
+  metrics.Gauge("shakenfist_mesh_failing_peers",
+                "Living nodes that do not answer a full-size frame through the mesh.", failing_);
+  if (!socket_) {
+    log::Warn("{}", socket_.error().message);
+    return;
+  }
+  watch_.emplace(loop, socket_->descriptor(), [this] { Read(); }, [] {});
+  watch_->Want(true, false);
+}
+
+void MeshProber::SetLine(const Line& line) {
+  if (std::exchange(line_, line) != line) rounds_.Restart();
+}
+
+void MeshProber::Read() {
+  for (const auto& [node, is_answer, size] : socket_->Read()) {
+    if (is_answer) {
+      rounds_.OnAnswer(node, size >= line_.mtu);
+    } else {
+      rounds_.OnQuestion(node);
+    }
+  }
+}
+
+bool MeshProber::Tick(const ClusterView& view) {
+  if (!watch_) return false;
+  Read();  // After a stall of this process, the answers are already there.
+  for (const IpAddress peer : rounds_.Tick(line_.mtu > 0 ? view : ClusterView())) {
+    socket_->Ask(peer, net::ProbeSocket::kSmall);
+    socket_->Ask(peer, line_.mtu);
+  }
+  const auto faults = rounds_.Faults();
+  failing_ = faults.size();
+  const std::string now = Describe(faults);
+  if (now == problem()) return false;
+  problem_.Write(now);
+  if (now.empty()) log::Info("frames cross the mesh again");
+  if (!now.empty()) log::Warn("{}", now);
+  return true;
+}
+
+std::string MeshProber::Describe(const std::map<NodeId, ProbeRounds::Fault>& faults) const {
+  std::vector<std::string> silent;
+  std::vector<std::string> narrow;
+  for (const auto& [node, fault] : faults)
+    (fault == ProbeRounds::Fault::kNoFrames ? silent : narrow).push_back(node.value);
+  std::vector<std::string> parts;
+  if (!silent.empty()) {
+    const std::string ports = line_.encrypted
+                                  ? fmt::format("{0}/udp, or {1}/udp on the link sf-wg-{0}",
+                                                settings_.gossip_port + 1, settings_.port)
+                                  : fmt::format("{}/udp", settings_.port);
+    parts.push_back(fmt::format("no frame comes back from {}; a firewall may close {}",
+                                fmt::join(silent, ", "), ports));
+  }
+  if (!narrow.empty()) {
+    parts.push_back(fmt::format(
+        "only small frames come back from {}; the way there may have a lower MTU than {} ({})",
+        fmt::join(narrow, ", "), settings_.nic, line_.mtu - net::NodeLinkMtu(0, line_.encrypted)));
+  }
+  return fmt::format("{}", fmt::join(parts, ". Also, "));
+}
+
+}  // namespace sf::reconcile

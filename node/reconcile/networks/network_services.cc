@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/networks/network_services.h"
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <sstream>
+#include <utility>
+
+#include <fmt/ranges.h>
+#include "net/egress.h"
+#include "net/services_image.h"
+#include "net/wireguard.h"
+#include "node/base/log.h"
+#include "node/reconcile/networks/wanted_networks.h"
+
+namespace sf::reconcile {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr int kServicesTicks = 10;
+// Less than kOrphanLimit, by the time that it takes to stop two hundred networks.
+constexpr std::chrono::seconds kHeartbeatReach = 3s;
+constexpr net::BootTime kAtOnce{0};
+constexpr std::size_t kClusterIdLetters = 8;
+
+bool HostHas(IpAddress address) {
+  auto netlink = net::Netlink::Open();
+  const auto own = netlink ? netlink->Addresses() : tl::unexpected(netlink.error());
+  return own && std::ranges::count(*own, address, &net::LinkAddress::address) > 0;
+}
+
+/// The IPv4 addresses of `host`, a name or an address; none if they cannot be found.
+std::set<IpAddress> Resolve(const std::string& host) {
+  addrinfo hints = {};
+  hints.ai_family = AF_INET;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* first = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &first) != 0) return {};
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(first, &::freeaddrinfo);
+  std::set<IpAddress> addresses;
+  for (const addrinfo* each = first; each != nullptr; each = each->ai_next) {
+    const auto& address = *reinterpret_cast<const sockaddr_in*>(each->ai_addr);
+    addresses.insert({ntohl(address.sin_addr.s_addr)});
+  }
+  return addresses;
+}
+
+}  // namespace
+
+NetworkServices::NetworkServices(Options options)
+    : loop_(options.loop),
+      workers_(options.workers),
+      rows_(options.rows),
+      cluster_(std::move(options.cluster)),
+      templates_(options.templates),
+      events_(options.events),
+      settings_(std::move(options.settings)),
+      on_capable_(std::move(options.on_capable)),
+      mesh_(settings_.mesh),
+      docker_(settings_.docker_socket, settings_.mesh.cluster_id),
+      folder_(settings_.folder),
+      job_(options.loop, options.workers, "services", kServicesTicks,
+           [this] { return [this, passed = Pass()] { OnPassed(passed); }; }) {
+  options.metrics.Gauge("shakenfist_network_services_networks", "Networks that this node serves.",
+                        networks_served_);
+  options.metrics.Gauge("shakenfist_network_services_failed_networks",
+                        "Networks that this node is to serve and cannot.", networks_failed_);
+  options.metrics.Gauge("shakenfist_dhcp_hosts",
+                        "Guests for whom this node has an address by DHCP.", dhcp_hosts_);
+  options.metrics.Gauge("shakenfist_published_ports",
+                        "Ports of instances that this node makes reachable.", ports_published_);
+  options.metrics.Counter("shakenfist_dnsmasq_restarts_total",
+                          "Times that a dnsmasq of this node had to be started again.",
+                          dnsmasq_restarts_);
+  options.metrics.Counter("shakenfist_guest_flows_refused_total",
+                          "Packets that would have begun more than GUEST_FLOWS flows of a guest.",
+                          over_cap_);
+}
+
+void NetworkServices::Tick(const Duty& duty) {
+  if (job_.stopped()) return;
+  const auto before = duty_.Read();
+  const bool changed = duty.serving != before->serving || duty.unsure != before->unsure;
+  duty_.Write(duty);
+  if (duty.serving && changed) Prolong();
+  if (!duty.serving && !duty.unsure && changed) SayUntil(kAtOnce);
+  changed ? job_.Begin() : job_.Tick();
+}
+
+// Counts from now, however late the worker is, because the election has decided now.
+void NetworkServices::Prolong() {
+  if (!job_.stopped() && duty_.Read()->serving) SayUntil(net::BootTimeNow() + kHeartbeatReach);
+}
+
+// The container obeys this even if Docker, which could remove it, does not answer.
+void NetworkServices::SayUntil(net::BootTime deadline) {
+  (void)workers_.Submit("services heartbeat", [this, term = duty_.Read()->term, deadline] {
+    (void)folder_.WriteHeartbeat({term, deadline});
+    const bool runs = deadline != kAtOnce && net::HasDoor(settings_.folder);
+    if (std::exchange(container_ran_, runs) && !runs && deadline != kAtOnce) {
+      log::Warn("the container of the network services has ended, and is started again");
+      Wake();
+    }
+    // A short job should hear of its refused names before its network is gone.
+    const auto status =
+        restricts_ ? folder_.ReadStatus().value_or(net::ServicesStatus()) : net::ServicesStatus();
+    std::size_t refused = 0;
+    for (const auto& [uuid, network] : status.networks)
+      refused += network.refused.size() + network.full.size();
+    if (std::exchange(refused_, refused) < refused) Wake();
+  });
+}
+
+Result<void> NetworkServices::Pass() {
+  const Duty duty = *duty_.Read();
+  Result<void> passed = Prepare();
+  loop_.Post([this, capable = passed.has_value()] { on_capable_(capable); });
+  if (passed && duty.serving) passed = Serve(duty.term);
+  if (passed && !duty.serving && !duty.unsure) passed = StopServing();
+  NoteStatus(duty.serving);
+  return passed;
+}
+
+void NetworkServices::OnPassed(const Result<void>& passed) {
+  const std::string error = passed ? "" : passed.error().message;
+  if (error_.Changes(error)) log::Warn("this node cannot serve networks error={}", error);
+  // Networks without services should not wait for a whole period.
+  if (!passed && duty_.Read()->serving) job_.BeginIn(1);
+}
+
+void NetworkServices::Stop(std::function<void()> done) {
+  job_.Stop();
+  if (!duty_.Read()->serving) return done();
+  SayUntil(kAtOnce);
+  const bool taken = workers_.Submit("services", [this, done] {
+    if (const auto stopped = StopServing(); !stopped) {
+      log::Warn("network services still run error={}", stopped.error().message);
+    }
+    loop_.Post(done);
+  });
+  if (!taken) done();
+}
+
+// Creating the image takes half a second and some megabytes, so it is done once, and again only
+// after Docker has failed. While Docker does not answer, it is not even tried.
+Result<void> NetworkServices::Prepare() {
+  const auto answers = docker_.List();
+  has_image_ = has_image_ && answers;
+  if (!answers) return tl::unexpected(answers.error());
+  if (has_image_) return {};
+  if (settings_.program.empty()) return Fail(Code::kInternal, "sf-services is not installed");
+  const std::string image = TRY(net::ServicesImage(settings_.program, settings_.dnsmasq));
+  TRY(docker_.EnsureImage(settings_.image, image, net::ServicesEntrypoint()));
+  has_image_ = true;
+  return {};
+}
+
+Result<void> NetworkServices::Serve(std::uint64_t term) {
+  // While the database is away, the container serves what was last written.
+  if (const auto wanted = Wanted(); wanted) {
+    net::WantedServices services{.cluster_id = settings_.mesh.cluster_id,
+                                 .term = term,
+                                 .term_key = settings_.term_key,
+                                 .egress = wanted->egress};
+    TRY(folder_.Write(std::move(services), wanted->networks, templates_, wanted->shield));
+  } else if (wanted.error().code != Code::kUnavailable) {
+    return tl::unexpected(wanted.error());
+  }
+  if (const auto running = docker_.Ensure(ContainerOfOurs()); !running) {
+    has_image_ = false;
+    return tl::unexpected(running.error());
+  }
+  return {};
+}
+
+// The counters of a new container begin at zero.
+void NetworkServices::NoteStatus(bool serving) {
+  const auto found = serving ? folder_.ReadStatus() : net::ServicesStatus();
+  const net::ServicesStatus status = found && found->serving ? *found : net::ServicesStatus();
+  networks_served_ = status.networks.size();
+  networks_failed_ = status.errors.size();
+  if (!serving) dhcp_hosts_ = ports_published_ = 0;
+  auto before = std::exchange(reported_, status.networks);
+  for (const auto& [network, now] : status.networks) {
+    const int starts = now.starts - std::max(1, before[network].starts);
+    if (starts > 0) dnsmasq_restarts_ += static_cast<std::uint64_t>(starts);
+    over_cap_ += now.over_cap - std::min(now.over_cap, before[network].over_cap);
+    if (now.full != before[network].full) TellFullNames(network, now.full);
+    std::vector<std::string> names;
+    std::ranges::set_difference(now.refused, before[network].refused, std::back_inserter(names));
+    if (names.empty()) continue;
+    (void)events_.Add({.object_type = "network",
+                       .object = network.value,
+                       .type = "status",
+                       .message = fmt::format("names refused: {}", fmt::join(names, ", "))});
+  }
+}
+
+void NetworkServices::TellFullNames(const NetworkId& network,
+                                    const std::vector<std::string>& sets) {
+  const auto rows = rows_.Last();
+  const auto row = rows->networks.find(network);
+  if (row == rows->networks.end()) return;
+  for (const std::string& name : row->second->Reachable()) {
+    if (std::ranges::count(sets, net::SetOfName(name)) == 0) continue;
+    (void)events_.Add({.object_type = "network",
+                       .object = network.value,
+                       .type = "status",
+                       .message = fmt::format("{} has more addresses than can be kept, so new ones "
+                                              "are closed; list its netblocks instead",
+                                              name)});
+  }
+}
+
+// If a name cannot be resolved now, its last known addresses are used.
+net::Shield NetworkServices::ShieldOf(const std::vector<NodeRecord>& nodes) {
+  net::Shield shield;
+  shield.nodes = PublicAddressesOf(nodes);
+  for (const NodeRecord& node : nodes) {
+    if (const auto address = IpAddress::Parse(node.ip)) shield.nodes.insert(*address);
+  }
+  for (const auto& [host, port] : settings_.databases) {
+    auto addresses = Resolve(host);
+    std::set<IpAddress>& known = database_addresses_[host];
+    if (!addresses.empty()) known = std::move(addresses);
+    for (const IpAddress address : known) shield.databases.emplace(address, port);
+  }
+  shield.dns_servers.insert(settings_.dns_servers.begin(), settings_.dns_servers.end());
+  return shield;
+}
+
+std::optional<IpAddress> NetworkServices::PublishAddressBeside(
+    const net::Shield& shield, std::set<std::string>& faults) const {
+  const auto& address = settings_.publish_address;
+  if (!address || (!shield.nodes.contains(*address) && !HostHas(*address))) return address;
+  faults.insert(
+      fmt::format("PUBLISH_ADDRESS {} is not used, because a node has it", ToString(*address)));
+  return std::nullopt;
+}
+
+Result<NetworkServices::Wish> NetworkServices::Wanted() {
+  net::Netlink netlink = TRY(net::Netlink::Open());
+  const int mtu = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.Read())));
+  const auto rows = TRY(rows_.Known());
+  Netblock floating = settings_.floating_network;
+  if (const auto row = rows->networks.find(kFloatingNetwork); row != rows->networks.end()) {
+    floating = row->second->netblock;
+  }
+  Wish wish;
+  wish.egress = TRY(net::DescribeEgress(netlink, settings_.egress_nic, floating));
+  wish.shield = ShieldOf(rows->nodes);
+  WantedNetworks wanted =
+      Describe(store::Records(rows->List(store::NetworkFilter{})),
+               AvoidDeadNodes(rows->Guests(), *cluster_()), settings_.dns_servers, mtu);
+  wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
+  const std::set<IpAddress> public_addresses = PublicAddressesOf(rows->nodes);
+  std::size_t published = 0;
+  std::set<std::uint16_t> taken;
+  const bool encrypted = net::WireGuard(settings_.mesh).Remembered() >= net::Encryption::kSending;
+  for (net::WantedNetwork& network : wanted.networks) {
+    network.flows = settings_.guest_flows;
+    if (encrypted) network.tunnel_overhead = net::kWireGuardOverhead;
+    published += network.published.size();
+    if (std::ranges::any_of(network.published, &net::PublishedPort::is_public))
+      network.public_addresses.assign(public_addresses.begin(), public_addresses.end());
+    if (network.published.empty() || !wish.egress.publish_address) continue;
+    network.publish_address = wish.egress.publish_address;
+    std::set<std::uint16_t> ports;  // A port of a group is there for each member.
+    for (const net::PublishedPort& port : network.published) {
+      if (!ports.insert(port.port).second || taken.insert(port.port).second) continue;
+      wanted.faults.insert(
+          fmt::format("port {} of network {} is not at PUBLISH_ADDRESS, because"
+                      " another network has published it there",
+                      port.port, network.uuid));
+    }
+  }
+  ports_published_ = published;
+  restricts_ = std::ranges::any_of(wanted.networks, &net::WantedNetwork::restricted);
+  for (const std::string& fault : wanted.faults) {
+    if (!faults_.contains(fault)) log::Warn("not all can be served as it is: {}", fault);
+  }
+  faults_ = std::move(wanted.faults);
+  std::size_t hosts = 0;
+  for (const auto& network : wanted.networks) hosts += network.dhcp ? network.hosts.size() : 0;
+  dhcp_hosts_ = hosts;
+  wish.networks = std::move(wanted.networks);
+  return wish;
+}
+
+// A container that is killed leaves its network settings on this host.
+Result<void> NetworkServices::StopServing() {
+  TRY(docker_.Remove(ContainerOfOurs().name));
+  return ClearEgress(settings_);
+}
+
+Result<void> ClearEgress(const ServicesSettings& settings) {
+  net::Netlink netlink = TRY(net::Netlink::Open());
+  return net::Egress(netlink).Clear(settings.mesh.cluster_id,
+                                    {.nic = settings.egress_nic,
+                                     .floating = settings.floating_network,
+                                     .publish_address = settings.publish_address});
+}
+
+Result<std::vector<std::string>> NetworkServices::Ping(const NetworkId& network,
+                                                       IpAddress address) const {
+  net::Docker docker(settings_.docker_socket, settings_.mesh.cluster_id);
+  const auto said = docker.Run(ContainerOfOurs().name, net::PingCommand(network, address));
+  if (!said) {
+    return Fail(Code::kNotReady, "network {} is not served at this moment: {}", network,
+                said.error().message);
+  }
+  std::vector<std::string> lines;
+  std::istringstream text(*said);
+  for (std::string line; std::getline(text, line);) lines.push_back(line);
+  return lines;
+}
+
+net::ContainerSpec NetworkServices::ContainerOfOurs() const {
+  net::ContainerSpec spec = net::ServicesContainer(settings_.image, settings_.folder.string());
+  spec.name += "-" + settings_.mesh.cluster_id.substr(0, kClusterIdLetters);
+  return spec;
+}
+
+}  // namespace sf::reconcile

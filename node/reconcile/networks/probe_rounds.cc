@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/networks/probe_rounds.h"
+
+#include <algorithm>
+
+namespace sf::reconcile {
+
+void ProbeRounds::Follow(const ClusterView& view) {
+  std::map<IpAddress, Peer> present;
+  IpAddress own;
+  for (const MemberView& member : view.members) {
+    if (!member.advert || member.state != gossip::MemberState::kAlive) continue;
+    const gossip::Identity& identity = member.advert->identity;
+    const IpAddress address{identity.mesh_ip};
+    if (member.self) own = address;
+    const auto known = peers_.find(address);
+    const bool is_same = known != peers_.end() && known->second.name == member.name &&
+                         known->second.release == identity.version;
+    present[address] = is_same ? known->second
+                               : Peer{.name = member.name,
+                                      .release = identity.version,
+                                      .knows_probes = identity.version == release_};
+  }
+  present.erase(own);
+  peers_ = std::move(present);
+}
+
+std::vector<IpAddress> ProbeRounds::Tick(const ClusterView& view) {
+  Follow(view);
+  is_turn_ = !is_turn_;
+  if (is_turn_ && !peers_.empty()) {
+    const auto next = peers_.upper_bound(last_turn_);
+    last_turn_ = (next == peers_.end() ? peers_.begin() : next)->first;
+  }
+  std::vector<IpAddress> due;
+  for (auto& [address, peer] : peers_) {
+    const bool has_turn = is_turn_ && address == last_turn_;
+    // A peer of another release is asked in its turn, so that two releases find each other.
+    if (!has_turn && (!peer.knows_probes || (peer.has_answered && peer.asked == 0))) continue;
+    due.push_back(address);
+    if (!peer.knows_probes) continue;
+    peer.asked = std::min(peer.asked, kMissesOfNewPeer) + 1;
+    peer.asked_since_small = std::min(peer.asked_since_small, kMissesOfNewPeer) + 1;
+  }
+  return due;
+}
+
+void ProbeRounds::Restart() {
+  for (auto& [address, peer] : peers_) {
+    peer.has_answered = false;
+    peer.asked = peer.asked_since_small = 0;
+  }
+}
+
+void ProbeRounds::OnQuestion(IpAddress peer) {
+  if (const auto found = peers_.find(peer); found != peers_.end())
+    found->second.knows_probes = true;
+}
+
+void ProbeRounds::OnAnswer(IpAddress peer, bool is_full_size) {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end()) return;
+  found->second.knows_probes = true;
+  found->second.asked_since_small = 0;
+  if (!is_full_size) return;
+  found->second.has_answered = true;
+  found->second.asked = 0;
+}
+
+// The last probe is still on its way, and does not count as missed.
+std::map<NodeId, ProbeRounds::Fault> ProbeRounds::Faults() const {
+  std::map<NodeId, Fault> faults;
+  for (const auto& [address, peer] : peers_) {
+    if (peer.asked <= (peer.has_answered ? kMisses : kMissesOfNewPeer)) continue;
+    faults[peer.name] = peer.asked_since_small > kMisses ? Fault::kNoFrames : Fault::kNoLargeFrames;
+  }
+  return faults;
+}
+
+}  // namespace sf::reconcile

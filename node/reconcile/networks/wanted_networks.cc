@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/networks/wanted_networks.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "node/base/text.h"
+
+namespace sf::reconcile {
+namespace {
+
+Result<net::WantedNetwork> DescribeNetwork(const Network& network,
+                                           const std::vector<IpAddress>& dns_servers, int mtu) {
+  net::WantedNetwork wanted;
+  wanted.uuid = network.uuid;
+  wanted.vni = network.vni;
+  wanted.netblock = network.netblock;
+  wanted.gateway = network.netblock.gateway();
+  wanted.mtu = mtu;
+  wanted.dhcp = network.provide_dhcp;
+  wanted.dns = network.HasResolver();
+  if (wanted.dns) wanted.domain = kGuestDomain;
+  wanted.any_address = network.any_address;
+  for (const std::string& entry : network.Reachable()) {
+    wanted.restricted = true;
+    if (entry != kNoReach)
+      (Netblock::Parse(entry) ? wanted.reach_blocks : wanted.reach_names).push_back(entry);
+  }
+  for (const DnsRecord& record : network.dns_records) {
+    wanted.records.push_back({record.name, record.address});
+  }
+  if (network.provide_dns || network.provide_nat) wanted.dns_servers = dns_servers;
+  if (network.provide_nat) {
+    wanted.floating_gateway = TRY(IpAddress::Parse(network.floating_gateway));
+  }
+  for (const std::string& address : network.routed) {
+    wanted.routed.push_back(TRY(IpAddress::Parse(address)));
+  }
+  return wanted;
+}
+
+Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& own_names,
+                      net::WantedNetwork& network) {
+  const IpAddress address = TRY(IpAddress::Parse(guest.ipv4));
+  network.hosts.push_back({guest.mac, address, guest.name});
+  const auto to_port = [](int port) { return static_cast<std::uint16_t>(port); };
+  for (const auto& [port, to, is_public] : guest.published) {
+    network.published.push_back(
+        {to_port(port), address, to_port(to), /*leaving=*/false, is_public});
+  }
+  for (const auto& [port, to, is_public] : guest.shared) {
+    network.published.push_back(
+        {to_port(port), address, to_port(to), /*leaving=*/!guest.ready, is_public});
+  }
+  // Several members have the name of their group. A record of the network's owner replaces it.
+  const std::string name = Lowered(guest.group);
+  if (network.dns && guest.ready && !name.empty() && !own_names.contains(name)) {
+    network.records.push_back({name, address});
+  }
+  if (guest.floating.empty()) return {};
+  net::FloatingAddress floating{TRY(IpAddress::Parse(guest.floating)), address};
+  std::ranges::transform(guest.open_ports, std::back_inserter(floating.open_ports), to_port);
+  network.floating.push_back(std::move(floating));
+  return {};
+}
+
+}  // namespace
+
+std::vector<store::Guest> AvoidDeadNodes(std::vector<store::Guest> guests,
+                                         const ClusterView& view) {
+  const auto is_on_dead_node = [&view](const store::Guest& guest) {
+    const MemberView* const node = view.Find(guest.node);
+    return node != nullptr && node->state == gossip::MemberState::kDead;
+  };
+  std::set<std::pair<NetworkId, std::string>> served;
+  for (const store::Guest& guest : guests) {
+    if (guest.ready && !is_on_dead_node(guest)) served.emplace(guest.network, guest.group);
+  }
+  for (store::Guest& guest : guests) {
+    if (is_on_dead_node(guest) && served.contains({guest.network, guest.group}))
+      guest.ready = false;
+  }
+  return guests;
+}
+
+WantedNetworks Describe(const std::vector<Network>& networks,
+                        const std::vector<store::Guest>& guests,
+                        const std::vector<IpAddress>& dns_servers, int mtu) {
+  WantedNetworks result;
+  const auto note = [&result](const NetworkId& network, const std::string& fault) {
+    result.faults.insert(fmt::format("network {}: {}", network, fault));
+  };
+  std::map<NetworkId, net::WantedNetwork> wanted;
+  std::map<NetworkId, std::set<std::string>> own_names;  // in DNS
+  for (const Network& network : networks) {
+    if (network.vni == 0) continue;
+    auto described = DescribeNetwork(network, dns_servers, mtu);
+    if (!described) note(network.uuid, described.error().message);
+    if (described) wanted.emplace(network.uuid, *std::move(described));
+    for (const DnsRecord& record : network.dns_records) own_names[network.uuid].insert(record.name);
+  }
+  for (const store::Guest& guest : guests) {
+    const auto network = wanted.find(guest.network);
+    if (network == wanted.end()) continue;
+    const auto added = AddGuest(guest, own_names[guest.network], network->second);
+    if (!added) note(guest.network, fmt::format("guest {}: {}", guest.mac, added.error().message));
+  }
+  for (auto& [uuid, network] : wanted) {
+    for (const std::string& fault : net::DropBadHosts(network)) note(uuid, fault);
+    result.networks.push_back(std::move(network));
+  }
+  return result;
+}
+
+}  // namespace sf::reconcile
