@@ -37,7 +37,7 @@ struct ConfigDriveSpec {
   nlohmann::json metadata = nlohmann::json::object();
   std::vector<ConfigDriveInterface> interfaces;
   std::vector<std::string> dns_servers;
-  bool has_agent = false;     ///< Its vendor data starts templates/guest_agent.py.
+  bool has_agent = false;     ///< Its vendor data starts images/agent/guest_agent.py.
   std::string password_hash;  ///< Its vendor data gives it to the default user; may be empty.
 };
 

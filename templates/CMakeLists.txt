@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # All texts for other programs, and the function that fills them in. They are built into the binary,
-# so that a node needs no other files.
+# so that a node needs no other files. So are the page and the guest's agent.
 set(SF_TEXTS backup.xml dnsmasq.conf domain.xml egress.nft gateway.nft guest.nft images.conf)
 set(SF_FIXED_TEXTS any_address.nft bridges.nft database.nft gateway_guard.nft mesh.nft ports.nft public.nft
     publish.nft shield.nft)
@@ -23,11 +23,11 @@ list(TRANSFORM SF_FIXED_TEXTS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIAB
 embed(FixedTexts ${fixed} ${fixed_paths})
 
 set(dashboard ${CMAKE_CURRENT_BINARY_DIR}/dashboard_texts.cc)
-file(GLOB dashboard_paths CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/dashboard/*.*)
+file(GLOB dashboard_paths CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/web/*.*)
 embed(DashboardTexts ${dashboard} ${dashboard_paths})
 
 set(guest ${CMAKE_CURRENT_BINARY_DIR}/guest_texts.cc)
-embed(GuestTexts ${guest} ${CMAKE_CURRENT_SOURCE_DIR}/guest_agent.py ${CMAKE_CURRENT_SOURCE_DIR}/guest_agent.sh)
+embed(GuestTexts ${guest} ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.py ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.sh)
 
 sf_library(sf_templates render.cc xml_text.cc ${builtin} ${fixed} ${dashboard} ${guest})
 target_link_libraries(sf_templates PUBLIC sf_base)

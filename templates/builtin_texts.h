@@ -17,7 +17,7 @@ std::span<const BuiltinText> BuiltinTexts();
 /// Templates that operators cannot replace: rules that protect the nodes.
 std::span<const BuiltinText> FixedTexts();
 
-/// The files in dashboard/. They are not templates: browsers get them unchanged.
+/// The files in node/web. They are not templates: browsers get them unchanged.
 std::span<const BuiltinText> DashboardTexts();
 
 /// The agent for guests, and the script that starts it.

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # sf is one file that people can copy: it loads only the C library and libcurl. The daemon links the same parts of
-# ours with shared libraries. templates/package/copyright names all that is linked in.
+# ours with shared libraries. node/package/copyright names all that is linked in.
 include(CMakeDependentOption)
 cmake_dependent_option(SF_ONE_FILE "Link all libraries except libcurl and the C library into sf" ON
                        "LINUX;NOT SF_SANITIZE" OFF)

@@ -37,8 +37,8 @@ const passwd& Mysql() {
 pid_t Spawn(std::vector<std::string> words, const fs::path& log) {
   // A change of the user resets the signal for the parent's death, so setpriv sets it again.
   words.insert(words.begin(),
-               {std::string(SourceFolder()) + "/templates/in-database-profile", "setpriv",
-                "--reuid=mysql", "--regid=mysql", "--clear-groups", "--pdeathsig=keep"});
+               {std::string(SourceFolder()) + "/node/package/libexec/in-database-profile",
+                "setpriv", "--reuid=mysql", "--regid=mysql", "--clear-groups", "--pdeathsig=keep"});
   std::vector<char*> argv;
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);

@@ -50,7 +50,7 @@ class Bed:
         self.size, self.bare, self.docker, self.linked, self.quick = whole + bare, bare, docker, linked, quick
         self.claim_number()
         (self.dir / "infra/www").mkdir(parents=True)
-        subprocess.run([pathlib.Path(__file__).resolve().parents[2] / "templates/load-database-profile"], check=True)
+        subprocess.run([pathlib.Path(__file__).resolve().parents[2] / "node/package/libexec/load-database-profile"], check=True)
         infra, *hosts = self.all()
         infra.boot()
         if linked:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# Which alert of templates/monitoring/alerts.yml fires for which problem:
+# Which alert of node/package/monitoring/alerts.yml fires for which problem:
 #   promtool test rules tests/templates/alerts_test.yml
 # Each case checks all alerts: first none fires, and then only the expected one.
-rule_files: [../../templates/monitoring/alerts.yml]
+rule_files: [../../node/package/monitoring/alerts.yml]
 evaluation_interval: 30s
 
 tests:

@@ -124,8 +124,8 @@ class Rules(unittest.TestCase):
     def test_a_page_makes_no_markup_of_strings(self):
         script = "// SPDX-License-Identifier: Apache-2.0\n"
         for wrong in ("one.innerHTML = name;\n", "eval(text);\n", "document.write(text);\n"):
-            self.catches("of a string", "templates/dashboard/x.js", script + wrong)
-        self.passes("templates/dashboard/x.js", script + "one.textContent = name;\n")
+            self.catches("of a string", "node/web/x.js", script + wrong)
+        self.passes("node/web/x.js", script + "one.textContent = name;\n")
         page = "<!DOCTYPE html>\n<!-- SPDX-License-Identifier: Apache-2.0 -->\n"
         self.catches("inline", "x.html", page + '<p style="color: red">\n')
         self.catches("inline", "x.html", page + "<script>\n")

@@ -13,7 +13,7 @@
 
 namespace sf::api {
 
-/// The files of templates/dashboard: a page for browsers, which is a normal client of this API. It
+/// The files of node/web: a page for browsers, which is a normal client of this API. It
 /// is the same for everybody and needs no login. It uses a token to fetch what it shows.
 ///
 /// Thread: any.

@@ -17,7 +17,7 @@
 
 namespace sf::api {
 
-/// Describes a kind of problem. Each kind is an alert of templates/monitoring/alerts.yml, and a
+/// Describes a kind of problem. Each kind is an alert of node/package/monitoring/alerts.yml, and a
 /// test keeps the two lists equal.
 struct Condition {
   std::string_view name;  ///< This is the alert's name without "ShakenFist".

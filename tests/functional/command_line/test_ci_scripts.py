@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the scripts of templates/ci with real machines. The CI services and their runners are stand-ins."""
+"""Tests the scripts of node/package/ci with real machines. The CI services and their runners are stand-ins."""
 import http.server
 import json
 import pathlib
@@ -11,7 +11,7 @@ from support.cluster import slow, wait_for
 from support.folder_guest import FolderGuestTest
 from support.run_case import FAILED, RunTest
 
-SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "templates/ci"
+SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "node/package/ci"
 LASTING, FOR_ONE_JOB = "lasting-token", "one-job-token"
 BUILD_FAILURE, SYSTEM_FAILURE = 41, 42
 GITHUB_RUNNERS, FORGEJO_RUNNERS = "/repos/ann/app/actions/runners", "/api/v1/repos/ann/app/actions/runners"

@@ -45,7 +45,7 @@ class OwnServer(unittest.TestCase):
             --ssl-cert=server-cert.pem --ssl-key=server-key.pem""".split()
         create = ("mariadb --no-defaults --skip-ssl -S /srv/tls/data/socket -e 'CREATE DATABASE IF NOT EXISTS own'"
                   " && echo up; :")
-        in_profile = str(ROOT / "templates/in-database-profile")
+        in_profile = str(ROOT / "node/package/libexec/in-database-profile")
         with stand_ins.running(self.bed, "infra", in_profile, *words, stderr=subprocess.DEVNULL):
             wait_for(lambda: self.bed.run("infra", "sh", "-c", create), 60, "MariaDB answers")
             yield

@@ -27,6 +27,6 @@ class Docker(DebianTest):
         (self.folder / "job").write_text('{"id": 1}')
         (self.folder / "stage").write_text(STAGE.format(url=self.enterContext(deaf_server(self.bed))))
         said = self.shell(f"""export JOB_RESPONSE_FILE=../job BUILD_FAILURE_EXIT_CODE=41 SYSTEM_FAILURE_EXIT_CODE=42
-            PATH+=':{ROOT}/templates/ci'
+            PATH+=':{ROOT}/node/package/ci'
             gitlab prepare ci; gitlab run ../stage step_script; gitlab cleanup""")
         self.assertEqual(["1500", str(BYTES)], said.splitlines()[-2:], said)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests templates/guest_agent.py without a guest. It runs in this process, and a pair of sockets is its port.
+"""Tests images/agent/guest_agent.py without a guest. It runs in this process, and a pair of sockets is its port.
 test_cloud_init runs it in Debian."""
 
 import base64
@@ -36,7 +36,7 @@ class Accounts:
 class GuestAgent(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        specification = importlib.util.spec_from_file_location("guest_agent", ROOT / "templates/guest_agent.py")
+        specification = importlib.util.spec_from_file_location("guest_agent", ROOT / "images/agent/guest_agent.py")
         self.module = importlib.util.module_from_spec(specification)
         specification.loader.exec_module(self.module)
         self.module.CLOUD_INIT = str(self.folder)

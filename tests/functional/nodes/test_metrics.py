@@ -17,8 +17,8 @@ from support.cluster import ROOT, slow, wait_for
 from support.manual import page, section
 from support.openapi import Description
 
-BOARD = ROOT / "templates/monitoring/grafana.json"
-ALERTS = ROOT / "templates/monitoring/alerts.yml"
+BOARD = ROOT / "node/package/monitoring/grafana.json"
+ALERTS = ROOT / "node/package/monitoring/alerts.yml"
 ALERTS_TEST = ROOT / "tests/templates/alerts_test.yml"
 OF_TLS = "shakenfist_api_certificate_expiry_timestamp_seconds"  # see test_tls.py
 # Units that are not base units, or are abbreviated.

@@ -75,7 +75,7 @@ def wait_for(condition, seconds, what, show=lambda: ""):
 @functools.cache
 def confined():
     """The command prefix that limits a program to the capabilities of sf-node's systemd unit."""
-    unit = (ROOT / "templates/sf-node.service").read_text()
+    unit = (ROOT / "node/package/units/sf-node.service").read_text()
     left, = re.findall("^CapabilityBoundingSet=(.*)$", unit, re.MULTILINE)
     kept = [f"+{name.removeprefix('CAP_').lower()}" for name in left.split()]
     return ["setpriv", f"--bounding-set={','.join(['-all', *kept])}"]

@@ -21,7 +21,7 @@ using Names = std::set<std::string>;
 
 /// Returns the expression of each alert of alerts.yml, by the alert's name.
 std::map<std::string, std::string> ReadAlerts() {
-  std::ifstream file(std::string(test::SourceFolder()) + "/templates/monitoring/alerts.yml");
+  std::ifstream file(std::string(test::SourceFolder()) + "/node/package/monitoring/alerts.yml");
   const std::regex alert(R"(alert: ShakenFist(\w+))"), after_expression(R"(^ *(for|labels):)");
   std::map<std::string, std::string> alerts;
   std::string* expression = nullptr;

@@ -44,7 +44,7 @@ function(install_sf package overrides)
     file(REAL_PATH /usr/share/doc/${library}-dev/copyright notice)
     install(FILES ${notice} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/linked RENAME ${library} OPTIONAL)
   endforeach()
-  install(PROGRAMS ../ci/nightly ../ci/github ../ci/forgejo ../ci/gitlab
+  install(PROGRAMS ci/nightly ci/github ci/forgejo ci/gitlab
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples/ci)
   install(FILES ${overrides} DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME ${package})
 endfunction()
@@ -64,18 +64,18 @@ if(NOT SF_CLIENT_ONLY)
   manual_page(sf-node 8 daemon)
   install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(TARGETS sf-services RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
-  install(PROGRAMS ../wsrep_sst_shakenfist ../stop-guests ../forget-broken-starts
-          ../load-database-profile ../in-database-profile
+  install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts
+          libexec/load-database-profile libexec/in-database-profile
           DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
-  install(FILES ../sf-node.service ../sf-database.service ../sf-guests.service ../sf-ports.service DESTINATION lib/systemd/system)
-  install(FILES ../shakenfist.slice DESTINATION lib/systemd/system)
+  install(FILES units/sf-node.service units/sf-database.service units/sf-guests.service units/sf-ports.service DESTINATION lib/systemd/system)
+  install(FILES units/shakenfist.slice DESTINATION lib/systemd/system)
   install(FILES libvirtd.conf DESTINATION lib/systemd/system/libvirtd.service.d RENAME shakenfist.conf)
   install(FILES sysctl.conf DESTINATION lib/sysctl.d RENAME 60-shakenfist.conf)
   install(FILES modules-load.conf DESTINATION lib/modules-load.d RENAME shakenfist.conf)
   install(FILES ${SF_MADE}/sf-node.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
-  install(FILES ${CMAKE_SOURCE_DIR}/templates/monitoring/alerts.yml ${CMAKE_SOURCE_DIR}/templates/monitoring/grafana.json
+  install(FILES monitoring/alerts.yml monitoring/grafana.json
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist/examples)
 endif()
 
