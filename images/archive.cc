@@ -191,7 +191,11 @@ Result<void> CopyOnlyDisk(bool is_zip, Output& output, const std::filesystem::pa
     (is_iso ? isos : disks).push_back(names.back());
     if (!is_iso || disks.empty()) TRY(ReplaceFile(part, destination));
   }
-  if (disks.empty()) disks = std::move(isos);
+  // An empty disk or a floppy has no system, so the ISO beside it is an installer.
+  constexpr std::uintmax_t kSmallestSystem = 3 << 20;
+  std::error_code ignored;
+  if (disks.empty() || std::filesystem::file_size(destination, ignored) < kSmallestSystem)
+    disks.insert(disks.end(), isos.begin(), isos.end());
   while (!TRY(output.plain.Next()).empty()) {  // A compression has its checksum at the end.
   }
   if (disks.size() == 1) return RemoveAll(part);

@@ -93,6 +93,8 @@ class Formats(SfTest):
         parameters, = struct.unpack_from("<I", files["disk.vhdx"], metadata + 48)
         yield "child.vhdx", patched(files["disk.vhdx"], metadata + parameters + 4, b"\2"), "refers to a parent"
         yield "two.tar", self.make("two.tar", "tar -cf $1 box.img stream.vmdk"), "2 disks: box.img, stream.vmdk"
+        installer = self.make("setup.ova", "qemu-img create -q -f vmdk blank.vmdk 1G; tar -cf $1 blank.vmdk a.iso")
+        yield "setup.ova", installer, "2 disks: blank.vmdk, a.iso"
         yield "cds.tar", self.make("cds.tar", "tar -cf $1 a.iso b.iso"), "2 disks: a.iso, b.iso"
         yield "link.tar", self.make("link.tar", "ln -s disk.raw link; tar -cf $1 link notes"), "only: link, notes"
         yield "locked.zip", self.make("locked.zip", "zip -q1 -P secret $1 stream.vmdk"), "has a password"
