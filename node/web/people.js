@@ -48,26 +48,36 @@ function isOnePerson(row, rows) {
   if (row.separator === "\t" || rows.some((other) => other !== row && haveOneShape(row, other))) return true;
   if (!row.addresses) return rows.length > 1 && row.separator === "," && row.filled.length === 2; // Smith, Ann
   if (row.addresses.length > 1) return false;
-  if (row.separator === "," && row.filled.length === 2 && /\S\s*</.test(row.filled[1])) return true; // Smith, Ann <ann@…>
-  const words = namespaceFor(row.addresses[0]).split(/[-._\d]/);
-  return row.filled.some((cell) => !cell.includes("@") && namespaceFor(cell).split("-").some((word) => words.includes(word)));
+  const account = namespaceFor(row.addresses[0]);
+  const words = row.filled.filter((cell) => !cell.includes("@")).flatMap((cell) => namespaceFor(cell).split("-"));
+  // An address after the names, or one that is made of them, is that person's.
+  return row.filled.at(-1).includes("@") || words.some((word) => word.length > 2 && account.includes(word));
 }
 
-/** Joins the cells that are titled as names, or else those without digits, or else all. */
+/** Returns the people of a row that lists several. In "Smith, Ann <ann@…>", the comma parts no two people. */
+function listedIn({ filled, separator }) {
+  const isSurname = (cell, index) => separator === "," && !cell.includes("@") && /^[^\s<]+\s*</.test(filled[index + 1] ?? "");
+  return filled.filter((cell, index) => !isSurname(cell, index)).flatMap((cell) => cell.match(ADDRESS) ?? cell);
+}
+
+/** Joins the cells that are titled as names, or else those that are no numbers, or else all. */
 function nameIn({ cells, filled }, titles) {
   const titled = titles.length > 1 ? cells.filter((cell, index) => cell && isNameTitle(titles[index] ?? "")) : [];
-  return [titled, filled.filter((cell) => !/\d/.test(cell)), filled].find((some) => some.length > 0).join(" ");
+  return [titled, filled.filter((cell) => /\p{L}/u.test(cell)), filled].find((some) => some.length > 0).join(" ");
 }
 
 /** Returns the `people`, each with the `name` of their namespace, and the lines that were taken for `headings`. */
 export function readPeople(text) {
   // A cell in quotes may have several lines.
-  const lines = text.replace(/^\ufeff?(sep=.)?/, "").replace(/"[^"]*"/g, (cell) => cell.replace(/\s+/g, " ")).split(/[\r\n]+/);
+  const lines = text.replace(/^\ufeff?(sep=.)?/, "")
+    .replace(/(^|[,;\t])"[^"]*"/gm, (cell) => cell[0] + cell.slice(1).replace(/\s+/g, " ")).split(/[\r\n]+/);
   const all = lines.map((line) => rowOf(line.replace(/^\s*(\d+[.)]|[-*•]) /, ""))).filter(({ filled }) => filled.length > 0);
   const count = countHeadings(all);
   const [titles, rows] = [all[count - 1]?.cells ?? [], all.slice(count)];
-  const people = rows.flatMap((row) => (titles.length > 1 || isOnePerson(row, rows)
-    ? row.addresses ?? nameIn(row, titles) : row.filled.flatMap((cell) => cell.match(ADDRESS) ?? cell)));
+  const people = rows.flatMap((row) => {
+    if (titles.length > 1 && haveOneShape(row, all[count - 1])) return row.addresses?.[0] ?? nameIn(row, titles);
+    return titles.length > 1 || isOnePerson(row, rows) ? row.addresses ?? nameIn(row, titles) : listedIn(row);
+  });
   return { people: people.map((person) => ({ person, name: namespaceFor(person) })),
     headings: all.slice(0, count).map(({ line }) => line) };
 }

@@ -27,6 +27,12 @@ LISTS = {
     "Eva;\nFinn;fd@example.org": "eva, fd",
     "Eva;Student\nFinn;Student": "eva-student, finn-student",
     "Ismail\nstudent1\nstudent2": "ismail, student1, student2",
+    "Eva,Berg,s123@example.org": "s123",
+    "Eva,Berg,eberg@example.org\nFinn,Dahl,fdahl@example.org,late": "eberg, fdahl",
+    "Berg, Eva <eb@example.org>, Dahl, Finn <fd@example.org>": "eb, fd",
+    "student1,Math\nstudent2,Art": "student1-math, student2-art",
+    'Eva "Evi Berg\nFinn\nGus "G" Lee': "eva-evi-berg, finn, gus-g-lee",
+    "Name,Email,Parent email\nEva,eb@example.org,parent@example.org": "eb",
 }
 
 
