@@ -299,9 +299,8 @@ Result<std::string> ApiClient::CallHere(std::string_view method, std::string_vie
   if (!response) return tl::unexpected(response.error());
   if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
-  // Of these, only two lists have warnings of their own: an older node ignores their filters.
-  if (method == "POST" || method == "PUT" || (method == "GET" && path == "/instances") ||
-      path.ends_with("/events"))
+  // Of these, only a list of events has a warning of its own.
+  if (method == "POST" || method == "PUT" || path.ends_with("/events"))
     PrintWarnings(response->head.Header("warning"));
   return std::move(response->body);
 }

@@ -113,7 +113,7 @@ json LoginFile::Choose(const std::string& name_space, const std::vector<std::str
       return std::ranges::count(known, url) > 0;
     };
     if ((name_space.empty() || TextAt(login, "namespace") == name_space) &&
-        std::ranges::all_of(urls, is_known))
+        (urls.empty() || std::ranges::any_of(urls, is_known)))
       found.push_back(login);
   }
   if (found.size() > 1)

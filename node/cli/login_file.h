@@ -28,7 +28,7 @@ class LoginFile {
   const std::filesystem::path& path() const { return path_; }
   /// Returns an object with all logins, by name.
   const nlohmann::json& logins() const { return logins_; }
-  /// Returns the login of `name_space` that knows all `urls`. If either is empty, it fits any
+  /// Returns the login of `name_space` that knows one of `urls`. If either is empty, it fits any
   /// login. Among several, those of the present cluster win. The result is null unless only one is
   /// left.
   nlohmann::json Choose(const std::string& name_space, const std::vector<std::string>& urls) const;

@@ -97,6 +97,21 @@ Environment ReadEnvironment() {
   return environment;
 }
 
+/// ssh runs the saved commands of ssh-config in any shell. Its variables may have the key of
+/// another login, which must not go to this cluster.
+Result<Settings> ReadSavedSettings(const Flags& flags) {
+  Environment environment = ReadEnvironment();
+  const auto urls = SplitUrls(environment["SHAKENFIST_API_URL"]);
+  const std::string& name_space = environment["SHAKENFIST_NAMESPACE"];
+  const bool is_same = std::ranges::find_first_of(urls, SplitUrls(flags.url)) != urls.end() &&
+                       name_space == flags.name_space;
+  if (!is_same) {
+    for (const char* const name : {"SHAKENFIST_KEY", "SHAKENFIST_NAMESPACE", "SHAKENFIST_CACERT"})
+      environment.erase(name);
+  }
+  return ReadSettings(flags, environment, SettingsFiles(environment));
+}
+
 Result<Settings> ReadSettings(const Flags& flags) {
   const Environment environment = ReadEnvironment();
   return ReadSettings(flags, environment, SettingsFiles(environment));
@@ -291,7 +306,9 @@ Result<int> Run(const CommandLine& line, const CommandLine::Typed& typed) {
   Arguments arguments = TRY(Collect(typed, line.words));
   if (!line.command.empty()) arguments["command"] = line.command;
   const nlohmann::json body = TRY(BodyOf(verb, arguments));
-  ApiClient client(TRY(ReadSettings(line.flags)));
+  const bool is_saved =
+      (verb.name == "ssh-proxy" || verb.name == "host-keys") && !line.flags.url.empty();
+  ApiClient client(TRY(is_saved ? ReadSavedSettings(line.flags) : ReadSettings(line.flags)));
   if (Has(arguments, "namespace") &&
       std::ranges::count(verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(arguments, "namespace"));

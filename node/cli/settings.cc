@@ -9,6 +9,7 @@
 #include <optional>
 #include <sstream>
 
+#include <fmt/ranges.h>
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"
@@ -191,7 +192,12 @@ Result<Settings> ReadGivenOrStored(Flags flags, const Environment& environment,
   const auto file = LoginFile::Open(environment);
   const json login = file ? file->Choose(name_space, SplitUrls(urls)) : json();
   if (login.is_null()) return given;
-  flags.url = First(urls, TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+  // The key goes only to nodes that the login knows.
+  const auto known = SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+  auto chosen = urls.empty() ? known : SplitUrls(urls);
+  std::erase_if(chosen,
+                [&known](const std::string& url) { return std::ranges::count(known, url) == 0; });
+  flags.url = fmt::to_string(fmt::join(chosen, ","));
   flags.name_space = TextAt(login, "namespace");
   flags.key = TextAt(login, "key");
   flags.cacert = First(First(flags.cacert, Variable(environment, "SHAKENFIST_CACERT")),

@@ -7,7 +7,6 @@
 #include "node/base/host_name.h"
 #include "node/base/line_end.h"
 #include "node/base/number.h"
-#include "node/base/typed_value.h"
 #include "node/base/uuid.h"
 #include "node/types/error.h"
 
@@ -50,10 +49,8 @@ Result<std::int64_t> ReadInteger(const json& value, const std::string& name, std
 
 Result<bool> ReadFlag(const json& value, const std::string& name) {
   if (value.is_boolean()) return value.get<bool>();
-  if (value == json("")) return false;
-  if (value.is_string()) {
-    if (const auto flag = ToFlag(value.get_ref<const std::string&>())) return *flag;
-  }
+  if (value == "true" || value == "True") return true;
+  if (value == "false" || value == "False" || value == json("")) return false;
   return WrongField(name, "is neither true nor false");
 }
 

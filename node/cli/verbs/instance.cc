@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "node/base/text.h"
 #include "node/cli/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/progress.h"
@@ -74,6 +75,29 @@ View InstanceRecord() {
                "/disk_spec",
                {{"SIZE", "/size"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"BASE", "/base"}}},
               {"Interfaces", "/interfaces", InterfaceColumns()}}));
+}
+
+/// An older node ignores the filters, and a script might then delete all instances.
+Result<void> CheckIsFiltered(ApiClient& /*client*/, const Arguments& given,
+                             const std::string& answer) {
+  if (!Has(given, "name") && !Has(given, "tag")) return {};
+  for (json instance : json::parse(answer, nullptr, false)) {
+    const json& tags = instance["metadata"]["tags"];
+    if ((Has(given, "name") && TextAt(instance, "name") != Trimmed(Text(given, "name"))) ||
+        (Has(given, "tag") && std::count(tags.begin(), tags.end(), Text(given, "tag")) == 0))
+      return Fail(Code::kConflict,
+                  "the node has an older release, which ignores --name and --tag: upgrade it");
+  }
+  return {};
+}
+
+Verb ListInstancesVerb() {
+  Verb verb = MakeVerb("list", "GET", "/instances", "List instances.", "list", InstanceTable(),
+                       {{"-a,--all", "with deleted ones", "all", Type::kSwitch},
+                        {"--name", "only those of this name", "name"},
+                        {"--tag", "only those with this entry in the metadata tags", "tag"}});
+  verb.follow = &CheckIsFiltered;
+  return verb;
 }
 
 Verb ShowInstanceVerb() {
@@ -420,11 +444,7 @@ Noun InstanceNoun() {
       "instance",
       "Virtual machines",
       "/instances",
-      {MakeVerb("list", "GET", "/instances", "List instances.", "list", InstanceTable(),
-                {{"-a,--all", "with deleted ones", "all", Type::kSwitch},
-                 {"--name", "only those of this name", "name"},
-                 {"--tag", "only those with this entry in the metadata tags", "tag"}}),
-       ShowInstanceVerb(), UsageVerb(), CreateVerb(), RebuildVerb(),
+      {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), CreateVerb(), RebuildVerb(),
        Waiting(Until::kCreated,
                MakeVerb("await", "GET", "/instances/{instance}",
                         "Wait until an instance runs. Fails as soon as it is in error.",

@@ -186,9 +186,10 @@ json InterfaceOfWord(const std::string& text) {
   if (at == std::string::npos) return {{"network_uuid", text}};
   const std::string address = text.substr(at + 1);
   const bool is_address =
-      text[at] == ':'
-          ? IpAddress::Parse(address).has_value()
-          : address == kNoAddress || address.find_first_not_of("0123456789./") == std::string::npos;
+      text[at] == ':' ? IpAddress::Parse(address).has_value()
+                      : address == kNoAddress ||
+                            (address.find('.') != std::string::npos &&
+                             address.find_first_not_of("0123456789./") == std::string::npos);
   if (!is_address) return {{"network_uuid", text}};
   return {{"network_uuid", text.substr(0, at)}, {"address", address}};
 }

@@ -10,6 +10,7 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_hosts.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
@@ -29,9 +30,11 @@ std::string LoginFlags(const Settings& settings) {
 }
 
 /// `ref` names the instance, and `flags` the login.
-std::string HostBlock(const std::string& name, const Guest& guest, const std::string& ref,
+std::string HostBlock(const std::string& hosts, const Guest& guest, const std::string& ref,
                       const std::string& flags) {
-  std::string block = fmt::format("Host {}.sf\n", name);
+  std::string block = fmt::format("Host {}\n", hosts);
+  // Other keys of an SSH agent would use up the server's six attempts.
+  if (WhyNoKeyFits(guest).empty()) block += "  IdentitiesOnly yes\n";
   if (guest.login.user && IsLoginUser(*guest.login.user))
     block += fmt::format("  User {}\n", *guest.login.user);
   for (const std::string& file : IdentitiesFor(guest)) {
@@ -58,14 +61,25 @@ std::string HostBlock(const std::string& name, const Guest& guest, const std::st
 Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, Style /*style*/) {
   const auto hosts = TRY(ListSshHosts(client));
   std::map<std::string, int> uses;
-  for (const auto& [host, guest] : hosts) ++uses[TextAt(guest.instance, "name")];
+  for (const auto& instance :
+       TRY(client.Ask("GET", "/instances", {{"namespace", client.name_space()}}))) {
+    if (!IsEnding(InstanceStateIn(instance))) ++uses[TextAt(instance, "name")];
+  }
   Outcome outcome;
   for (const auto& [host, guest] : hosts) {
     const std::string name = TextAt(guest.instance, "name");
     // An administrator's bare name would also find the instance of a tenant.
-    const std::string ref = uses[name] > 1 ? TextAt(guest.instance, "uuid")
-                                           : fmt::format("{}/{}", client.name_space(), name);
-    outcome.text += HostBlock(host, guest, ref, LoginFlags(client.settings())) + "\n";
+    std::string ref = fmt::format("{}/{}", client.name_space(), name);
+    std::string patterns = name + ".sf";
+    if (uses[name] > 1) {
+      ref = TextAt(guest.instance, "uuid");
+      patterns = fmt::format("{}-{:.8}.sf", name, ref);
+      Warn(fmt::format("several instances are called {}, so one is {}, until its next rebuild",
+                       name, patterns));
+    } else if (uses.try_emplace(Lowered(name), 1).second) {
+      patterns += " " + Lowered(patterns);  // Some editors write host names in lower case.
+    }
+    outcome.text += HostBlock(patterns, guest, ref, LoginFlags(client.settings())) + "\n";
   }
   return outcome;
 }

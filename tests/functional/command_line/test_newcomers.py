@@ -54,6 +54,18 @@ class Newcomers(SfTest):
         self.sf("logout", **UNSET)
         self.assertIn("no API URL", self.fails(USAGE, "status", **UNSET))
 
+    def test_saved_ssh_settings_use_their_own_login_and_no_ambiguous_name(self) -> None:
+        own = self.client.namespace
+        self.log_in(own, **UNSET)
+        for name in ("Box", "twin", "twin"):
+            self.client.create(name, network=[{"network_uuid": "default"}])
+        hosts = " ".join(re.findall(r"^Host (.*)", self.run_sf("ssh-config").stdout, re.MULTILINE))
+        self.assertRegex(hosts, r"\ABox\.sf box\.sf( twin-\w{8}\.sf){2}\Z")
+        gone = "http://127.0.0.1:1"
+        done = self.run_sf("--apiurl", f"{gone},{self.node.url}", "--namespace", own, "instance", "host-keys", "none",
+                           SHAKENFIST_API_URL="http://127.0.0.1:2", SHAKENFIST_KEY="of another cluster")
+        self.assertRegex(done.stderr, "instance.* not found")
+
     def test_a_login_warns_of_the_variables_that_override_it(self) -> None:
         said = self.log_in(self.new_namespace().namespace, SHAKENFIST_KEY="another")
         self.assertEqual(["SHAKENFIST_NAMESPACE", "SHAKENFIST_KEY"], re.findall(r"(\w+) is set, and wins", said))
@@ -78,7 +90,7 @@ class Newcomers(SfTest):
         for name, metadata in (("a", {"tags": ["web", "größe 1"]}), ("b", {"tags": ["web"]}), ("c", {})):
             self.client.create(name, metadata=metadata)
         self.new_namespace().create("a", metadata={"tags": ["web"]})
-        for query, names in (("name=a", "a"), ("tag=web", "ab"), ("tag=web&name=b", "b"), ("name=c&all=1", "c"),
+        for query, names in (("name=a", "a"), ("tag=web", "ab"), ("tag=web&name=b", "b"), ("name=c&all=true", "c"),
                              ("tag=gr%C3%B6%C3%9Fe%201", "a"), ("tag=we", ""), ("name=x", ""), ("name=", ""),
                              ("tag=", ""), ("name=&all=true", "")):
             answer = self.client.request("GET", f"/instances?{query}")
@@ -101,9 +113,9 @@ class Newcomers(SfTest):
                          (answer.status, answer.json["reason"], answer.headers["Retry-After"]))
 
     def test_a_file_has_the_words_of_the_flags_and_show_has_its_ports(self) -> None:
-        lab = """networks: [{name: default, netblock: 10.7.0.0/24}, a@b]
+        lab = """networks: [{name: default, netblock: 10.7.0.0/24}, a@1]
 instances:
-- {name: dns, cpus: 1, memory: 0.125Gi, disk: [2G, 1], networks: [default@10.7.0.9, a@b], ports: [53/tcp, 53/udp],
+- {name: dns, cpus: 1, memory: 0.125Gi, disk: [2G, 1], networks: [default@10.7.0.9, a@1], ports: [53/tcp, 53/udp],
    delete_after: 1h30m}
 groups:
 - {name: ntp, keep: 0, ports: [123/tcp, 123/udp], instance: {cpus: 1, memory: 64Mi, disk: [1Gi], networks: [default]}}
