@@ -324,7 +324,8 @@ TEST_CASE("CurrentPicture: while the database is away, reads return the last pic
   NetworkTestStore store;
   const InstanceId id = store.Make();
   Shared current(store);
-  REQUIRE_FALSE(current.Read().stale);
+  REQUIRE(current.Known());
+
   const bool frozen = GENERATE(false, true);
   CAPTURE(frozen);
   frozen ? SharedMariaDb().Freeze() : SharedMariaDb().Kill();

@@ -117,13 +117,14 @@ class Released(unittest.TestCase):
         # Only a release without lost-found would delete the disks of instances that are newer than the backup.
         head = json.loads(release["files"]["backup"].partition("\n")[0])
         self.assertEqual(head["schema"] < LOST_FOUND_SCHEMA, "older release" in done.stderr, done.stderr)
-        # The node first reads picture.json, because the database is away, and then the rows.
+        # The node first reads picture.json, because the database is away, and then the rows. Without libvirt, it
+        # records nothing about the guest meanwhile.
         for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):
-            if node.running():
-                node.kill()
-            node.start({**source, "RAM_OVERCOMMIT_RATIO": None})
+            node.start({**source, "RAM_OVERCOMMIT_RATIO": None, "LIBVIRT_URI": "qemu+unix:///system?socket=/none"})
             views = {path: node.client().call("GET", path) for path in release["views"]}
             self.assert_has(release["views"], views, source)
+            node.kill()
+        node.start({"RAM_OVERCOMMIT_RATIO": None})
         wait_for(lambda: node.figure("image_cache_images") == 1, 10, "the cached image is known")
         total = int(re.search(r"MemTotal: +(\d+)", pathlib.Path("/proc/meminfo").read_text())[1]) // 1024
         ratio = 1.5 if head["release"].startswith("0.1.") else 1  # A cluster keeps the default of its first release.
