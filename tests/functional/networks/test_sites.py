@@ -14,6 +14,7 @@ from support.debian_case import BOOT_SECONDS
 from support.three_nodes import ThreeNodes
 
 SITES = ("shop", "blog")
+PACKAGES = "pebble caddy libnss3-tools libnss3 libnspr4"  # Caddy needs the last three, and the guest lacks them.
 MEMBER = "#!/bin/sh\nmkdir /site; echo {} >/site/index.html; httpd -h /site\n"
 
 
@@ -32,7 +33,7 @@ class Sites(ThreeNodes):
             self.addCleanup(self.bed.run, host, "ip", "route", "del", "default", "metric", "97")
         self.folder = self.bed.dir / "infra/www/sites"
         self.folder.mkdir()
-        subprocess.run(["sh", "-ec", f"""apt-get -qq -o APT::Sandbox::User=root download caddy pebble
+        subprocess.run(["sh", "-ec", f"""apt-get -qq -o APT::Sandbox::User=root download {PACKAGES}
             dpkg-deb -x pebble_*.deb .; dpkg-scanpackages . >Packages
             openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pebble -addext subjectAltName=IP:{self.infra} \\
                 -keyout pebble.key -out pebble.pem 2>/dev/null"""], cwd=self.folder, check=True)
