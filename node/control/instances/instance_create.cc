@@ -16,6 +16,7 @@
 #include "node/control/networks/networks.h"
 #include "node/store/instances/device_claims.h"
 #include "node/types/error.h"
+#include "node/types/json_fields.h"
 #include "node/types/side_channels.h"
 
 namespace sf::control {
