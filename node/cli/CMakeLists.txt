@@ -2,7 +2,7 @@
 # sf, the command line: a client of the HTTP API. It shares only base, protocols and types with the daemon.
 
 sf_library(sf_cli
-  api_client.cc
+  ../client/api_client.cc
   args/completion.cc
   args/moment.cc
   args/secret_file.cc
@@ -32,9 +32,9 @@ sf_library(sf_cli
   lab/lab_trial.cc
   lab/yaml_reader.cc
   lab/yaml_writer.cc
-  local.cc
-  login_file.cc
-  older_nodes.cc
+  ../client/local.cc
+  ../client/login_file.cc
+  ../client/older_nodes.cc
   output/output.cc
   output/progress.cc
   output/terminal.cc
@@ -48,7 +48,7 @@ sf_library(sf_cli
   run/leased_machine.cc
   run/output_relay.cc
   run/take_member.cc
-  settings.cc
+  ../client/settings.cc
   ssh/guest_login.cc
   ssh/guest_shell.cc
   ssh/program.cc

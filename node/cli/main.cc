@@ -11,14 +11,14 @@
 
 #include "node/base/line_end.h"
 #include "node/base/release.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/completion.h"
 #include "node/cli/args/typed_words.h"
 #include "node/cli/args/verb.h"
-#include "node/cli/login_file.h"
+#include "node/client/login_file.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/verbs/login.h"
 

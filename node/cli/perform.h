@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 
 namespace sf::cli {

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 
 namespace sf::cli {
 

@@ -7,7 +7,7 @@
 
 #include "node/base/result.h"
 #include "node/base/uuid.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 
 namespace sf::cli {
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/types/codec.h"
 
 namespace sf::cli {

@@ -10,7 +10,7 @@
 #include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 
 namespace sf::cli {
 namespace {

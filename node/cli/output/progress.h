@@ -6,7 +6,7 @@
 #include <string>
 
 #include "node/base/result.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 
 namespace sf::cli {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/run/job.h"
 
 namespace sf::cli {

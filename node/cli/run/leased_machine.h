@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 
 namespace sf::cli {
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "node/cli/older_nodes.h"
+#include "node/client/older_nodes.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/verbs/streams.h"
 #include "node/types/login.h"
 

@@ -13,7 +13,7 @@
 
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/terminal.h"
 

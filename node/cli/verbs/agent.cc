@@ -12,7 +12,7 @@
 
 #include "node/base/text.h"
 #include "node/base/uuid.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/upload.h"
 #include "node/cli/output/progress.h"

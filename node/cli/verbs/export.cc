@@ -2,7 +2,7 @@
 // sf export prints a namespace as a file.
 #include <algorithm>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/lab/lab_export.h"
 #include "node/cli/lab/yaml_writer.h"

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal_views.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "node/base/text.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"

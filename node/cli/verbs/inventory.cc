@@ -4,7 +4,7 @@
 #include <cctype>
 
 #include "node/base/text.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/lab/yaml_writer.h"
 #include "node/cli/ssh/guest_login.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/uuid.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 
 namespace sf::cli {

@@ -10,8 +10,8 @@
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"
 #include "node/base/text.h"
-#include "node/cli/api_client.h"
-#include "node/cli/login_file.h"
+#include "node/client/api_client.h"
+#include "node/client/login_file.h"
 #include "node/cli/output/terminal.h"
 
 namespace sf::cli {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 
 namespace sf::cli {
 

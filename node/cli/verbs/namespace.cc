@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "node/base/number.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/base/host_name.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/terminal_views.h"
 #include "node/types/network.h"

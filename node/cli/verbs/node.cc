@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "node/base/number.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 
 namespace sf::cli {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "node/base/text.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/output/terminal.h"
 
 namespace sf::cli {

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "node/base/json_text.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/moment.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/output/terminal.h"

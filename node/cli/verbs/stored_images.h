@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/types/image.h"
 
 // `sf image`, `sf build` and the verbs with disks use artifacts and labels through these calls.

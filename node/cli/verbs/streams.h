@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "node/base/file_descriptor.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
 #include "node/protocols/bell.h"
 #include "node/protocols/tunnels.h"

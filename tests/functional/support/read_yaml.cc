@@ -5,7 +5,7 @@
 #include <string>
 
 #include "node/base/text.h"
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/cli/lab/yaml_reader.h"
 
 int main() try {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "node/cli/lab/lab_report.h"
-#include "node/cli/older_nodes.h"
+#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "tests/catch.h"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "node/base/option_text.h"
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 #include "node/protocols/http_client.h"
 
 // sf --local: calls to the node on this host, through its Unix socket.

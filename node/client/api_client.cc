@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 
 #include <unistd.h>
 
@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "node/base/uuid.h"
-#include "node/cli/local.h"
-#include "node/cli/older_nodes.h"
+#include "node/client/local.h"
+#include "node/client/older_nodes.h"
 #include "node/cli/output/terminal.h"
 #include "node/protocols/http_tunnel.h"
 #include "node/protocols/local_api.h"

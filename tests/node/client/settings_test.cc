@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 
 #include <fstream>
 #include <nlohmann/json.hpp>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -15,8 +15,8 @@
 #include "node/base/line_end.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
-#include "node/cli/local.h"
-#include "node/cli/login_file.h"
+#include "node/client/local.h"
+#include "node/client/login_file.h"
 #include "node/protocols/local_api.h"
 
 namespace sf::cli {

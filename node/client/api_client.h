@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "node/base/json_text.h"
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 #include "node/protocols/byte_stream.h"
 #include "node/protocols/http_client.h"
 

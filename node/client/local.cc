@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/local.h"
+#include "node/client/local.h"
 
 #include <unistd.h>
 

@@ -9,7 +9,7 @@
 
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
-#include "node/cli/settings.h"
+#include "node/client/settings.h"
 
 namespace sf::cli {
 

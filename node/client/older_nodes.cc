@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/older_nodes.h"
+#include "node/client/older_nodes.h"
 
 #include <utility>
 
-#include "node/cli/api_client.h"
+#include "node/client/api_client.h"
 #include "node/types/codec.h"
 #include "node/types/console_signs.h"
 #include "node/types/network.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/login_file.h"
+#include "node/client/login_file.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
