@@ -45,4 +45,4 @@ class DebianTest(SfTest):
             login = cls.client.show(name)["login"] or {}
             return expected.items() <= login.items() and login
         return wait_for(shown, BOOT_SECONDS, f"the login of {name} has {expected}",
-                        lambda: f"{cls.client.show(name)}\n{cls.client.console(name)[-3000:]}")
+                        lambda: f"{cls.client.console(name)[-8000:]}\n{cls.client.show(name)}")
