@@ -15,7 +15,7 @@ from support.three_nodes import ThreeNodes
 
 SITES = ("shop", "blog")
 PACKAGES = "pebble caddy libnss3-tools libnss3 libnspr4"  # Caddy needs the last three, and the guest lacks them.
-MEMBER = "#!/bin/sh\nmkdir /site; echo {} >/site/index.html; httpd -h /site\n"
+MEMBER = "#!/bin/sh\n# {}\n"  # A tiny guest serves its user data.
 
 
 @slow
@@ -56,8 +56,9 @@ class Sites(ThreeNodes):
     def pages(self, site: str) -> set[str]:
         """Returns the answers of all nodes."""
         name = f"{site}.example.com"
-        return {self.curl(f"--cacert root.pem --resolve {name}:443:{self.bed.address(host)} https://{name}/")
-                for host in self.hosts}
+        return {self.curl(f"--cacert root.pem --resolve {name}:443:{self.bed.address(host)} "
+                          f"https://{name}/user_data")
+                .removeprefix("#!/bin/sh\n# ") for host in self.hosts}
 
     def lab_without_internet(self) -> dict:
         lab = yaml.safe_load(manual.examples("Several sites on port 443")[0])
