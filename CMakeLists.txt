@@ -116,7 +116,7 @@ sf_precompile(sf_headers)
 # A file is compiled alone if some program replaces it, or if its headers or short names conflict with those of others.
 set(SF_BATCH 1 CACHE STRING "Files compiled as one: more is quicker from nothing, and slower after a small change")
 set(SF_STANDS_ALONE gossip/advert_codec.cc net/services_image.cc node/api/openapi/openapi.cc
-  node/api/openapi/typed_schemas.cc node/base/release.cc node/base/test_point.cc node/http/local_server.cc
+  node/api/openapi/schemas.cc node/base/release.cc node/base/test_point.cc node/http/local_server.cc
   node/options/command_line.cc node/store/schema.cc)
 function(sf_batches result name size)
   set(alone "")
@@ -148,7 +148,7 @@ endfunction()
 function(sf_library name)
   sf_batches(sources ${name} ${SF_BATCH} ${ARGN})
   add_library(${name} STATIC ${sources})
-  if(name MATCHES "^sf_(common|protocols|types|cli)$")
+  if(name MATCHES "^sf_(common|protocols|types|client|cli)$")
     sf_part_of_client(${name})
   else()
     sf_use_precompiled(${name} sf_headers)

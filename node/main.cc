@@ -11,7 +11,6 @@
 
 #include "compute/kvm_probe.h"
 #include "compute/pci_host.h"
-#include "node/api/auth/auth.h"
 #include "node/base/uuid.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/database_hosts.h"
@@ -28,6 +27,7 @@
 #include "node/commands/lost_found.h"
 #include "node/commands/members.h"
 #include "node/commands/setup.h"
+#include "node/control/access/keys.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_checks.h"
@@ -73,7 +73,7 @@ Result<void> BootstrapSystemKey(const Invocation& invocation) {
   TRY(BackUpAndMigrate(invocation.config, store->database));
   const std::string secret = invocation.system_key.value_or(RandomHex(kSystemKeyBytes));
   TRY(store->namespaces.PutKey(kSystemNamespace,
-                               TRY(api::Auth::MakeKey(invocation.key_name, secret))));
+                               TRY(control::MakeKey(invocation.key_name, secret))));
   if (invocation.system_key) {
     fmt::print("The namespace system has the key {} now.\n", invocation.key_name);
   } else {

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# The description of the API is compiled in.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi/openapi.json)
-file(READ openapi/openapi.json SF_OPENAPI)
-set_source_files_properties(openapi/openapi.cc PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings) # above 64 KiB
-configure_file(openapi/openapi_text.h.in ${CMAKE_CURRENT_BINARY_DIR}/generated/node/api/openapi/openapi_text.h @ONLY)
+# The frozen schemas are compiled in.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi/frozen_schemas.json)
+file(READ openapi/frozen_schemas.json SF_FROZEN_SCHEMAS)
+configure_file(openapi/frozen_schemas.h.in ${CMAKE_CURRENT_BINARY_DIR}/generated/node/api/openapi/frozen_schemas.h @ONLY)
 
 sf_library(sf_api
   api.cc
@@ -23,7 +22,7 @@ sf_library(sf_api
   forwarding/peer_blobs.cc
   forwarding/streams.cc
   openapi/openapi.cc
-  openapi/typed_schemas.cc
+  openapi/schemas.cc
   openapi/unknown_fields.cc
   routes/addresses.cc
   routes/agent_operations.cc

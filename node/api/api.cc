@@ -5,7 +5,7 @@
 
 namespace sf::api {
 
-RouteTable AllRoutes() {
+std::vector<Route> AllRoutes() {
   RouteTable table;
   // Uploads come before artifacts, because "upload" is no artifact.
   for (const auto add :
@@ -19,7 +19,7 @@ RouteTable AllRoutes() {
         devices::AddRoutes,      status::AddRoutes,           client_program::AddRoutes}) {
     add(table);
   }
-  return table;
+  return table.routes;
 }
 
 Api::Api(ApiOptions options)

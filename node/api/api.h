@@ -22,7 +22,7 @@ namespace sf::api {
 
 /// The parts of the daemon that the API uses.
 struct ApiOptions {
-  store::Store& store;
+  const store::Store& store;  ///< Handlers only read. All changes go through `control`.
   store::CurrentPicture& rows;
   control::Context& control;
   LocalInstances& local;
@@ -74,7 +74,7 @@ struct Context : ApiOptions {
 };
 
 /// The routes of all resources.
-RouteTable AllRoutes();
+std::vector<Route> AllRoutes();
 
 /// The whole HTTP API.
 struct Api {

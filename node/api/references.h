@@ -9,6 +9,7 @@
 #include "node/api/body.h"
 #include "node/api/rows.h"
 #include "node/control/references.h"
+#include "node/types/scope.h"
 
 namespace sf::api {
 
@@ -21,7 +22,7 @@ template <class Filter, class Table>
 auto FindAllOwn(const Call& call, const Table& table) -> decltype(table.List(Filter())) {
   auto filter = ByReference<Filter>(call.names.at(0));
   if (!call.caller.IsAdmin()) filter.name_space = call.caller.name_space;
-  if (const auto only = TRY(Fields(call.body).ObjectName("namespace"))) {
+  if (const auto only = TRY(ReadRequest<Scope>(call.body)).name_space) {
     const NamespaceId name_space(*only);
     if (!call.caller.Owns(name_space)) return {};
     filter.name_space = name_space;

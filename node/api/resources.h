@@ -9,7 +9,10 @@
 #include "node/control/images/disk_bases.h"
 #include "node/control/metadata.h"
 #include "node/store/metadata.h"
+#include "node/types/artifact.h"
 #include "node/types/change.h"
+#include "node/types/endpoints/any_object.h"
+#include "node/types/port.h"
 
 namespace sf::api {
 
@@ -17,48 +20,61 @@ namespace sf::api {
 // routes. This header has what they share.
 
 /// Answers GET …/events for an object that the caller may see.
-Answer EventsOf(const store::EventStore& events, const Call& call, std::string_view object_type,
-                const std::string& object);
-
-/// Returns the namespace in which a DELETE removes everything. The call must have `confirm`, and
-/// administrators must name the namespace, so that no mistake empties the cluster.
-Result<NamespaceId> ConfirmedNamespace(const Call& call);
+Result<std::vector<EventView>> EventsOf(const store::EventStore& events, const Call& call,
+                                        const EventQuery& query, std::string_view object_type,
+                                        const std::string& object);
 
 /// Returns the namespace whose objects a list shows. Nothing means all namespaces, which only
 /// administrators get.
-Result<std::optional<NamespaceId>> ListedNamespace(const Call& call);
+Result<std::optional<NamespaceId>> ListedNamespace(const Call& call,
+                                                   const std::optional<std::string>& named);
 
-/// Calls `body`. If the call has `dry_run`, all changes of `body` are rolled back.
+/// Calls `body`. In a dry run, all changes of `body` are rolled back.
 template <class T>
-Result<T> RunOrTry(Context& api, const Call& call,
+Result<T> RunOrTry(Context& api, bool dry_run,
                    const std::function<Result<T>(control::Context&)>& body) {
-  if (!TRY(Fields(call.body).Flag("dry_run", false))) return body(api.control);
+  if (!dry_run) return body(api.control);
   return control::Together<T>(api.control, store::Finish::kRollBack, body);
 }
 
-/// Answers a PUT with a whole request, which may have `replace` and `dry_run`.
-Answer AnswerWithChange(Context& api, const Call& call,
-                        const std::function<Result<ChangeView>(control::Context&)>& change);
+using control::Annotated;
 
-/// Describes an object that has metadata.
-struct Annotated {
-  std::string key;  ///< This is the object's key in its table.
-  nlohmann::json metadata;
-  NamespaceId holder = {};  ///< For a blob, this namespace owns the metadata.
+/// `Find` returns the Annotated object of a call, and checks the caller's rights.
+template <auto Find>
+struct MetadataHandlers {
+  static Result<MetadataView> Show(Context& api, const Call& call) {
+    return ReadAnswer<MetadataView>(TRY(Find(api, call)).metadata);
+  }
+
+  static Result<void> Add(Context& api, const Call& call, const MetadataEntryRequest& entry) {
+    return control::SetMetadata(api.control, TRY(Find(api, call)), entry.key,
+                                std::make_optional(entry.value));
+  }
+
+  static Result<void> Set(Context& api, const Call& call, const MetadataValueRequest& request) {
+    return Add(api, call, {call.names.at(1), request.value});
+  }
+
+  static Result<void> Remove(Context& api, const Call& call) {
+    return control::SetMetadata(api.control, TRY(Find(api, call)), call.names.at(1), std::nullopt);
+  }
 };
-/// Adds the four routes below `path`/metadata. `find` checks the caller's rights.
-void AddMetadataRoutes(RouteTable& table, const std::string& path, store::MetadataTable where,
-                       Result<Annotated> (*find)(Context&, const Call&),
-                       Access access = Access::kUser,
-                       decltype(&control::CheckMetadata) check = control::CheckMetadata);
+
+template <auto Find>
+void AddMetadataRoutes(RouteTable& table, const endpoints::MetadataEndpoints& metadata) {
+  table.Add(metadata.get, MetadataHandlers<Find>::Show);
+  table.Add(metadata.add, MetadataHandlers<Find>::Add);
+  table.Add(metadata.set, MetadataHandlers<Find>::Set);
+  table.Add(metadata.remove, MetadataHandlers<Find>::Remove);
+}
 
 namespace agent_operations {
 void AddRoutes(RouteTable& table);
 }
 namespace artifacts {
 void AddRoutes(RouteTable& table);
-/// Answers with the artifact as the caller may see it: other namespaces may use the same blobs.
-Answer AnswerWith(Context& api, const Call& call, const ArtifactId& id);
+/// Returns the artifact as the caller may see it: other namespaces may use the same blobs.
+Result<ArtifactView> Describe(Context& api, const Call& call, const ArtifactId& id);
 }  // namespace artifacts
 namespace blobs {
 void AddRoutes(RouteTable& table);
@@ -107,8 +123,7 @@ void AddRoutes(RouteTable& table);
 }
 namespace networks {
 void AddRoutes(RouteTable& table);
-/// Reads the field `reach` of a call. Returns kConflict for a list while a node would ignore it.
-Result<Reach> ReadReach(Context& api, const Call& call);
+
 }  // namespace networks
 namespace nodes {
 void AddRoutes(RouteTable& table);
@@ -122,10 +137,10 @@ namespace ports {
 /// Returns the addresses at which the nodes answer public ports.
 std::vector<PublicAddress> PublicAddresses(Context& api);
 /// Reads the port that a call to …/ports or …/public-ports asks for.
-Result<PublishedPort> ReadPort(const Call& call, bool is_public);
+Result<PublishedPort> ReadPort(const Call& call, const PublishRequest& request, bool is_public);
 /// Returns the answer for a port. A port that is not public is reached at PUBLISH_ADDRESS or at
 /// `gateway`.
-nlohmann::json PortView(Context& api, const PublishedPort& port, const std::string& gateway);
+PortView Describe(Context& api, const PublishedPort& port, const std::string& gateway);
 void AddRoutes(RouteTable& table);
 }  // namespace ports
 namespace snapshots {

@@ -12,7 +12,6 @@
 
 #include "node/api/auth/local_root.h"
 #include "node/api/body.h"
-#include "node/api/openapi/openapi.h"
 #include "node/api/openapi/unknown_fields.h"
 #include "node/api/rows.h"
 #include "node/api/units.h"
@@ -85,14 +84,6 @@ Result<std::vector<std::string>> SplitPath(std::string_view path) {
   return segments;
 }
 
-void Call::Ignores(std::initializer_list<const char*> fields, std::string_view when) const {
-  for (const char* const field : fields) {
-    const json* const value = Fields(body).Any(field);
-    if (value != nullptr && *value != false)
-      warnings.push_back(fmt::format("{} has no effect {}", field, when));
-  }
-}
-
 Router::Router(Auth& auth, NodeTokens& node_tokens, store::CurrentPicture& rows, Metrics& metrics)
     : auth_(auth), node_tokens_(node_tokens), rows_(rows) {
   metrics.Counter("shakenfist_api_requests_total",
@@ -103,7 +94,7 @@ Router::Router(Auth& auth, NodeTokens& node_tokens, store::CurrentPicture& rows,
 }
 
 void Router::Add(const Route& route, Handler handler) {
-  entries_.push_back({route, *SplitPath(route.pattern), std::move(handler), FieldsOf(route)});
+  entries_.push_back({route, *SplitPath(route.endpoint.path), std::move(handler)});
 }
 
 http::Response Router::Handle(const http::Request& request) const {
@@ -120,8 +111,8 @@ http::Response Router::Handle(const http::Request& request) const {
 // number of time series.
 void Router::NoteAnswer(const Entry* entry, const http::Request& request, int status,
                         std::chrono::nanoseconds took) const {
-  const std::string route = entry == nullptr ? "unknown" : entry->route.pattern;
-  const bool fits = entry != nullptr && entry->route.method == request.method;
+  const std::string route(entry == nullptr ? "unknown" : entry->route.endpoint.path);
+  const bool fits = entry != nullptr && entry->route.endpoint.method == request.method;
   const std::string method = fits ? request.method : "other";
   ++answers_[{{"method", method}, {"route", route}, {"status", std::to_string(status)}}];
   took_[{{"method", method}, {"route", route}}].Observe(took);
@@ -147,8 +138,8 @@ bool Router::StreamsBody(const http::Request& request) const {
   // A forwarded call is signed with its body, so the body must be read completely.
   return path && !NodeTokens::IsIn(request) &&
          std::any_of(entries_.begin(), entries_.end(), [&](const Entry& entry) {
-           return entry.route.form == Form::kBytes && entry.route.method == request.method &&
-                  Match(entry.segments, *path);
+           return entry.route.endpoint.form == Form::kBytes &&
+                  entry.route.endpoint.method == request.method && Match(entry.segments, *path);
          });
 }
 
@@ -156,36 +147,36 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
   const std::vector<std::string> path = TRY(SplitPath(request.path));
   std::set<std::string_view> allowed;
   for (const Entry& each : entries_) {
-    const auto& [route, segments, handler, fields] = each;
-    const bool raw = route.form == Form::kBytes;
-    auto names = Match(segments, path, route.form == Form::kFolder);
+    const auto& [route, segments, handler] = each;
+    const bool raw = route.endpoint.form == Form::kBytes;
+    auto names = Match(segments, path, route.endpoint.form == Form::kFolder);
     if (!names) continue;
     entry = &each;
-    if (route.method != request.method) {
-      allowed.insert(route.method);
+    if (route.endpoint.method != request.method) {
+      allowed.insert(route.endpoint.method);
       continue;
     }
     // The caller is checked before the body is parsed.
-    Caller caller = TRY(Identify(route.access, request));
+    Caller caller = TRY(Identify(route.endpoint.access, request));
     if (route.is_delegable && delegate_ && caller.via.empty() && !caller.read_only) {
       auto delegated = delegate_(route, request, caller);
-      rows_.Invalidate();
+      if (!delegated || delegated->has_value()) rows_.Invalidate();
       if (auto response = TRY(std::move(delegated))) return *std::move(response);
     }
     caller = TRY(Admit(route, request, std::move(caller)));
     const ActorScope acting(ActorOf(caller, request));
     json body = TRY(ParseBody(raw ? std::string_view() : request.body));
-    if (route.method == "GET") body = WithQuery(request.query, body);
+    if (raw || route.endpoint.method == "GET") body = WithQuery(request.query, body);
     ResolveUnits(body);
     Call call{request, std::move(caller), *std::move(names), std::move(body), {}};
-    if (!raw) TRY(CheckFieldNames(fields, call));
-    const bool uses_rows = route.access != Access::kPublic && !raw;
-    const bool reads = route.method == "GET" || route.form == Form::kRead;
+    if (!raw) TRY(CheckFieldNames(route, call));
+    const bool uses_rows = route.endpoint.access != Access::kPublic && !raw;
+    const bool reads = route.endpoint.method == "GET" || route.endpoint.form == Form::kRead;
     if (uses_rows && reads) call.rows = rows_.Read();
     auto answer = handler(call);
     http::Response response = answer ? *std::move(answer) : Refuse(request, answer.error());
     const bool dry_run =
-        fields.contains("dry_run") && Fields(call.body).Flag("dry_run", false) == true;
+        route.request->Find("dry_run") != nullptr && ReadField<bool>(call.body, "dry_run") == true;
     // Another node may have made the change: for this call, or just before it.
     if (uses_rows && !reads && !dry_run) rows_.Invalidate();
     // The answer of another node has its warnings already.
@@ -220,7 +211,7 @@ Result<store::CurrentPicture::Rows> Router::RowsToAdmit(const Route& route,
                                                         const Caller& caller) const {
   if (!route.is_delegable || caller.via.empty()) {
     // A change is judged by the keys and the trust of this moment, whichever node has changed them.
-    if (route.method != "GET") rows_.Invalidate();
+    if (route.endpoint.method != "GET") rows_.Invalidate();
     return rows_.Read().picture;
   }
   // The sender has not waited for its rows. After a 401, it answers the call itself.
@@ -233,7 +224,7 @@ Result<store::CurrentPicture::Rows> Router::RowsToAdmit(const Route& route,
 
 Result<Caller> Router::Admit(const Route& route, const http::Request& request,
                              Caller caller) const {
-  const Access access = route.access;
+  const Access access = route.endpoint.access;
   if (access == Access::kPublic || request.from_root) return caller;
   const auto picture = TRY(RowsToAdmit(route, caller));
   if (caller.via.empty() && HasLostKey(caller, *picture)) caller = TRY(Identify(access, request));
@@ -251,14 +242,9 @@ Result<Caller> Router::Admit(const Route& route, const http::Request& request,
   return caller;
 }
 
-// The API only accepts UTF-8, but messages from libraries may be invalid.
-std::string ToText(const json& body) {
-  return body.dump(-1, ' ', false, json::error_handler_t::replace);
+http::Response FromRows(const Call& call, const json& body) {
+  return FromRows(call, JsonText(body));
 }
-
-http::Response Json(const json& body) { return {.body = ToText(body)}; }
-
-http::Response FromRows(const Call& call, const json& body) { return FromRows(call, ToText(body)); }
 
 http::Response FromRows(const Call& call, std::string body) {
   http::Response response{.body = std::move(body)};

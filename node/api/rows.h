@@ -8,6 +8,7 @@
 
 #include "node/api/router.h"
 #include "node/api/views.h"
+#include "node/base/json_text.h"
 #include "node/store/groups/group_store.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/networks/interface_store.h"
@@ -41,10 +42,7 @@ auto ListRows(const Call& call, const Table& table, const Filter& filter)
   return found;
 }
 
-/// A 200 with `body`, which was made from such records.
-http::Response FromRows(const Call& call, const nlohmann::json& body);
-http::Response FromRows(const Call& call, std::string body);
-/// The same for a list of `texts`, which the picture of `call` owns.
+/// Returns a 200 with the list of `texts`, which the picture of `call` owns.
 http::Response FromTexts(const Call& call, std::vector<const std::string*> texts);
 
 /// An ETag for the answer to `call`: another one after each change of a row. Empty while the rows
@@ -56,13 +54,13 @@ http::Response NotModified(const std::string& tag);
 /// The view of a record in the picture, as text. It is made only once.
 template <class Record>
 const std::string& ViewText(const store::Kept<Record>& kept) {
-  return kept.Text([](const Record& record) { return ToText(View(record)); });
+  return kept.Text([](const Record& record) { return JsonText(ToApi(View(record))); });
 }
 
 /// A 200 with the list of matching records in `table`.
 template <class Table, class Filter>
 Result<http::Response> AnswerWithAll(const Call& call, const Table& table, const Filter& filter) {
-  if (!AreInPicture(call, filter)) return FromRows(call, ViewAll(TRY(table.List(filter))));
+  if (!AreInPicture(call, filter)) return FromRows(call, ToApi(ViewAll(TRY(table.List(filter)))));
   const std::string tag = TagOf(call);
   if (call.request.HasCached(tag)) return NotModified(tag);
   const auto found = call.rows.picture->List(filter);

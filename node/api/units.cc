@@ -30,7 +30,8 @@ void ResolveUnitsIn(nlohmann::json& part, std::string_view name) {
   }
   if (!part.is_object()) return;
   for (const auto& [field, value] : part.items()) {
-    if (field == "steps" || field == "request" || field == "instance" || field == "disk")
+    if (field == "steps" || field == "request" || field == "instance" || field == "limits" ||
+        field == "disk")
       ResolveUnitsIn(value, field);
     if (!value.is_string()) continue;
     const auto& text = value.get_ref<const std::string&>();

@@ -13,24 +13,17 @@ namespace {
 
 using nlohmann::json;
 
-template <class T>
-json OrNull(const std::optional<T>& value) {
-  return value ? json(*value) : json(nullptr);
-}
-
-json OrNull(const std::string& text) { return text.empty() ? json(nullptr) : json(text); }
-json OrNull(int port) { return port == 0 ? json(nullptr) : json(port); }
-
 /// For Capacity and gossip::Amounts, which have the same fields.
 template <class Room>
-json RoomView(const Room& room) {
-  return {{"cpus", room.cpus}, {"memory_mb", room.memory_mb}, {"disk_gb", room.disk_gb}};
+RoomView RoomOf(const Room& room) {
+  return {static_cast<std::int64_t>(room.cpus), static_cast<std::int64_t>(room.memory_mb),
+          static_cast<std::int64_t>(room.disk_gb)};
 }
 
 /// The findings of a witness, and the paths that it used.
-json WitnessView(const gossip::Witness& witness) {
-  const auto view = [&witness](const char* found, const char* paths) -> json {
-    return {{"witness", witness.name.value}, {"found", found}, {"paths", paths}};
+EvidenceView WitnessView(const gossip::Witness& witness) {
+  const auto view = [&witness](const char* found, const char* paths) {
+    return EvidenceView{witness.name.value, found, paths};
   };
   switch (witness.evidence) {
     case gossip::Evidence::kGone:
@@ -46,22 +39,6 @@ json WitnessView(const gossip::Witness& witness) {
 template <class T>
 std::optional<T> IfSet(const T& value) {
   return value == T() ? std::nullopt : std::optional(value);
-}
-
-InterfaceView ToView(const Interface& interface) {
-  return {.uuid = interface.uuid.value,
-          .network_uuid = interface.network.value,
-          .instance_uuid = interface.instance.value,
-          .mac = interface.mac,
-          .ipv4 = IfSet(interface.ipv4),
-          .order = interface.order,
-          .model = interface.model,
-          .floating = IfSet(interface.floating),
-          .open_ports = IfSet(interface.open_ports),
-          .published = interface.published,
-          .state = FromName<InterfaceState>(interface.state).value_or(InterfaceState::kError),
-          .metadata = interface.metadata,
-          .version = interface.version};
 }
 
 DiskView ToView(const InstanceDisk& disk) {
@@ -82,25 +59,25 @@ std::optional<LoginView> ToView(const LoginFacts& login, const std::string& powe
                    .from_agent = login.from_agent};
 }
 
-json VersionView(const ArtifactVersion& version) {
-  return {
-      {"uuid", version.blob.uuid.value},
-      {"size", version.blob.size},
-      {"sha256", version.blob.sha256},
-      {"sha512", version.blob.sha512},
-      {"virtual size", version.blob.virtual_size},
-      {"inspection", ToString(version.blob.inspection)},
-      {"inspection_error", version.blob.inspection == Inspection::kDisk
-                               ? json()
-                               : OrNull(version.blob.inspection_error)},
-      {"reference_count", version.references + static_cast<std::int64_t>(version.instances.size())},
-      {"depends_on", OrNull(version.blob.depends_on.value)},
-      {"instances", version.instances}};
-}
-
 }  // namespace
 
-json View(const Instance& instance) {
+InterfaceView View(const Interface& interface) {
+  return {.uuid = interface.uuid.value,
+          .network_uuid = interface.network.value,
+          .instance_uuid = interface.instance.value,
+          .mac = interface.mac,
+          .ipv4 = IfSet(interface.ipv4),
+          .order = interface.order,
+          .model = interface.model,
+          .floating = IfSet(interface.floating),
+          .open_ports = IfSet(interface.open_ports),
+          .published = interface.published,
+          .state = FromName<InterfaceState>(interface.state).value_or(InterfaceState::kError),
+          .metadata = interface.metadata,
+          .version = interface.version};
+}
+
+InstanceView View(const Instance& instance) {
   const InstanceSpec& spec = instance.spec;
   InstanceView view;
   static_cast<InstanceSettings&>(view) = static_cast<const InstanceSettings&>(spec);
@@ -111,8 +88,7 @@ json View(const Instance& instance) {
   view.disk_spec = spec.disks;
   for (std::size_t i = 0; i < instance.disks.size(); ++i)
     view.disks.emplace_back(ToView(instance.disks[i])).image = IfSet(spec.ImageNameOf(i));
-  for (const Interface& interface : instance.interfaces)
-    view.interfaces.push_back(ToView(interface));
+  view.interfaces = ViewAll(instance.interfaces);
   view.machine_type = control::MachineName(spec);
   view.has_agent = spec.has_agent;
   view.has_password = !spec.password_hash.empty();
@@ -137,22 +113,21 @@ json View(const Instance& instance) {
   view.group_uuid = IfSet(instance.member.group.value);
   view.replaces = IfSet(spec.replaces.value);
   view.waits_for_node = IfSet(instance.waits_for_node.value);
-  return ToApi(view);
+  return view;
 }
 
-json View(const AgentOperation& operation) {
-  return {{"uuid", operation.uuid.value},
-          {"namespace", operation.name_space.value},
-          {"instance_uuid", operation.instance.value},
-          {"state", ToString(operation.state)},
-          {"commands", operation.commands},
-          {"results", operation.results},
-          {"error_message", OrNull(operation.error_message)},
-          {"metadata", json::object()},
-          {"version", operation.version}};
+AgentOperationView View(const AgentOperation& operation) {
+  return {.uuid = operation.uuid.value,
+          .name_space = operation.name_space.value,
+          .instance_uuid = operation.instance.value,
+          .state = operation.state,
+          .commands = operation.commands,
+          .results = operation.results,
+          .error_message = IfSet(operation.error_message),
+          .version = operation.version};
 }
 
-GroupView ToView(const Group& group) {
+GroupView View(const Group& group) {
   GroupView view;
   view.uuid = group.uuid.value;
   view.name = group.name;
@@ -169,7 +144,7 @@ GroupView ToView(const Group& group) {
   return view;
 }
 
-NetworkView ToView(const Network& network) {
+NetworkView View(const Network& network) {
   NetworkView view;
   view.uuid = network.uuid.value;
   view.name = network.name;
@@ -189,174 +164,161 @@ NetworkView ToView(const Network& network) {
   return view;
 }
 
-json View(const Network& network) { return ToApi(ToView(network)); }
-
-json View(const Interface& interface) { return ToApi(ToView(interface)); }
-
-json View(const Artifact& artifact) {
-  json blobs = json::object();
-  for (const ArtifactVersion& version : artifact.versions) {
-    blobs[std::to_string(version.index)] = VersionView(version);
-  }
-  return {
-      {"uuid", artifact.uuid.value},
-      {"artifact_type", artifact.type},
-      {"source_url", artifact.source_url},
-      {"namespace", artifact.name_space.value},
-      {"state", artifact.state},
-      {"error_message", OrNull(artifact.error_message)},
-      {"shared", artifact.shared},
-      {"max_versions", artifact.max_versions},
-      // Clients look it up in `blobs`, and the version with the highest index may be deleted.
-      {"index", artifact.versions.empty() ? artifact.index : artifact.versions.back().index},
-      {"blob_uuid",
-       artifact.versions.empty() ? json(nullptr) : json(artifact.versions.back().blob.uuid.value)},
-      {"blobs", std::move(blobs)},
-      {"fetching", artifact.is_fetching},
-      {"progress", {{"bytes", artifact.fetched_bytes}, {"total_bytes", artifact.total_bytes}}},
-      {"metadata", artifact.metadata},
-      {"version", artifact.version},
-  };
+VersionView View(const ArtifactVersion& version) {
+  const Blob& blob = version.blob;
+  return {.uuid = blob.uuid.value,
+          .size = blob.size,
+          .sha256 = blob.sha256,
+          .sha512 = blob.sha512,
+          .virtual_size = blob.virtual_size,
+          .inspection = blob.inspection,
+          .inspection_error =
+              blob.inspection == Inspection::kDisk ? std::nullopt : IfSet(blob.inspection_error),
+          .reference_count = version.references + std::ssize(version.instances),
+          .depends_on = IfSet(blob.depends_on.value),
+          .instances = version.instances};
 }
 
-json VersionsOf(const Artifact& artifact) {
-  json versions = json::array();
+ArtifactView View(const Artifact& artifact) {
+  ArtifactView view{
+      .uuid = artifact.uuid.value,
+      .artifact_type = artifact.type,
+      .source_url = artifact.source_url,
+      .name_space = artifact.name_space.value,
+      .state = FromName<ArtifactState>(artifact.state).value_or(ArtifactState::kError),
+      .error_message = IfSet(artifact.error_message),
+      .shared = artifact.shared,
+      .max_versions = artifact.max_versions,
+      .index = artifact.index,
+      .fetching = artifact.is_fetching,
+      .progress = {artifact.fetched_bytes, artifact.total_bytes},
+      .metadata = artifact.metadata,
+      .version = artifact.version};
   for (const ArtifactVersion& version : artifact.versions) {
-    versions.push_back(VersionView(version));
-    versions.back()["index"] = version.index;
+    view.blobs[std::to_string(version.index)] = View(version);
+    // Clients look it up in `blobs`, and the version with the highest index may be deleted.
+    view.index = version.index;
+    view.blob_uuid = version.blob.uuid.value;
   }
-  return versions;
+  return view;
 }
 
-json View(const StoredBlob& stored) {
-  json locations = json::array();
-  for (const BlobLocation& location : stored.locations) locations.push_back(location.node.value);
+BlobView View(const StoredBlob& stored) {
   const Blob& blob = stored.blob;
-  return {
-      {"uuid", blob.uuid.value},
-      {"state", "created"},
-      {"size", blob.size},
-      {"modified", blob.fetched_at},
-      {"fetched_at", blob.fetched_at},
-      {"last_used", blob.last_used},
-      {"depends_on", OrNull(blob.depends_on.value)},
-      {"transcodes", json::object()},
-      {"locations", std::move(locations)},
-      {"reference_count", stored.references + static_cast<std::int64_t>(stored.instances.size())},
-      {"sha256", blob.sha256},
-      {"sha512", blob.sha512},
-      {"instances", stored.instances},
-      {"virtual size", blob.virtual_size},
-      {"file format", blob.stored ? OrNull(blob.source_format) : json("qcow2")},
-      {"mime type", "application/octet-stream"},
-      {"metadata", stored.metadata}};
+  BlobView view{.uuid = blob.uuid.value,
+                .size = blob.size,
+                .modified = blob.fetched_at,
+                .fetched_at = blob.fetched_at,
+                .last_used = blob.last_used,
+                .depends_on = IfSet(blob.depends_on.value),
+                .reference_count = stored.references + std::ssize(stored.instances),
+                .sha256 = blob.sha256,
+                .sha512 = blob.sha512,
+                .instances = stored.instances,
+                .virtual_size = blob.virtual_size,
+                .file_format = blob.stored ? IfSet(blob.source_format) : "qcow2",
+                .metadata = stored.metadata};
+  for (const BlobLocation& location : stored.locations)
+    view.locations.push_back(location.node.value);
+  return view;
 }
 
-json View(const Upload& upload) {
-  return {{"uuid", upload.uuid.value},
-          {"namespace", upload.name_space.value},
-          {"node", upload.node.value},
-          {"created_at", upload.created_at},
-          {"state", "created"}};
+UploadView View(const Upload& upload) {
+  return {.uuid = upload.uuid.value,
+          .name_space = upload.name_space.value,
+          .node = upload.node.value,
+          .created_at = upload.created_at};
 }
 
-json View(const Snapshot& snapshot) {
-  return {{"uuid", snapshot.artifact.value},
-          {"blob_uuid", snapshot.blob.value},
-          // For waiting clients, both states are the same.
-          {"state", snapshot.state == "creating" ? "initial" : snapshot.state},
-          {"error_message", OrNull(snapshot.error_message)},
-          {"source_url", SnapshotUrl(snapshot.instance, snapshot.device)},
-          {"device", snapshot.device},
-          {"created", snapshot.created_at},
-          {"progress", {{"bytes", snapshot.bytes}, {"total_bytes", snapshot.total_bytes}}}};
+SnapshotView View(const Snapshot& snapshot) {
+  return {.uuid = snapshot.artifact.value,
+          .blob_uuid = snapshot.blob.value,
+          // For waiting clients, creating is the same as initial.
+          .state = FromName<ArtifactState>(snapshot.state).value_or(ArtifactState::kInitial),
+          .error_message = IfSet(snapshot.error_message),
+          .source_url = SnapshotUrl(snapshot.instance, snapshot.device),
+          .device = snapshot.device,
+          .created = snapshot.created_at,
+          .progress = {snapshot.bytes, snapshot.total_bytes}};
 }
 
-json View(const Namespace& space) {
-  json trusted = json::array({kSystemNamespace.value});
-  for (const NamespaceId& other : space.trusted) trusted.push_back(other.value);
-  json lesser_keys = json::object();
-  for (const NamespaceKey& key : space.lesser_keys) {
-    lesser_keys[key.name] = {{"read_only", key.read_only},
-                             {"expires_at", key.expires_at == 0 ? json() : json(key.expires_at)}};
-  }
-  return {{"name", space.name.value},
-          {"state", space.state},
-          {"keys", space.key_names},
-          {"lesser_keys", std::move(lesser_keys)},
-          {"trust", {{"full", std::move(trusted)}}},
-          {"limits", space.limits},
-          {"reach", ReachView(space.reach)},
-          {"public_ports", space.public_ports.empty() ? json() : json(space.public_ports)},
-          {"metadata", space.metadata},
-          {"version", space.version}};
+NamespaceView View(const Namespace& space) {
+  NamespaceView view{.name = space.name.value,
+                     .state = space.state,
+                     .keys = space.key_names,
+                     .trust = {{kSystemNamespace.value}},
+                     .limits = space.limits,
+                     .reach = ReachView(space.reach),
+                     .public_ports = IfSet(space.public_ports),
+                     .metadata = space.metadata,
+                     .version = space.version};
+  for (const NamespaceId& other : space.trusted) view.trust.full.push_back(other.value);
+  for (const NamespaceKey& key : space.lesser_keys)
+    view.lesser_keys[key.name] = {key.read_only, IfSet(key.expires_at)};
+  return view;
 }
 
-json View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows) {
+NodeView View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows) {
   const MemberView* const member = cluster.Find(node.name);
-  return {{"name", node.name.value},
-          {"uuid", NodeUuid(rows.id, node.name)},
-          {"ip", node.ip},
-          {"fqdn", node.fqdn},
-          {"zone", node.zone},
-          {"state", node.state},
-          {"lastseen", node.last_seen},
-          {"version", "1"},
-          {"release", node.release},
-          {"is_hypervisor", true},
-          // Names of roles are fixed by the client; those without a meaning here are false.
-          {"is_network_node", node.name == cluster.role.holder},
-          {"is_database_node", IsDatabaseNode(node, rows.database_hosts)},
-          {"is_etcd_master", false},
-          {"is_eventlog_node", false},
-          {"is_cluster_maintainer", false},
-          {"limit", RoomView(node.limit)},
-          {"used", RoomView(node.used)},
-          {"gossip", member == nullptr ? json(nullptr) : View(*member, cluster)},
-          {"drained", node.drained},
-          {"architecture", ToString(node.hardware.architecture)},
-          {"virt_type", node.virt_type},
-          {"metadata", node.metadata}};
+  return {.name = node.name.value,
+          .uuid = NodeUuid(rows.id, node.name),
+          .ip = node.ip,
+          .fqdn = node.fqdn,
+          .zone = node.zone,
+          .is_database_node = IsDatabaseNode(node, rows.database_hosts),
+          .state = node.state,
+          .lastseen = node.last_seen,
+          .release = node.release,
+          .is_network_node = node.name == cluster.role.holder,
+          .limit = RoomOf(node.limit),
+          .used = RoomOf(node.used),
+          .gossip = member == nullptr ? std::nullopt : std::optional(View(*member, cluster)),
+          .drained = node.drained,
+          .architecture = std::string(ToString(node.hardware.architecture)),
+          .virt_type = node.virt_type,
+          .metadata = node.metadata};
 }
 
-json View(const MemberView& member, const ClusterView& cluster) {
+GossipView View(const MemberView& member, const ClusterView& cluster) {
+  GossipView view{.name = member.name.value,
+                  .self = member.self,
+                  .address = ToString(IpAddress{member.address.ip}),
+                  .port = member.address.port,
+                  .state = std::string(ToString(member.state)),
+                  .since = member.since,
+                  .incarnation = member.incarnation,
+                  .round_trip_ms = member.round_trip_ms};
+  if (member.name == cluster.role.holder) view.role = "network-services";
+  if (!member.witnesses.empty()) view.suspected_at = member.suspected_at;
+  for (const gossip::Witness& witness : member.witnesses)
+    view.evidence.push_back(WitnessView(witness));
   const auto& advert = member.advert;
-  const bool told = advert && advert->capacity.limit != gossip::Amounts();
-  json evidence = json::array();
-  for (const gossip::Witness& witness : member.witnesses) evidence.push_back(WitnessView(witness));
-  return {{"name", member.name.value},
-          {"self", member.self},
-          {"address", ToString(IpAddress{member.address.ip})},
-          {"port", member.address.port},
-          {"state", ToString(member.state)},
-          {"since", member.since},
-          {"incarnation", member.incarnation},
-          {"role", member.name == cluster.role.holder ? json("network-services") : json(nullptr)},
-          {"role_term", advert ? json(advert->role.highest.term) : json(nullptr)},
-          {"ready_to_serve", advert && advert->role.ready},
-          {"release", advert ? OrNull(advert->identity.version) : json(nullptr)},
-          {"api_port", advert ? OrNull(int{advert->identity.api_port}) : json(nullptr)},
-          {"round_trip_ms", OrNull(member.round_trip_ms)},
-          {"limit", told ? RoomView(advert->capacity.limit) : json(nullptr)},
-          {"used", told ? RoomView(advert->capacity.used) : json(nullptr)},
-          {"instances", advert ? json(advert->capacity.instances) : json(nullptr)},
-          {"suspected_at", member.witnesses.empty() ? json(nullptr) : json(member.suspected_at)},
-          {"evidence", std::move(evidence)}};
+  if (!advert) return view;
+  view.role_term = advert->role.highest.term;
+  view.ready_to_serve = advert->role.ready;
+  view.release = IfSet(advert->identity.version);
+  view.api_port = IfSet(advert->identity.api_port);
+  view.instances = advert->capacity.instances;
+  if (advert->capacity.limit != gossip::Amounts()) {
+    view.limit = RoomOf(advert->capacity.limit);
+    view.used = RoomOf(advert->capacity.used);
+  }
+  return view;
 }
 
-json View(const Event& event) {
-  return {{"timestamp", event.timestamp},
-          {"type", event.type},
-          {"fqdn", event.node},
-          {"duration", OrNull(event.duration_s)},
-          {"message", event.message},
-          {"extra", event.extra},
-          {"id", event.id},
-          {"object_type", event.object_type},
-          {"object", event.object},
-          {"name", event.name},
-          {"namespace", event.name_space},
-          {"by", event.actor.empty() ? json::object() : event.actor}};
+EventView View(const Event& event) {
+  return {.timestamp = event.timestamp,
+          .type = event.type,
+          .fqdn = event.node,
+          .duration = event.duration_s,
+          .message = event.message,
+          .extra = event.extra,
+          .id = event.id,
+          .object_type = event.object_type,
+          .object = event.object,
+          .name = event.name,
+          .name_space = event.name_space,
+          .by = event.actor.empty() ? json::object() : event.actor};
 }
 
 }  // namespace sf::api

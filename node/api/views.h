@@ -19,36 +19,40 @@
 #include "node/model/snapshot.h"
 #include "node/model/upload.h"
 #include "node/store/cache/picture.h"
+#include "node/types/agent_operation.h"
+#include "node/types/artifact.h"
+#include "node/types/disk_snapshot.h"
+#include "node/types/event.h"
+#include "node/types/instance_view.h"
+#include "node/types/namespace.h"
+#include "node/types/node.h"
+#include "node/types/upload.h"
 
 namespace sf::api {
 
-// Records in the format of the API. Pure.
+InstanceView View(const Instance& instance);
+/// Leaves out the members.
+GroupView View(const Group& group);
+NetworkView View(const Network& network);
+InterfaceView View(const Interface& interface);
+ArtifactView View(const Artifact& artifact);
+/// Leaves out the index, which only a list of versions has.
+VersionView View(const ArtifactVersion& version);
+BlobView View(const StoredBlob& stored);
+SnapshotView View(const Snapshot& snapshot);
+UploadView View(const Upload& upload);
+AgentOperationView View(const AgentOperation& operation);
+NamespaceView View(const Namespace& space);
+NodeView View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows);
+GossipView View(const MemberView& member, const ClusterView& cluster);
+EventView View(const Event& event);
 
-nlohmann::json View(const Instance& instance);
-/// Without its members.
-GroupView ToView(const Group& group);
-NetworkView ToView(const Network& network);
-nlohmann::json View(const Network& network);
-nlohmann::json View(const Interface& interface);
-nlohmann::json View(const Artifact& artifact);
-nlohmann::json View(const StoredBlob& stored);
-/// The blobs of its versions, oldest first, each with the `index` of its version.
-nlohmann::json VersionsOf(const Artifact& artifact);
-nlohmann::json View(const Snapshot& snapshot);
-nlohmann::json View(const Upload& upload);
-nlohmann::json View(const AgentOperation& operation);
-nlohmann::json View(const Namespace& space);
-/// `gossip` contains what gossip knows about the node, or null.
-nlohmann::json View(const NodeRecord& node, const ClusterView& cluster,
-                    const store::ClusterRows& rows);
-nlohmann::json View(const MemberView& member, const ClusterView& cluster);
-nlohmann::json View(const Event& event);
-
-template <class T>
-nlohmann::json ViewAll(const std::vector<T>& all) {
-  nlohmann::json list = nlohmann::json::array();
-  for (const T& one : all) list.push_back(View(one));
-  return list;
+template <class Record>
+auto ViewAll(const std::vector<Record>& records) {
+  std::vector<decltype(View(records.front()))> views;
+  views.reserve(records.size());
+  for (const Record& record : records) views.push_back(View(record));
+  return views;
 }
 
 }  // namespace sf::api

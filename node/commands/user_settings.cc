@@ -15,6 +15,7 @@
 #include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/control/access/keys.h"
 #include "node/daemon/certificates.h"
 
 namespace sf {
@@ -103,7 +104,7 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
   }
   const std::string key = RandomHex(kKeyBytes);
   TRY(store.namespaces.PutKey(kSystemNamespace,
-                              TRY(api::Auth::MakeKey(KeyName(*user, config), key))));
+                              TRY(control::MakeKey(KeyName(*user, config), key))));
   nlohmann::json settings = {
       {"apiurl", ApiUrl(config)}, {"namespace", kSystemNamespace.value}, {"key", key}};
   if (!config.api_tls_cert.empty()) settings["cacert"] = config.api_tls_ca;

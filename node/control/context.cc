@@ -3,13 +3,29 @@
 
 #include <set>
 #include "node/control/images/disk_bases.h"
+#include "node/types/codec.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
+#include "node/types/scope.h"
 
 namespace sf::control {
 
+void Request::Ignores(std::initializer_list<const char*> fields, std::string_view when) const {
+  for (const char* const field : fields) {
+    if (IsGiven(body, field) && body[field] != false)
+      warnings.push_back(fmt::format("{} has no effect {}", field, when));
+  }
+}
+
+Result<NamespaceId> ManagedNamespace(const Caller& caller,
+                                     const std::optional<std::string>& named) {
+  NamespaceId name_space(named.value_or(caller.name_space.value));
+  if (caller.Manages(name_space)) return name_space;
+  return Fail(Code::kNotFound, "namespace {:.63} not found", name_space);
+}
+
 Result<nlohmann::json> InNamespace(nlohmann::json body, const NamespaceId& owner) {
-  if (TRY(Fields(body).ObjectName("namespace")).value_or(owner.value) != owner.value) {
+  if (TRY(ReadRequest<Scope>(body)).name_space.value_or(owner.value) != owner.value) {
     return WrongField("namespace", "cannot be changed");
   }
   body["namespace"] = owner.value;

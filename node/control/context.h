@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include <initializer_list>
+#include <string_view>
 #include "images/image_ref.h"
 #include "node/cluster/cluster_view.h"
 #include "node/model/caller.h"
@@ -42,7 +44,14 @@ struct Request {
   const Caller& caller;
   const nlohmann::json& body;
   std::vector<std::string>& warnings;  ///< They name parts of the request that have no effect.
+
+  /// Warns of those of `fields` that are set: "key has no effect without key_name".
+  void Ignores(std::initializer_list<const char*> fields, std::string_view when) const;
 };
+
+/// Returns the namespace `named`, or else the caller's own. Returns kNotFound unless the caller
+/// manages it.
+Result<NamespaceId> ManagedNamespace(const Caller& caller, const std::optional<std::string>& named);
 
 /// Returns `body`, a whole request for an object of `owner`, with that namespace. Returns kInvalid
 /// if it names another one.

@@ -188,7 +188,7 @@ ChangeView VerdictOn(std::string uuid, std::vector<Difference> differences) {
 
 Result<void> CheckMayReplace(const ChangeView& change, const json& body) {
   if (change.verdict != ChangeVerdict::kReplace && !change.loses_disks) return {};
-  if (TRY(Fields(body).Flag("replace", false))) return {};
+  if (TRY(ReadField<bool>(body, "replace"))) return {};
   std::vector<std::string> fields;
   for (const Difference& difference : change.differences) {
     if (!difference.in_place) fields.push_back(difference.field);

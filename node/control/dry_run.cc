@@ -161,7 +161,7 @@ Result<std::vector<int>> GiveUpPorts(Context& context, const DryRunStep& step) {
   std::vector<int> given_up;
   if (!step.uuid) return given_up;
   const auto wanted = TRY(ReadAnswer<std::vector<PortCreate>>(
-      Fields(step.request).Any("ports") != nullptr ? step.request["ports"] : json::array()));
+      IsGiven(step.request, "ports") ? step.request["ports"] : json::array()));
   const auto stays = [&wanted](const PublishedPort& port) {
     return std::ranges::count(wanted, port.port, &PortCreate::port) > 0;
   };

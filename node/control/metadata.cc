@@ -70,6 +70,15 @@ Result<void> CheckAllMetadata(const json& metadata, decltype(&CheckMetadata) che
   return {};
 }
 
+Result<void> SetMetadata(Context& context, const Annotated& object, const std::string& key,
+                         const std::optional<nlohmann::json>& value) {
+  if (value) TRY(object.check(key, *value));
+  if (object.holder.empty())
+    return store::UpdateMetadata(context.store, object.table, object.key, key, value);
+  return store::UpdateBlobMetadata(context.store, object.key, object.holder, object.metadata, key,
+                                   value);
+}
+
 Result<void> ChangeMetadata(store::Store& store, const store::MetadataTable& table,
                             const std::string& object, const json& from, const json& to) {
   for (const auto& entry : from.items()) {

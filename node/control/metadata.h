@@ -4,7 +4,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include <optional>
 #include "node/base/result.h"
+#include "node/control/context.h"
 #include "node/store/metadata.h"
 
 namespace sf::control {
@@ -15,6 +17,19 @@ Result<void> CheckMetadata(const std::string& key, const nlohmann::json& value);
 Result<void> CheckInstanceMetadata(const std::string& key, const nlohmann::json& value);
 /// Checks all entries of the field `metadata` of a request.
 Result<void> CheckAllMetadata(const nlohmann::json& metadata, decltype(&CheckMetadata) check);
+
+/// Describes an object that has metadata.
+struct Annotated {
+  store::MetadataTable table;
+  std::string key;  ///< This is the object's key in its table.
+  nlohmann::json metadata;
+  decltype(&CheckMetadata) check = CheckMetadata;
+  NamespaceId holder = {};  ///< For a blob, this namespace owns the metadata.
+};
+
+/// Sets an entry of the metadata, or removes it if `value` is unset.
+Result<void> SetMetadata(Context& context, const Annotated& object, const std::string& key,
+                         const std::optional<nlohmann::json>& value);
 
 /// Stores the entries in which `to` differs from `from`. Other entries of the object stay.
 Result<void> ChangeMetadata(store::Store& store, const store::MetadataTable& table,

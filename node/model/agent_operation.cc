@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/model/agent_operation.h"
 
-#include <array>
 #include <utility>
 
 #include "node/base/json_text.h"
@@ -12,15 +11,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::array kOperationStates = {
-    std::pair{AgentOperationState::kQueued, "queued"},
-    std::pair{AgentOperationState::kPreflight, "preflight"},
-    std::pair{AgentOperationState::kExecuting, "executing"},
-    std::pair{AgentOperationState::kComplete, "complete"},
-    std::pair{AgentOperationState::kError, "error"},
-    std::pair{AgentOperationState::kDeleted, "deleted"},
-};
-
 /// Removes all leading `letters` from `text`. Returns whether there were any.
 bool Skip(std::string_view& text, std::string_view letters) {
   const std::size_t end = std::min(text.find_first_not_of(letters), text.size());
@@ -30,17 +20,8 @@ bool Skip(std::string_view& text, std::string_view letters) {
 
 }  // namespace
 
-std::string_view ToString(AgentOperationState state) {
-  for (const auto& [value, text] : kOperationStates) {
-    if (value == state) return text;
-  }
-  return "unknown";
-}
-
 Result<AgentOperationState> ParseAgentOperationState(std::string_view text) {
-  for (const auto& [value, name] : kOperationStates) {
-    if (name == text) return value;
-  }
+  if (const auto state = FromName<AgentOperationState>(text)) return *state;
   return Fail(Code::kInternal, "no such state of an agent operation: {}", text);
 }
 

@@ -9,24 +9,12 @@
 
 #include "node/base/id.h"
 #include "node/base/result.h"
+#include "node/types/agent_operation.h"
 
 namespace sf {
 
 using AgentOperationId = Id<struct AgentOperationTag>;
 
-/// queued -> preflight -> executing -> complete; error from any of the first three, deleted from
-/// all. Preflight copies the files for the instance to its node, and may be repeated. An operation
-/// that was executing is never started again, because it may have run in part.
-enum class AgentOperationState {
-  kQueued,
-  kPreflight,
-  kExecuting,
-  kComplete,
-  kError,
-  kDeleted,
-};
-
-std::string_view ToString(AgentOperationState state);
 Result<AgentOperationState> ParseAgentOperationState(std::string_view text);
 
 /// Commands for the agent in an instance, which run one after the other.

@@ -7,24 +7,9 @@
 #include <vector>
 
 #include "node/base/id.h"
-#include "node/types/enum_names.h"
+#include "node/types/inspection.h"
 
 namespace sf {
-
-/// What the cluster knows about a file as the image of a disk.
-enum class Inspection : std::uint8_t {
-  kPending,  ///< Nothing is known yet: no node has unpacked and converted it.
-  kDisk,
-  kNoDisk,
-  kFailed,  ///< A node could not find out, for example for lack of room. It may be tried again.
-};
-
-constexpr auto NamesOf(Inspection /*any*/) {
-  return std::to_array<Named<Inspection>>({{Inspection::kPending, "pending"},
-                                           {Inspection::kDisk, "disk"},
-                                           {Inspection::kNoDisk, "no_disk"},
-                                           {Inspection::kFailed, "failed"}});
-}
 
 /// Data identified by its digest. A stored blob is kept exactly as it was received. Any other is an
 /// image from a URL, of which each node keeps its own qcow2.

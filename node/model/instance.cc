@@ -36,25 +36,28 @@ namespace {
 Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   InstanceSpec spec;
   static_cast<InstanceSettings&>(spec) = TRY(ReadAnswer<InstanceSettings>(stored));
-  const Fields fields(stored);
   for (const char* const key : {"cpus", "memory", "disks"}) {
-    if (fields.Any(key) == nullptr) return WrongField(key, "is missing");
+    if (!IsGiven(stored, key)) return WrongField(key, "is missing");
   }
-  if (!TRY(fields.Flag("config_drive", true))) spec.config_drive = ConfigDrive::kNone;
+  if (!TRY(ReadField<std::optional<bool>>(stored, "config_drive")).value_or(true))
+    spec.config_drive = ConfigDrive::kNone;
   spec.disks = TRY(ReadAnswer<std::vector<DiskSpec>>(stored["disks"]));
   spec.image_names =
       TRY(ReadAnswer<std::vector<std::string>>(stored.value("image_names", json::array())));
-  spec.replaces = InstanceId(TRY(fields.Text("replaces")).value_or(""));
-  spec.new_devices = TRY(fields.Flag("new_devices", false));
-  spec.has_agent = TRY(fields.Flag("has_agent", false));
-  spec.has_hyperv = TRY(fields.Flag("has_hyperv", spec.new_devices));
-  const auto architecture = ReadArchitecture(TRY(fields.Text("architecture")).value_or(""));
+  spec.replaces = InstanceId(TRY(ReadField<std::string>(stored, "replaces")));
+  spec.new_devices = TRY(ReadField<bool>(stored, "new_devices"));
+  spec.has_agent = TRY(ReadField<bool>(stored, "has_agent"));
+  spec.has_hyperv =
+      TRY(ReadField<std::optional<bool>>(stored, "has_hyperv")).value_or(spec.new_devices);
+  const auto architecture = ReadArchitecture(TRY(ReadField<std::string>(stored, "architecture")));
   if (!architecture) return WrongField("architecture", "is unknown");
   spec.architecture = *architecture;
-  if (const auto node = TRY(fields.Text("placed_on"))) spec.placed_on = NodeId(*node);
-  spec.password_hash = TRY(fields.Text("password_hash")).value_or("");
-  spec.lifetime_s = TRY(fields.Integer("delete_after", 0, INT64_MAX));
-  spec.keeps_old_disks = TRY(fields.Flag("keeps_old_disks", false));
+  if (const auto node = TRY(ReadField<std::optional<std::string>>(stored, "placed_on")))
+    spec.placed_on = NodeId(*node);
+  spec.password_hash = TRY(ReadField<std::string>(stored, "password_hash"));
+  spec.lifetime_s =
+      TRY(ReadField<std::optional<std::int64_t>>(stored, "delete_after", {.least = 0}));
+  spec.keeps_old_disks = TRY(ReadField<bool>(stored, "keeps_old_disks"));
   return spec;
 }
 

@@ -64,9 +64,7 @@ struct InstanceDisk {
 
 /// The node's record of the agent in the guest. Times are seconds since the epoch, 0 if unknown.
 struct AgentFacts {
-  static constexpr char kNoContact[] = "not ready (no contact)";
-
-  std::string state = kNoContact;  ///< begins with "ready" if it accepts operations
+  std::string state = kAgentNoContact;  ///< begins with "ready" if it accepts operations
   double start_time = 0;
   double system_boot_time = 0;
 

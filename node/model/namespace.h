@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/base/id.h"
+#include "node/types/limits.h"
 #include "node/types/reach.h"
 
 namespace sf {
@@ -16,10 +17,8 @@ namespace sf {
 /// Users of this namespace administer the cluster.
 inline const NamespaceId kSystemNamespace{"system"};
 
-/// Amounts by resource: cpus, memory in MB, disk in GB, instances, addresses (floating and routed
-/// ones), networks, devices. As limits, a missing one has no limit. Only a namespace with a limit
-/// for devices gets any, except for system.
-using Limits = std::map<std::string, std::int64_t, std::less<>>;
+/// A resource that Limits lack has no limit. But only a namespace with a limit for devices gets
+/// any, except for system.
 inline constexpr const char* kLimited[] = {"cpus",      "memory",   "disk",   "instances",
                                            "addresses", "networks", "devices"};
 

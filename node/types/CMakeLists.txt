@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# Defines the requests, answers and errors of the HTTP API. The daemon and sf use them.
+# Defines the endpoints, requests, answers and errors of the HTTP API. The daemon and sf use them.
 sf_library(sf_types
   console_signs.cc
-  error.cc
+  error.cc image_name.cc
   instance.cc
   json_fields.cc
   login.cc

@@ -15,6 +15,8 @@ inline constexpr std::chrono::seconds kApplyLockTime{15};
 
 struct ApplyLockRequest {
   static constexpr std::string_view kSchema = "ApplyLockRequest";
+  static constexpr std::string_view kExample =
+      R"({"holder": "0c6f4d1e-5b0a-4a57-9d3c-7f21e8b6a942"})";
 
   std::string holder;
   std::optional<std::string> name_space = {};

@@ -12,6 +12,7 @@
 
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
@@ -36,6 +37,7 @@ constexpr auto NamesOf(ChangeVerdict /*any*/) {
 /// Describes a field in which an object differs from a request.
 struct Difference {
   static constexpr std::string_view kSchema = "Difference";
+  static constexpr std::string_view kExample = R"({"field": "memory", "from": 1024, "to": 2048})";
 
   std::string field;
   nlohmann::json from;
@@ -45,8 +47,8 @@ struct Difference {
 
 void ListApiFields(Difference& difference, auto field) {
   field("field", difference.field, {});
-  field("from", difference.from, {.shape = "any"});
-  field("to", difference.to, {.shape = "any"});
+  field("from", difference.from, {});
+  field("to", difference.to, {});
   field("in_place", difference.in_place,
         {.about = "Whether it can change without the loss of a disk"});
 }
@@ -54,6 +56,10 @@ void ListApiFields(Difference& difference, auto field) {
 /// This is the answer to a whole request for an object that exists.
 struct ChangeView {
   static constexpr std::string_view kSchema = "Change";
+  static constexpr std::string_view kExample =
+      R"({"verdict": "replace", "uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11",
+          "loses_disks": true, "keeps_old_disks": true, "differences": [{"field": "memory",
+          "from": 1024, "to": 2048}]})";
 
   ChangeVerdict verdict = ChangeVerdict::kUnchanged;
   std::string uuid = {};
@@ -84,6 +90,8 @@ inline bool ReplacesMembers(const ChangeView& change) {
 /// Creates an object if it has no UUID, deletes it if it has no request, and else changes it.
 struct DryRunStep {
   static constexpr std::string_view kSchema = "DryRunStep";
+  static constexpr std::string_view kExample =
+      R"({"kind": "instance", "request": {"name": "box", "image": "debian:13"}})";
 
   ObjectKind kind = ObjectKind::kInstance;
   std::optional<std::string> uuid = {};
@@ -94,11 +102,13 @@ void ListApiFields(DryRunStep& step, auto field) {
   field("kind", step.kind, {.required = true});
   field("uuid", step.uuid, {.about = "Of the object to change or delete; absent: create one"});
   field("request", step.request,
-        {.about = "The body of the POST or PUT; absent: delete the object", .shape = "object?"});
+        {.about = "The body of the POST or PUT; absent: delete the object"},
+        DescribedAs<std::optional<JsonObject>>());
 }
 
 struct StepOutcome : ChangeView {
   static constexpr std::string_view kSchema = "StepOutcome";
+  static constexpr std::string_view kExample = R"({"verdict": "create"})";
 
   std::int64_t step = 0;
   std::vector<int> unpublish_first = {};

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <limits>
@@ -13,6 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include <span>
+#include <string_view>
+#include "node/base/line_end.h"
 #include "node/base/result.h"
 #include "node/types/enum_names.h"
 #include "node/types/error.h"
@@ -23,10 +24,11 @@
 // fields are ignored, because the other side may have another release.
 namespace sf {
 
+/// kShortest leaves out each field that has its default and is not required.
+enum class Spelling : std::uint8_t { kWhole, kShortest };
+
 template <class T>
-concept OptionalValue = std::is_same_v<T, std::optional<typename T::value_type>>;
-template <class T>
-concept ListValue = std::is_same_v<T, std::vector<typename T::value_type>>;
+nlohmann::json ToApi(const T& value, Spelling spelling = Spelling::kWhole);
 
 namespace codec {
 
@@ -45,10 +47,7 @@ Result<void> ReadName(const nlohmann::json& from, Enum& value, const std::string
   if (known || source == Source::kAnswer) return {};
   std::vector<std::string_view> names;
   for (const auto& each : NamesOf(value)) names.push_back(each.name);
-  const std::string_view last = names.back();
-  names.pop_back();
-  if (names.size() == 1) return WrongField(name, "is neither {} nor {}", names.front(), last);
-  return WrongField(name, "is none of {} and {}", fmt::join(names, ", "), last);
+  return NoneOf(name, names);
 }
 
 template <ListValue List>
@@ -66,46 +65,81 @@ Result<void> ReadList(const nlohmann::json& from, List& list, const std::string&
   return {};
 }
 
-template <class T>
-Result<void> ReadField(const nlohmann::json& object, const char* key, T& member,
-                       const std::string& name, const FieldRules& rules, Source source) {
-  const auto given = object.find(key);
-  const bool is_null = given != object.end() && given->is_null();
-  if (is_null && !rules.null_means.empty())
-    return Read(rules.null_means, member, name, rules, source);
-  constexpr bool kIsText =
-      std::is_assignable_v<T&, std::string> && !std::is_same_v<T, nlohmann::json>;
-  const bool is_absent = given == object.end() || is_null ||
-                         ((kIsText || HasNames<T>) && !rules.keeps_empty_text &&
-                          given->is_string() && given->get_ref<const std::string&>().empty());
-  if (!is_absent) return Read(*given, member, name, rules, source);
-  if (rules.required && source == Source::kRequest) return WrongField(name, "is missing");
+template <MapValue Map>
+Result<void> ReadMap(const nlohmann::json& from, Map& map, const std::string& name,
+                     const FieldRules& rules, Source source) {
+  if (!from.is_object()) return WrongField(name, "is not an object");
+  for (const auto& [key, entry] : from.get_ref<const nlohmann::json::object_t&>())
+    TRY(Read(entry, map[key], fmt::format("{}.{}", name, key), rules, source));
   return {};
 }
 
-template <ApiType T>
-Result<void> ReadObject(const nlohmann::json& from, T& value, const std::string& name,
-                        Source source) {
-  if (!from.is_object()) return WrongField(name.empty() ? "the body" : name, "is not an object");
-  Result<void> done;
-  ListApiFields(value, [&](const char* key, auto& member, const FieldRules& rules) {
-    if (done)
-      done = ReadField(from, key, member, name.empty() ? key : name + "." + key, rules, source);
-  });
-  return done;
-}
+/// Reads the fields of one object, up to the first error.
+struct FieldReader {
+  const nlohmann::json& object;
+  const std::string& object_name;
+  Source source;
+  Result<void>& done;
+
+  template <class T, class... Described>
+  void operator()(const char* key, T& member, const FieldRules& rules, Described... /*as*/) const {
+    if (!done) return;
+    constexpr bool kIsText = HasNames<T> || (std::is_assignable_v<T&, std::string> &&
+                                             !std::is_same_v<T, nlohmann::json>);
+    const std::string name = object_name.empty() ? key : object_name + "." + key;
+    if (const nlohmann::json* const given = FindField(object, key, rules, kIsText)) {
+      done = given->is_null() && !rules.keeps_null
+                 ? Read(rules.null_means, member, name, rules, source)
+                 : Read(*given, member, name, rules, source);
+    } else if (rules.required && source == Source::kRequest) {
+      done = WrongField(name, "is missing");
+    }
+  }
+};
+
+struct FieldWriter {
+  nlohmann::json& object;
+  Spelling spelling;
+  const nlohmann::json& defaults;  ///< Only kShortest needs them.
+
+  template <class T, class... Described>
+  void operator()(const char* key, const T& member, const FieldRules& rules,
+                  Described... /*as*/) const {
+    if (spelling == Spelling::kShortest && !rules.required &&
+        ToApi(member) == defaults.value(key, nlohmann::json()))
+      return;
+    nlohmann::json written = ToApi(member, spelling);
+    if (!rules.omitted_if_unset || written != ToApi(T())) object[key] = std::move(written);
+  }
+};
+
+struct KeyFinder {
+  const void* wanted;
+  const char*& found;
+
+  template <class T, class... Described>
+  void operator()(const char* key, const T& member, const FieldRules& /*rules*/,
+                  Described... /*as*/) const {
+    if (&member == wanted) found = key;
+  }
+};
 
 template <class T>
 Result<void> Read(const nlohmann::json& from, T& value, const std::string& name,
                   const FieldRules& rules, Source source) {
   if constexpr (ApiType<T>) {
-    return ReadObject(from, value, name, source);
+    if (!from.is_object()) return WrongField(name.empty() ? "the body" : name, "is not an object");
+    Result<void> done;
+    ListApiFields(value, FieldReader{from, name, source, done});
+    return done;
   } else if constexpr (HasNames<T>) {
     return ReadName(from, value, name, source);
   } else if constexpr (OptionalValue<T>) {
-    return Read(from, value.emplace(), name, rules, source);
+    if (!from.is_null()) return Read(from, value.emplace(), name, rules, source);
   } else if constexpr (ListValue<T>) {
     return ReadList(from, value, name, rules, source);
+  } else if constexpr (MapValue<T>) {
+    return ReadMap(from, value, name, rules, source);
   } else if constexpr (std::is_same_v<T, bool>) {
     value = TRY(ReadFlag(from, name));
   } else if constexpr (std::is_integral_v<T>) {
@@ -116,6 +150,10 @@ Result<void> Read(const nlohmann::json& from, T& value, const std::string& name,
     value = from.get<T>();
   } else if constexpr (std::is_same_v<T, std::string>) {
     value = TRY(ReadText(from, name));
+    if (rules.is_name) value = WithoutBlankEnd(std::move(value));
+    if (source == Source::kRequest && !rules.one_of.empty() &&
+        std::ranges::count(rules.one_of, value) == 0)
+      return NoneOf(name, rules.one_of);
   } else {
     if (value.is_object() && !from.is_object()) return WrongField(name, "is not an object");
     value = from;
@@ -141,25 +179,34 @@ Result<T> ReadAnswer(const nlohmann::json& from) {
   return value;
 }
 
-/// kShortest leaves out each field that has its default and is not required.
-enum class Spelling : std::uint8_t { kWhole, kShortest };
+/// Reads one field of a request that is kept as plain JSON. An absent field gives T().
+template <class T>
+Result<T> ReadField(const nlohmann::json& object, const char* key, const FieldRules& rules = {},
+                    const std::string& object_name = "") {
+  T value{};
+  Result<void> done;
+  codec::FieldReader{object, object_name, codec::Source::kRequest, done}(key, value, rules);
+  TRY(std::move(done));
+  return value;
+}
+
+/// Returns the name that a member has in JSON: KeyOf(&InstanceView::name_space) is "namespace".
+template <ApiType T, class Member>
+const char* KeyOf(Member T::* member) {
+  T any{};
+  const char* key = "";
+  ListApiFields(any, codec::KeyFinder{&(any.*member), key});
+  return key;
+}
 
 template <class T>
-nlohmann::json ToApi(const T& value, Spelling spelling = Spelling::kWhole) {
+nlohmann::json ToApi(const T& value, Spelling spelling) {
   if constexpr (ApiType<T>) {
     const nlohmann::json defaults = spelling == Spelling::kShortest ? ToApi(T()) : nlohmann::json();
     auto object = nlohmann::json::object();
     // One list serves both directions, and this direction only reads the members.
     // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
-    ListApiFields(
-        const_cast<T&>(value), [&](const char* key, const auto& member, const FieldRules& rules) {
-          const bool is_default = spelling == Spelling::kShortest && !rules.required &&
-                                  ToApi(member) == defaults.value(key, nlohmann::json());
-          nlohmann::json written = ToApi(member, spelling);
-          const bool is_omitted =
-              rules.omitted_if_unset && written == ToApi(std::remove_cvref_t<decltype(member)>());
-          if (!is_default && !is_omitted) object[key] = std::move(written);
-        });
+    ListApiFields(const_cast<T&>(value), codec::FieldWriter{object, spelling, defaults});
     return object;
   } else if constexpr (HasNames<T>) {
     return ToString(value);
@@ -169,6 +216,10 @@ nlohmann::json ToApi(const T& value, Spelling spelling = Spelling::kWhole) {
     auto list = nlohmann::json::array();
     for (const auto& each : value) list.push_back(ToApi(each, spelling));
     return list;
+  } else if constexpr (MapValue<T>) {
+    auto object = nlohmann::json::object();
+    for (const auto& [key, each] : value) object[key] = ToApi(each, spelling);
+    return object;
   } else {
     return value;
   }

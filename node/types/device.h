@@ -25,6 +25,9 @@ constexpr auto NamesOf(DeviceState /*any*/) {
 /// Describes a PCI device of a node, which consists of all functions of one IOMMU group.
 struct DeviceView {
   static constexpr std::string_view kSchema = "Device";
+  static constexpr std::string_view kExample =
+      R"({"model": "10de:2684", "name": "NVIDIA Corporation AD102 [GeForce RTX 4090]",
+          "node": "n1", "slots": ["0000:01:00.0", "0000:01:00.1"], "state": "free"})";
 
   std::string model;
   std::optional<std::string> name;

@@ -2,6 +2,7 @@
 #include "node/types/error.h"
 
 #include <nlohmann/json.hpp>
+#include "node/types/codec.h"
 
 namespace sf {
 
@@ -28,10 +29,7 @@ Reason ReasonOfStatus(int status) {
 
 nlohmann::json ErrorBody(int status, const Error& error) {
   const Reason reason = error.reason == Reason::kUnset ? ReasonOfStatus(status) : error.reason;
-  nlohmann::json body = {
-      {"error", error.message}, {"status", status}, {"reason", ToString(reason)}};
-  if (!error.field.empty()) body["field"] = error.field;
-  return body;
+  return ToApi(ErrorView{error.message, status, reason, error.field});
 }
 
 tl::unexpected<Error> Blame(const std::string& field, Error cause) {

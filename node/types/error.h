@@ -7,8 +7,11 @@
 #include <string>
 #include <utility>
 
+#include <variant>
 #include "node/base/result.h"
 #include "node/types/enum_names.h"
+#include "node/types/field.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
@@ -69,6 +72,27 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kMustReplace, "must_replace"},
                                        {Reason::kLocked, "locked"},
                                        {Reason::kDeviceBusy, "device_busy"}});
+}
+
+struct ErrorView {
+  static constexpr std::string_view kSchema = "Error";
+  static constexpr std::string_view kExample =
+      R"({"error": "instance web1 not found", "status": 404, "reason": "not_found"})";
+
+  nlohmann::json error;
+  int status = 0;
+  Reason reason = Reason::kUnset;
+  std::string field = {};
+};
+
+void ListApiFields(ErrorView& view, auto field) {
+  field("error", view.error, {.about = "The message; an object only where the route says so"},
+        DescribedAs<std::variant<std::string, JsonObject>>());
+  field("status", view.status, {.about = "The HTTP status"});
+  field("reason", view.reason, {.about = "For programs. Later releases may add reasons"});
+  field("field", view.field,
+        {.about = "The field of the request that is at fault, such as disk[0].bus",
+         .omitted_if_unset = true});
 }
 
 /// Returns the general reason of an HTTP status.

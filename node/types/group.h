@@ -11,7 +11,9 @@
 
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
+#include "node/types/instance.h"
 #include "node/types/interface.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
@@ -46,8 +48,6 @@ constexpr auto NamesOf(GroupMemberState /*any*/) {
 
 /// These fields have one name in the request and in the answer.
 struct GroupSettings {
-  static constexpr std::string_view kSchema = "GroupSettings";
-
   std::string name;
   std::int64_t keep = 1;
   bool surge = false;
@@ -61,12 +61,16 @@ void ListApiFields(GroupSettings& group, auto field) {
         {.about = "Its instances are called NAME-1, NAME-2, …", .required = true});
   field("keep", group.keep, {.about = "How many instances", .least = 0, .most = kMaxMembers});
   field("surge", group.surge, {.about = "Whether a change first adds an instance"});
-  field("instance", group.instance, {.required = true, .shape = "MemberCreate"});
-  field("metadata", group.metadata, {.shape = "Metadata"});
+  field("instance", group.instance, {.required = true}, DescribedAs<MemberCreate>());
+  field("metadata", group.metadata, {}, DescribedAs<MetadataView>());
 }
 
 struct GroupCreate : GroupSettings {
   static constexpr std::string_view kSchema = "GroupCreate";
+  static constexpr std::string_view kExample =
+      R"({"name": "web", "keep": 3, "instance": {"cpus": 1, "memory": 1024,
+          "disk": [{"base": "http://example.com/debian.qcow2", "size": 8}],
+          "network": [{"network_uuid": "front"}]}})";
 
   std::optional<std::string> name_space;
   std::optional<std::string> ready;
@@ -84,6 +88,9 @@ void ListApiFields(GroupCreate& request, auto field) {
 
 struct GroupMemberView {
   static constexpr std::string_view kSchema = "GroupMember";
+  static constexpr std::string_view kExample =
+      R"({"uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11", "name": "web-1", "node": "sf-2",
+          "state": "ready"})";
 
   std::string uuid;
   std::string name;
@@ -104,6 +111,13 @@ void ListApiFields(GroupMemberView& member, auto field) {
 
 struct GroupView : GroupSettings {
   static constexpr std::string_view kSchema = "Group";
+  static constexpr std::string_view kExample =
+      R"({"uuid": "8f0e6c1a-52d4-4b0e-8a39-6d7b1c2e4f50", "name": "web", "namespace": "team1",
+          "keep": 1, "ready": "created", "instance": {"cpus": 1, "memory": 1024,
+          "disk": [{"base": "http://example.com/debian.qcow2", "size": 8}]},
+          "members": [{"uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11", "name": "web-1",
+          "node": "sf-2", "state": "ready"}], "members_ready": 1, "members_serving": 1,
+          "complete": true, "version": 1})";
 
   std::string uuid;
   std::string name_space;

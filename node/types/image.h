@@ -30,6 +30,13 @@ constexpr auto NamesOf(ImageKind /*any*/) {
 /// name or an artifact.
 struct ImageView {
   static constexpr std::string_view kSchema = "Image";
+  static constexpr std::string_view kExample =
+      R"({"name": "ci", "url": "sf://label/team1/ci", "kind": "label",
+          "origin": "built from debian:13", "namespace": "team1",
+          "artifact_uuid": "7d1f0c52-3a6e-4c1b-9f0a-5b2e8d4c6a10",
+          "blob_uuid": "55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03", "size": 1181116006,
+          "disk_size": 11811160064, "created_at": 1700000000.5, "instances": ["ci-1"],
+          "groups": ["ci"]})";
 
   std::string name;
   std::string url;

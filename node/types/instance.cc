@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/types/codec.h"
 
@@ -49,7 +50,7 @@ void AddWindowsDefaults(json& request) {
 }
 
 Result<json> WithImageAsDisk(json request) {
-  const auto image = TRY(Fields(request).NonEmpty("image"));
+  const auto image = TRY(ReadField<std::optional<std::string>>(request, "image"));
   if (!image && request.contains("image") && request["image"].is_string() &&
       !request.contains("disk"))
     return WrongField("image", "is empty");
@@ -73,13 +74,13 @@ Result<json> WithImageAsDisk(json request) {
 
 Result<json> InLongForm(json request) {
   request = TRY(WithImageAsDisk(std::move(request)));
-  if (TRY(Fields(request).Flag("windows", false))) AddWindowsDefaults(request);
+  if (TRY(ReadField<bool>(request, "windows"))) AddWindowsDefaults(request);
   return request;
 }
 
 Error InTermsOf(const json& request, Error error) {
   constexpr std::string_view kDisk = "disk[";
-  const bool is_short = Fields(request).NonEmpty("image").value_or(std::nullopt).has_value();
+  const bool is_short = !TextAt(request, "image").empty();
   if (!is_short || !error.field.starts_with(kDisk)) return error;
 
   const std::size_t end = error.field.find(']');

@@ -13,9 +13,12 @@
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/interface.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
+inline constexpr std::int64_t kMaxCpus = 1024;
+inline constexpr std::int64_t kMaxMemoryMb = 16 << 20;
 inline constexpr std::int64_t kMaxDiskGb = std::int64_t{64} << 10;
 inline constexpr std::int64_t kLongestLifetimeS = std::int64_t{10} * 366 * 24 * 3600;
 /// A new deadline that is nearer than this counts as the loss of the disks, because nobody could
@@ -87,6 +90,10 @@ constexpr auto NamesOf(InstanceStatus /*any*/) {
 /// `has_error` is true if the instance has an error message.
 InstanceStatus StatusOf(InstanceState state, PowerState power, bool has_error);
 
+// Clients compare the agent_state of an instance with these values.
+inline constexpr const char* kAgentNoContact = "not ready (no contact)";
+inline constexpr const char* kAgentDegraded = "ready (degraded)";
+
 enum class ConfigDrive : std::uint8_t { kOpenstackDisk, kNone };
 
 constexpr auto NamesOf(ConfigDrive /*any*/) {
@@ -107,6 +114,8 @@ constexpr auto NamesOf(ScreenProtocol /*any*/) {
 /// in the answer: clients compare the two to decide whether an instance has changed.
 struct DiskSpec {
   static constexpr std::string_view kSchema = "DiskCreate";
+  static constexpr std::string_view kExample =
+      R"({"base": "http://example.com/debian.qcow2", "size": 8, "bus": null, "type": "disk"})";
 
   std::optional<std::string> base = {};
   std::optional<std::string> bus = {};
@@ -125,6 +134,8 @@ void ListApiFields(DiskSpec& disk, auto field) {
 
 struct VideoSpec {
   static constexpr std::string_view kSchema = "VideoCreate";
+  static constexpr std::string_view kExample =
+      R"({"model": "cirrus", "memory": 16384, "vdi": "spice"})";
 
   std::string model = "cirrus";
   std::int64_t memory_kib = 16384;
@@ -143,8 +154,6 @@ void ListApiFields(VideoSpec& video, auto field) {
 /// These fields have one name in the request, in the database and in the answer. A change of any of
 /// them replaces the instance.
 struct InstanceSettings {
-  static constexpr std::string_view kSchema = "InstanceSettings";
-
   std::int64_t cpus = 1;
   std::int64_t memory_mb = 1024;
   std::optional<std::string> ssh_key;
@@ -168,9 +177,9 @@ struct InstanceSettings {
 };
 
 void ListApiFields(InstanceSettings& settings, auto field) {
-  field("cpus", settings.cpus, {.about = "Required without image", .least = 1, .most = 1024});
+  field("cpus", settings.cpus, {.about = "Required without image", .least = 1, .most = kMaxCpus});
   field("memory", settings.memory_mb,
-        {.about = "In MB; required without image", .least = 1, .most = 16 << 20});
+        {.about = "In MB; required without image", .least = 1, .most = kMaxMemoryMb});
   field("ssh_key", settings.ssh_key, {.about = "Public keys, one a line"});
   field("user_data", settings.user_data, {.about = "base64; for cloud-init"});
   field("video", settings.video, {});
@@ -202,6 +211,9 @@ void ListApiFields(InstanceSettings& settings, auto field) {
 /// Holds the part of a request that all members of a group have in common.
 struct MemberCreate : InstanceSettings {
   static constexpr std::string_view kSchema = "MemberCreate";
+  static constexpr std::string_view kExample =
+      R"({"cpus": 1, "memory": 1024, "disk": [{"base": "http://example.com/debian.qcow2",
+          "size": 8}]})";
 
   std::optional<std::string> image;
   std::vector<DiskSpec> disks;
@@ -220,8 +232,8 @@ void ListApiFields(MemberCreate& request, auto field) {
         {.about = "Required without image; with it, the further disks", .most_entries = 24});
   field("network", request.interfaces, {.most_entries = kMaxInterfaces});
   field("force", request.force, {.about = "Allow less than 16 MB of memory"});
-  field("metadata", request.metadata,
-        {.about = "tags and affinity influence the placement", .shape = "object"});
+  field("metadata", request.metadata, {.about = "tags and affinity influence the placement"},
+        DescribedAs<JsonObject>());
   field("delete_after", request.delete_after_s,
         {.about = "Delete it after this many seconds; 0: never",
          .least = 0,
@@ -230,6 +242,10 @@ void ListApiFields(MemberCreate& request, auto field) {
 
 struct InstanceCreate : MemberCreate {
   static constexpr std::string_view kSchema = "InstanceCreate";
+  static constexpr std::string_view kExample = R"({"name": "web1", "cpus": 1, "memory": 256,
+          "disk": [{"base": "http://example.com/debian.qcow2", "size": 8}],
+          "network": [{"network_uuid": "front", "address": "10.0.0.20", "float": true}],
+          "metadata": {"tags": ["web"]}})";
 
   std::string name;
   std::optional<std::string> name_space;

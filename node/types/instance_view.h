@@ -13,12 +13,16 @@
 #include "node/types/instance.h"
 #include "node/types/interface.h"
 #include "node/types/login.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
 /// Describes a disk as the guest sees it.
 struct DiskView {
   static constexpr std::string_view kSchema = "Disk";
+  static constexpr std::string_view kExample =
+      R"({"device": "vda", "bus": "virtio", "type": "disk", "size": 8,
+          "blob_uuid": "55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"})";
 
   std::string device;
   std::string bus;
@@ -46,6 +50,16 @@ void ListApiFields(DiskView& disk, auto field) {
 /// Describes an instance as the API shows it.
 struct InstanceView : InstanceSettings {
   static constexpr std::string_view kSchema = "Instance";
+  static constexpr std::string_view kExample =
+      R"j({"uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11", "name": "web1", "namespace": "team1",
+          "cpus": 1, "memory": 256, "disk_spec": [{"base": "http://images/tiny.qcow2", "size": 8,
+          "type": "disk"}], "disks": [{"device": "vda", "bus": "virtio", "type": "disk",
+          "size": 8, "blob_uuid": "55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03"}],
+          "video": {"model": "cirrus", "memory": 16384, "vdi": "spice"}, "machine_type": "pc",
+          "configdrive": "openstack-disk", "side_channels": ["sf-agent"],
+          "agent_state": "not ready (no contact)", "node": "sf-2", "power_state": "on",
+          "state": "created", "spare_disk": 0, "console_port": 31234, "vdi_port": 31235,
+          "version": 13})j";
 
   std::string uuid;
   std::string name;
@@ -112,7 +126,7 @@ void ListApiFields(InstanceView& view, auto field) {
   field("console_port", view.console_port, {.about = "TCP port of the serial console"});
   field("vdi_port", view.vdi_port, {});
   field("vdi_tls_port", view.vdi_tls_port, {});
-  field("metadata", view.metadata, {.shape = "Metadata"});
+  field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
   field("version", view.version, {});
   field("requested_placement", view.requested_placement,
         {.about = "The placed_on of its request", .omitted_if_unset = true});

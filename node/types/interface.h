@@ -11,6 +11,7 @@
 
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
@@ -35,6 +36,8 @@ constexpr auto NamesOf(InterfaceState /*any*/) {
 
 struct InterfaceCreate {
   static constexpr std::string_view kSchema = "InterfaceCreate";
+  static constexpr std::string_view kExample =
+      R"({"network_uuid": "front", "address": "10.0.0.20", "float": true})";
 
   std::string network;
   std::optional<std::string> address = {};
@@ -66,6 +69,7 @@ void ListApiFields(InterfaceCreate& nic, auto field) {
 /// guest, for TCP and UDP.
 struct PublishedPort {
   static constexpr std::string_view kSchema = "PublishedPort";
+  static constexpr std::string_view kExample = R"({"port": 443, "to": 8443})";
 
   int port = 0;
   int to = 0;
@@ -84,6 +88,7 @@ void ListApiFields(PublishedPort& port, auto field) {
 /// Tells where a node answers public ports.
 struct PublicAddress {
   static constexpr std::string_view kSchema = "PublicAddress";
+  static constexpr std::string_view kExample = R"({"node": "n1", "address": "203.0.113.7"})";
 
   std::string node;
   std::string address;
@@ -96,6 +101,7 @@ void ListApiFields(PublicAddress& where, auto field) {
 
 struct PortCreate {
   static constexpr std::string_view kSchema = "PortCreate";
+  static constexpr std::string_view kExample = R"({"port": 443, "to": 8443})";
 
   int port = 0;
   std::optional<int> to = {};
@@ -115,6 +121,7 @@ void ListApiFields(PortCreate& port, auto field) {
 
 struct InstancePortCreate : PortCreate {
   static constexpr std::string_view kSchema = "InstancePortCreate";
+  static constexpr std::string_view kExample = R"({"port": 443, "to": 8443, "network": "front"})";
 
   std::optional<std::string> network = {};
 };
@@ -126,6 +133,11 @@ void ListApiFields(InstancePortCreate& port, auto field) {
 
 struct InterfaceView {
   static constexpr std::string_view kSchema = "Interface";
+  static constexpr std::string_view kExample = R"({"uuid": "b1d76a0e-3c65-4f6c-8d2d-5a3d3c1f9b02",
+          "network_uuid": "6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10",
+          "instance_uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11",
+          "macaddr": "02:00:00:19:e4:b4", "ipv4": "10.0.0.20", "order": 0, "model": "virtio",
+          "published": [{"port": 443, "to": 8443}], "state": "created", "version": 3})";
 
   std::string uuid;
   std::string network_uuid;
@@ -154,7 +166,7 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("open_ports", nic.open_ports, {.about = "That are open at it; null: all"});
   field("published", nic.published, {});
   field("state", nic.state, {});
-  field("metadata", nic.metadata, {.shape = "Metadata"});
+  field("metadata", nic.metadata, {}, DescribedAs<MetadataView>());
   field("version", nic.version, {});
 }
 

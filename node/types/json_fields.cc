@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include <fmt/ranges.h>
 #include "node/base/host_name.h"
 #include "node/base/line_end.h"
 #include "node/base/number.h"
@@ -65,59 +66,21 @@ Result<void> CheckInstanceName(const std::string& text, const std::string& name)
   return {};
 }
 
-const json* Fields::Any(const char* key) const {
-  const auto found = object_.find(key);
-  return found == object_.end() || found->is_null() ? nullptr : &*found;
+tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed) {
+  if (allowed.size() == 2) return WrongField(name, "is neither {} nor {}", allowed[0], allowed[1]);
+  return WrongField(name, "is none of {} and {}",
+                    fmt::join(allowed.first(allowed.size() - 1), ", "), allowed.back());
 }
 
-Result<std::optional<std::string>> Fields::Text(const char* key) const {
-  const json* value = Any(key);
-  if (value == nullptr) return std::optional<std::string>{};
-  return std::optional(TRY(ReadText(*value, Name(key))));
-}
-
-Result<std::optional<std::string>> Fields::NonEmpty(const char* key) const {
-  auto text = TRY(Text(key));
-  if (text && text->empty()) text.reset();
-  return text;
-}
-
-Result<std::optional<std::string>> Fields::ObjectName(const char* key) const {
-  auto name = TRY(Text(key));
-  if (name) name = WithoutBlankEnd(*std::move(name));
-  if (name && name->empty()) name.reset();
-  return name;
-}
-
-Result<std::string> Fields::RequiredName(const char* key) const {
-  auto name = TRY(ObjectName(key));
-  if (!name) return WrongField(Name(key), "is missing");
-  return *std::move(name);
-}
-
-Result<std::string> Fields::InstanceName(const char* key) const {
-  std::string name = TRY(Required(key));
-  TRY(CheckInstanceName(name, Name(key)));
-  return name;
-}
-
-Result<std::string> Fields::Required(const char* key) const {
-  auto text = TRY(Text(key));
-  if (!text || text->empty()) return WrongField(Name(key), "is missing");
-  return *std::move(text);
-}
-
-Result<std::optional<std::int64_t>> Fields::Integer(const char* key, std::int64_t least,
-                                                    std::int64_t most) const {
-  const json* value = Any(key);
-  if (value == nullptr) return std::optional<std::int64_t>{};
-  return std::optional(TRY(ReadInteger(*value, Name(key), least, most)));
-}
-
-Result<bool> Fields::Flag(const char* key, bool otherwise) const {
-  const json* value = Any(key);
-  if (value == nullptr) return otherwise;
-  return ReadFlag(*value, Name(key));
+const json* FindField(const json& object, const char* key, const FieldRules& rules, bool is_text) {
+  const auto found = object.find(key);
+  if (found == object.end()) return nullptr;
+  if (found->is_null() && !rules.keeps_null && rules.null_means.empty()) return nullptr;
+  if (is_text && !rules.keeps_empty_text && found->is_string()) {
+    const auto& text = found->get_ref<const std::string&>();
+    if (text.empty() || (rules.is_name && WithoutBlankEnd(text).empty())) return nullptr;
+  }
+  return &*found;
 }
 
 bool IsName(std::string_view text) {

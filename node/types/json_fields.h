@@ -8,7 +8,9 @@
 #include <string_view>
 #include <utility>
 
+#include <span>
 #include "node/base/result.h"
+#include "node/types/field.h"
 
 namespace sf {
 
@@ -28,40 +30,17 @@ Result<bool> ReadFlag(const nlohmann::json& value, const std::string& name);
 /// Returns kInvalid unless `text`, the value of the field `name`, can be the name of an instance.
 Result<void> CheckInstanceName(const std::string& text, const std::string& name);
 
-/// Reads typed fields of a JSON object. An absent or null field is unset. A value of the wrong type
-/// is kInvalid, and the message names the field. Unknown fields are ignored, because older and
-/// newer clients may send them.
-class Fields {
- public:
-  /// `where` prefixes names in messages: "disk[0]." for the fields of the first disk.
-  explicit Fields(const nlohmann::json& object, std::string where = "")
-      : object_(object), where_(std::move(where)) {}
+/// Returns kInvalid, because the field `name` has none of the `allowed` values.
+tl::unexpected<Error> NoneOf(const std::string& name, std::span<const std::string_view> allowed);
 
-  Result<std::optional<std::string>> Text(const char* key) const;
-  /// Also returns nothing if the text is empty, because some clients send "" for an unset field.
-  Result<std::optional<std::string>> NonEmpty(const char* key) const;
-  /// Returns kInvalid if the field is unset or empty.
-  Result<std::string> Required(const char* key) const;
-  /// Returns the name of an object without trailing blanks, or nothing if it is unset or empty.
-  Result<std::optional<std::string>> ObjectName(const char* key) const;
-  /// Works like ObjectName(), but returns kInvalid if there is no name.
-  Result<std::string> RequiredName(const char* key) const;
-  /// Returns the name of an instance, which is also its host name. Returns kInvalid if it is unset,
-  /// is not a label of a host name, or looks like a UUID.
-  Result<std::string> InstanceName(const char* key) const;
-  /// Also accepts a string of digits, which some clients send.
-  Result<std::optional<std::int64_t>> Integer(const char* key, std::int64_t least,
-                                              std::int64_t most) const;
-  /// Also accepts "true" and "false".
-  Result<bool> Flag(const char* key, bool otherwise) const;
-  /// Returns the value of any type, or nullptr if it is absent or null.
-  const nlohmann::json* Any(const char* key) const;
-  std::string Name(const char* key) const { return where_ + key; }
+/// Returns the value at `key`, or nullptr if it counts as absent by these rules.
+const nlohmann::json* FindField(const nlohmann::json& object, const char* key,
+                                const FieldRules& rules = {}, bool is_text = false);
 
- private:
-  const nlohmann::json& object_;
-  const std::string where_;
-};
+/// Returns whether `object` has a value other than null at `key`.
+inline bool IsGiven(const nlohmann::json& object, const char* key) {
+  return FindField(object, key) != nullptr;
+}
 
 /// Returns whether `text` is a valid name in a path: it has 1 to 63 of [A-Za-z0-9._-], and begins
 /// with a letter or digit.

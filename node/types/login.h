@@ -31,6 +31,9 @@ constexpr auto NamesOf(BootState /*any*/) {
 /// Tells how to log in to an instance.
 struct LoginView {
   static constexpr std::string_view kSchema = "Login";
+  static constexpr std::string_view kExample =
+      R"({"user": "debian", "boot": "complete", "from_agent": true,
+          "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDZbW0RrWwTFQTGQ7vW1G6mJcQ0pbnCBXH3zJdKh0fPq"]})";
 
   std::optional<std::string> user;
   std::vector<std::string> host_keys;

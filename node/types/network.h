@@ -12,6 +12,7 @@
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/interface.h"
+#include "node/types/metadata.h"
 
 namespace sf {
 
@@ -29,6 +30,7 @@ constexpr auto NamesOf(NetworkState /*any*/) {
 
 struct DnsEntry {
   static constexpr std::string_view kSchema = "DnsRecordCreate";
+  static constexpr std::string_view kExample = R"({"name": "db.internal", "value": "10.0.0.9"})";
 
   std::string name;
   std::string value;
@@ -41,8 +43,6 @@ void ListApiFields(DnsEntry& entry, auto field) {
 
 /// These fields have one name in the request and in the answer.
 struct NetworkSettings {
-  static constexpr std::string_view kSchema = "NetworkSettings";
-
   std::string name;
   std::string netblock;
   bool provide_dhcp = true;
@@ -67,15 +67,17 @@ void ListApiFields(NetworkSettings& network, auto field) {
   field("provide_nat", network.provide_nat, {});
   field("provide_dns", network.provide_dns, {.about = "Records and a list in reach switch it on"});
   field("reach", network.reach,
-        {.about = "Netblocks and names that guests may reach outside; null: everything",
-         .shape = "[string]?"});
+        {.about = "Netblocks and names that guests may reach outside; null: everything"},
+        DescribedAs<std::optional<std::vector<std::string>>>());
   field("any_address", network.any_address,
         {.about = "Guests may use any address, MAC address and IPv6 among themselves"});
-  field("metadata", network.metadata, {.shape = "Metadata"});
+  field("metadata", network.metadata, {}, DescribedAs<MetadataView>());
 }
 
 struct NetworkCreate : NetworkSettings {
   static constexpr std::string_view kSchema = "NetworkCreate";
+  static constexpr std::string_view kExample =
+      R"({"name": "front", "netblock": "10.0.0.0/24", "provide_dhcp": true, "provide_nat": true})";
 
   std::optional<std::string> name_space;
   std::vector<DnsEntry> dns;
@@ -89,6 +91,10 @@ void ListApiFields(NetworkCreate& request, auto field) {
 
 struct NetworkView : NetworkSettings {
   static constexpr std::string_view kSchema = "Network";
+  static constexpr std::string_view kExample =
+      R"({"uuid": "6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10", "name": "front", "namespace": "team1",
+          "netblock": "10.0.0.0/24", "provide_dhcp": true, "provide_nat": true,
+          "floating_gateway": "192.168.20.14", "vxid": 7340211, "state": "created", "version": 4})";
 
   std::string uuid;
   std::string name_space;
@@ -107,8 +113,8 @@ void ListApiFields(NetworkView& view, auto field) {
   field("uuid", view.uuid, {});
   field("namespace", view.name_space, {});
   ListApiFields(static_cast<NetworkSettings&>(view), field);
-  field("reachable", view.reachable,
-        {.about = "The part of reach that the namespace allows", .shape = "[string]?"});
+  field("reachable", view.reachable, {.about = "The part of reach that the namespace allows"},
+        DescribedAs<std::optional<std::vector<std::string>>>());
   field("floating_gateway", view.floating_gateway,
         {.about = "The address from which its instances reach the outside"});
   field("vxid", view.vxid, {.about = "Its VNI"});

@@ -19,17 +19,11 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kNonceBytes = 16;
 constexpr std::size_t kMaxTokenBytes = 4096;
 
 // A new token is used at once on every node, but their clocks differ: by up to 4 s if `sf-node
 // check` accepts both, and sometimes by more.
 constexpr std::chrono::seconds kClocksDiffer{60};
-
-// Argon2id with 4 MiB and two passes, about 5 ms: enough to make guessing a stored key expensive,
-// and still acceptable for scripts, which log in for every command.
-constexpr unsigned long long kHashPasses = 2;
-constexpr std::size_t kHashMemory = std::size_t{4} << 20;
 
 // A thread that waits for its turn answers no other calls.
 constexpr std::chrono::milliseconds kHashPatience{1000};
@@ -84,14 +78,6 @@ std::string SignatureOf(std::string_view content, const std::string& secret) {
 bool Auth::Matches(const NamespaceKey& key, const std::string& secret) {
   const std::string line = WithoutLineEnd(secret);
   return IsHashOf(key, line) || (line != secret && IsHashOf(key, secret));
-}
-
-Result<NamespaceKey> Auth::MakeKey(std::string name, const std::string& secret) {
-  char hash[crypto_pwhash_STRBYTES];
-  if (crypto_pwhash_str(hash, secret.data(), secret.size(), kHashPasses, kHashMemory) != 0) {
-    return Fail(Code::kUnavailable, "not enough memory to hash the key {}", name);
-  }
-  return NamespaceKey{std::move(name), hash, RandomHex(kNonceBytes)};
 }
 
 Result<NamespaceKey> Auth::FindKey(const NamespaceId& name_space,

@@ -35,7 +35,7 @@ class Auth {
 
   /// `local_token` lets a caller list the members, without the database. Commands on this host
   /// read it from a file that only root may read. It ends with this process.
-  Auth(store::CurrentPicture& rows, store::NamespaceStore& namespaces, std::string secret,
+  Auth(store::CurrentPicture& rows, const store::NamespaceStore& namespaces, std::string secret,
        std::string local_token, std::string zone, int login_failures)
       : rows_(rows),
         namespaces_(namespaces),
@@ -74,8 +74,6 @@ class Auth {
 
   bool HasLocalToken(std::string_view authorization) const;
 
-  /// Hashes `secret` for storage, and makes a new nonce.
-  static Result<NamespaceKey> MakeKey(std::string name, const std::string& secret);
   /// Whether `secret` is that of `key`.
   static bool Matches(const NamespaceKey& key, const std::string& secret);
 
@@ -99,7 +97,7 @@ class Auth {
                                const char* refusal) const;
 
   store::CurrentPicture& rows_;
-  store::NamespaceStore& namespaces_;
+  const store::NamespaceStore& namespaces_;
   const std::string secret_;
   const std::string local_token_;
   const std::string zone_;

@@ -55,7 +55,7 @@ Result<std::optional<http::Response>> Delegation::Try(const Route& route,
   }
   if (answer) return ToResponse(*std::move(answer));
   PassOver(*member, answer.error());
-  if (!client.WasSent() || route.form == Form::kRead) return std::nullopt;
+  if (!client.WasSent() || route.endpoint.form == Form::kRead) return std::nullopt;
   return Fail(Code::kUnavailable,
               "this call was passed to node {}, which did not answer; the change may or may not "
               "have been made",

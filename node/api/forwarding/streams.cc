@@ -18,6 +18,7 @@
 #include "node/control/instances/instance_create.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/web_socket.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::api {
 namespace {
@@ -58,8 +59,9 @@ struct Streams::Readers {
   Result<void> CheckIsFree(const InstanceId& instance) const {
     const auto found = present.find(instance);
     if (found == present.end()) return {};
-    return Fail(Code::kConflict, "{} uses the console; to take it over, add \"take\" (sf: --take)",
-                found->second->user);
+    return InField("take", Fail(Code::kConflict,
+                                "{} uses the console; to take it over, add \"take\" (sf: --take)",
+                                found->second->user));
   }
 };
 
@@ -187,7 +189,7 @@ class Streams::Refusal : public SocketStream {
   const Error why_;
 };
 
-Streams::Streams(store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
+Streams::Streams(const store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
                  LocalInstances& local, Forward& forward, Connect connect)
     : store_(store),
       self_(std::move(self)),
@@ -198,12 +200,12 @@ Streams::Streams(store::Store& store, NodeId self, ReadClusterKeys keys, ReadClu
       connect_(std::move(connect)),
       readers_(std::make_shared<Readers>()) {}
 
-Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& instance) {
-  const Fields fields(call.body);
-  const std::string to = TRY(fields.Required("to"));
+Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& request,
+                                       const Instance& instance) {
+  const std::string& to = request.to;
   Ticket ticket;
-  if (to != "console") call.Ignores({"take"}, "except for the console");
-  ticket.takes_over = TRY(fields.Flag("take", false));
+  if (to != "console") call.ToRequest().Ignores({"take"}, "except for the console");
+  ticket.takes_over = request.take;
   TRY(control::CheckIsCreated(instance));
   if (instance.power_state == "off") {
     return Fail(Code::kConflict, "instance {} is off", instance.spec.name);
@@ -225,8 +227,8 @@ Result<http::Response> Streams::MakeTicket(const Call& call, const Instance& ins
   } else {
     return Fail(Code::kInvalid, "to is {:.40}; it can be console, screen, or tcp/PORT", to);
   }
-  return Json({{"path", "/streams/" + ticket.Seal(*keys_(), system_clock::now())},
-               {"expires_in", Ticket::kLifetime.count()}});
+  return TicketView{"/streams/" + ticket.Seal(*keys_(), system_clock::now()),
+                    Ticket::kLifetime.count()};
 }
 
 // "22" or "22@NETWORK".
@@ -317,14 +319,15 @@ Result<std::unique_ptr<ByteStream>> Streams::Reach(const Ticket& ticket) {
 void streams::AddRoutes(RouteTable& table) {
   const auto issuer = [](Context& api, const Call& call) -> Result<NodeId> {
     const NodeId host = TRY(instances::Host(api, call));
-    return TRY(Fields(call.body).Required("to")).starts_with(kTcp) ? api.self : host;
+    return TRY(ReadRequest<TicketRequest>(call.body)).to.starts_with(kTcp) ? api.self : host;
   };
-  const auto issue = [](Context& api, const Call& call) -> Answer {
-    return api.streams.MakeTicket(call, TRY(instances::Resolve(api, call)));
+  const auto issue =
+      +[](Context& api, const Call& call, const TicketRequest& request) -> Result<TicketView> {
+    return api.streams.MakeTicket(call, request, TRY(instances::Resolve(api, call)));
   };
-  const auto open = [](Context& api, const Call& call) { return api.streams.Open(call); };
-  table.push_back({"POST", "/instances/{ref}/ticket", issue, Access::kUser, issuer, Form::kRead});
-  table.push_back({"GET", "/streams/{ticket}", open, Access::kPublic});
+  const auto open = +[](Context& api, const Call& call) { return api.streams.Open(call); };
+  table.Add(endpoints::kCreateTicket, issue, issuer);
+  table.Add(endpoints::kOpenStream, open);
 }
 
 }  // namespace sf::api

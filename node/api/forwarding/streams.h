@@ -15,6 +15,7 @@
 #include "node/cluster/cluster_view.h"
 #include "node/protocols/byte_stream.h"
 #include "node/store/store.h"
+#include "node/types/instance_request.h"
 
 namespace sf::api {
 
@@ -32,10 +33,11 @@ class Streams {
   /// Open streams of this node, including those that it passes on.
   static constexpr std::ptrdiff_t kMostOpen = 2000;
 
-  Streams(store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
+  Streams(const store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
           LocalInstances& local, Forward& forward, Connect connect);
 
-  Result<http::Response> MakeTicket(const Call& call, const Instance& instance);
+  Result<TicketView> MakeTicket(const Call& call, const TicketRequest& request,
+                                const Instance& instance);
   Result<http::Response> Open(const Call& call);
 
   const Slots& slots() const { return *slots_; }
@@ -51,7 +53,7 @@ class Streams {
   Result<std::unique_ptr<ByteStream>> ConnectTo(const Ticket& ticket);
   Result<std::unique_ptr<ByteStream>> Reach(const Ticket& ticket);
 
-  store::Store& store_;
+  const store::Store& store_;
   const NodeId self_;
   const ReadClusterKeys keys_;
   const ReadCluster cluster_;

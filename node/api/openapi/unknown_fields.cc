@@ -34,17 +34,22 @@ void Respell(const char* field, json& body) {
 }
 
 // The limit on the depth of a body also limits this recursion.
-void WarnOfUnknown(const json& known, const json& given, const std::string& where,
-                   const Call& call) {  // NOLINT(misc-no-recursion)
-  if (!known.is_object() || !given.is_structured()) return;
+void WarnOfUnknown(const Shape& known, const json& given, const std::string& where,
+                   const Call& call, bool takes_namespace = false) {
+  if (known.kind == Shape::Kind::kOneOf) WarnOfUnknown(*known.parts.front(), given, where, call);
+  if (known.kind == Shape::Kind::kList && given.is_array()) {
+    for (const json& entry : given) WarnOfUnknown(*known.parts.front(), entry, where, call);
+  }
+  if (known.kind != Shape::Kind::kObject || !given.is_object()) return;
   for (const auto& [name, value] : given.items()) {
-    if (given.is_array()) {
-      WarnOfUnknown(known, value, where, call);
-    } else if (known.contains(name)) {
-      WarnOfUnknown(known[name], value, where + name + ".", call);
+    if (takes_namespace && name == "namespace") continue;
+    if (const FieldShape* const field = known.Find(name)) {
+      WarnOfUnknown(*field->shape, value, where + name + ".", call);
     } else if (!value.is_null() && call.warnings.size() < kMostWarnings) {
       std::vector<std::string> names;
-      for (const auto& each : known.items()) names.push_back(each.key());
+      if (takes_namespace) names.emplace_back("namespace");
+      for (const FieldShape& each : known.fields) names.push_back(each.key);
+      std::ranges::sort(names);
       const std::string typed = name.substr(0, kLongestName);
       const std::string near = NearestWord(names, Lowered(typed));
       call.warnings.push_back(fmt::format("the field {}{} is unknown, and has no effect{}", where,
@@ -55,13 +60,13 @@ void WarnOfUnknown(const json& known, const json& given, const std::string& wher
 }
 
 /// Refuses a `dry_run` that the handler would ignore, because it would then make the real change.
-Result<void> CheckDryRun(const json& known, const Call& call) {
+Result<void> CheckDryRun(const Shape& known, const Call& call) {
   const auto is_dry_run = [](const std::string& name) { return LettersOf(name) == "dryrun"; };
   for (const auto& [name, value] : call.request.query) {
     if (is_dry_run(name) && value != "false")
       return WrongField("dry_run", "is in the query; send it in the body");
   }
-  if (known.contains("dry_run")) return {};
+  if (known.Find("dry_run") != nullptr) return {};
   for (const auto& [name, value] : call.body.items()) {
     if (is_dry_run(name) && !value.is_null() && value != false)
       return WrongField("dry_run", "is not a field of this call{}",
@@ -72,10 +77,11 @@ Result<void> CheckDryRun(const json& known, const Call& call) {
 }
 
 /// Refuses a misspelt end of a key, because the key would then last for ever.
-Result<void> CheckExpiry(const json& known, const json& body) {
-  if (!known.contains("expires_in")) return {};
+Result<void> CheckExpiry(const Shape& known, const json& body) {
+  if (known.Find("expires_in") == nullptr) return {};
   for (const auto& [name, value] : body.items()) {
-    if (known.contains(name) || value.is_null() || !LettersOf(name).starts_with("expir")) continue;
+    if (known.Find(name) != nullptr || value.is_null() || !LettersOf(name).starts_with("expir"))
+      continue;
     return WrongField(name.substr(0, kLongestName),
                       "is unknown; send expires_in with seconds from now, or expiry with seconds "
                       "since 1970");
@@ -85,13 +91,14 @@ Result<void> CheckExpiry(const json& known, const json& body) {
 
 }  // namespace
 
-Result<void> CheckFieldNames(const json& known, Call& call) {
+Result<void> CheckFieldNames(const Route& route, Call& call) {
+  const Shape& known = *route.request;
   if (call.request.method != "GET") TRY(CheckDryRun(known, call));
   TRY(CheckExpiry(known, call.body));
   for (const char* const field : {"read_only", "dry_run"}) {
-    if (known.contains(field)) Respell(field, call.body);
+    if (known.Find(field) != nullptr) Respell(field, call.body);
   }
-  WarnOfUnknown(known, call.body, "", call);
+  WarnOfUnknown(known, call.body, "", call, route.endpoint.TakesNamespace());
   if (call.request.method != "GET" && !call.request.query.empty()) {
     call.warnings.emplace_back("the query has no effect: send its fields in the body");
   }

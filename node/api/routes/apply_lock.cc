@@ -3,31 +3,26 @@
 #include "node/types/apply_lock.h"
 
 #include "node/api/resources.h"
-#include "node/base/uuid.h"
+#include "node/control/access/apply_lock.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api::apply_lock {
 namespace {
 
-using store::ApplyLockStore;
+using control::LockChange;
 
-template <auto Change>
-Answer ChangeLock(Context& api, const Call& call) {
-  const auto request = TRY(ReadRequest<ApplyLockRequest>(call.body));
-  if (!IsUuid(request.holder)) return WrongField("holder", "is not a UUID");
-  const NamespaceId name_space(request.name_space.value_or(call.caller.name_space.value));
-  if (!call.caller.Manages(name_space))
-    return InField("namespace", Fail(Code::kNotFound, "namespace {:.63} not found", name_space));
-  TRY((api.store.apply_locks.*Change)(name_space, request.holder));
-  return Json(nullptr);
+template <LockChange Change>
+Result<void> ChangeLock(Context& api, const Call& call, const ApplyLockRequest& request) {
+  return control::ChangeApplyLock(api.control, call.caller, request, Change);
 }
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"POST", "/apply-lock", ChangeLock<&ApplyLockStore::Take>});
-  table.push_back({"PUT", "/apply-lock", ChangeLock<&ApplyLockStore::Renew>});
-  table.push_back({"DELETE", "/apply-lock", ChangeLock<&ApplyLockStore::Release>});
+  table.Add(endpoints::kTakeApplyLock, ChangeLock<LockChange::kTake>);
+  table.Add(endpoints::kRenewApplyLock, ChangeLock<LockChange::kRenew>);
+  table.Add(endpoints::kReleaseApplyLock, ChangeLock<LockChange::kRelease>);
 }
 
 }  // namespace sf::api::apply_lock

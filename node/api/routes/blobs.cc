@@ -17,33 +17,23 @@
 #include "node/api/forwarding/peer_blobs.h"
 #include "node/api/resources.h"
 #include "node/base/file.h"
-#include "node/base/number.h"
 #include "node/base/uuid.h"
 #include "node/http/range.h"
 #include "node/http/status.h"
+#include "node/types/endpoints/images.h"
 #include "node/types/error.h"
 
 namespace sf::api::blobs {
 namespace {
 
-using nlohmann::json;
-
 constexpr std::size_t kPieceBytes = 256 * 1024;
 constexpr std::size_t kSha512Digits = 128;
 
-/// A number of bytes in the query.
-Result<std::uint64_t> QueryNumber(const Call& call, const char* name, std::uint64_t otherwise) {
-  const auto found = call.request.query.find(name);
-  if (found == call.request.query.end()) return otherwise;
-  if (const auto number = ToNumber<std::uint64_t>(found->second)) return *number;
-  return Fail(Code::kInvalid, "{} is not a number of bytes", name);
-}
-
 using Span = http::ByteRange;
 
-Result<Span> AskedFor(const Call& call, std::uint64_t file_bytes) {
-  const std::uint64_t offset = TRY(QueryNumber(call, "offset", 0));
-  const std::uint64_t limit = TRY(QueryNumber(call, "limit", file_bytes));
+Result<Span> AskedFor(const ByteRangeQuery& query, std::uint64_t file_bytes) {
+  const auto offset = static_cast<std::uint64_t>(query.offset);
+  const auto limit = static_cast<std::uint64_t>(query.limit.value_or(INT64_MAX));
   if (offset > file_bytes) {
     return Fail(Code::kInvalid, "offset {} is past the end: the blob has {} bytes", offset,
                 file_bytes);
@@ -80,10 +70,10 @@ http::Response Streamed(http::BodyStream stream) {
   return response;
 }
 
-Answer List(Context& api, const Call& call) {
+Result<std::vector<BlobView>> List(Context& api, const Call& call, const BlobQuery& query) {
   store::BlobFilter filter{.reader = call.caller.name_space};
-  if (const auto node = TRY(Fields(call.body).NonEmpty("node"))) filter.on = NodeId(*node);
-  return Json(ViewAll(TRY(api.store.blobs.List(filter))));
+  if (query.node) filter.on = NodeId(*query.node);
+  return ViewAll(TRY(api.store.blobs.List(filter)));
 }
 
 /// With `to_change`, not a blob that is only shared with the caller.
@@ -92,21 +82,21 @@ Result<StoredBlob> Resolve(Context& api, const Call& call, bool to_change) {
                            /*or_shared=*/!to_change);
 }
 
-Answer Show(Context& api, const Call& call) {
-  return Json(View(TRY(Resolve(api, call, /*to_change=*/false))));
+Result<BlobView> Show(Context& api, const Call& call) {
+  return View(TRY(Resolve(api, call, /*to_change=*/false)));
 }
 
-Answer ShowChecksum(Context& api, const Call& call) {
+Result<std::optional<std::string>> ShowChecksum(Context& api, const Call& call) {
   const Blob blob = TRY(Resolve(api, call, /*to_change=*/false)).blob;
   const std::string& algorithm = call.names.at(1);
-  if (algorithm == "sha256") return Json(blob.sha256);
-  if (algorithm == "sha512") return Json(blob.sha512.empty() ? json() : json(blob.sha512));
+  if (algorithm == "sha256") return blob.sha256;
+  if (algorithm == "sha512") return blob.sha512.empty() ? std::nullopt : std::optional(blob.sha512);
   // Clients may ask for these two, and take null for a checksum that was not computed.
-  if (algorithm == "sha1" || algorithm == "xxh128") return Json(nullptr);
+  if (algorithm == "sha1" || algorithm == "xxh128") return std::nullopt;
   return WrongField("algorithm", "is unknown; ask for sha256 or sha512");
 }
 
-Answer FindDigest(Context& api, const Call& call) {
+Result<std::optional<BlobView>> FindDigest(Context& api, const Call& call) {
   std::string digest = call.names.at(0);
   std::ranges::transform(digest, digest.begin(), [](char c) {
     return c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
@@ -118,7 +108,8 @@ Answer FindDigest(Context& api, const Call& call) {
   store::BlobFilter filter = control::VisibleBlobs(call.caller, /*or_shared=*/true);
   filter.sha512 = digest;
   const auto found = TRY(api.store.blobs.List(filter));
-  return Json(found.empty() || !HasOriginal(found.front()) ? json(nullptr) : View(found.front()));
+  if (found.empty() || !HasOriginal(found.front())) return std::nullopt;
+  return View(found.front());
 }
 
 /// The blob's file on this node; null if there is none.
@@ -188,9 +179,9 @@ http::Response Copy(Context& api, const Call& call, const Blob& blob, http::Body
 }
 
 /// Answers with the part of a file that the query and Range ask for.
-Answer Send(Context& api, const Call& call, std::uint64_t file_bytes, const std::string& sha256,
-            const std::function<Result<http::BodyStream>(Span)>& read) {
-  const Span asked = TRY(AskedFor(call, file_bytes));
+Answer Send(Context& api, const Call& call, const ByteRangeQuery& query, std::uint64_t file_bytes,
+            const std::string& sha256, const std::function<Result<http::BodyStream>(Span)>& read) {
+  const Span asked = TRY(AskedFor(query, file_bytes));
   const std::string tag = sha256.empty() ? "" : fmt::format("\"{}\"", sha256);
   if (call.request.HasCached(tag)) return NotModified(tag);
   const auto range = http::RangeOf(call.request, asked.bytes, tag);
@@ -213,7 +204,7 @@ Answer Send(Context& api, const Call& call, std::uint64_t file_bytes, const std:
 }
 
 // A blob's file can have another length on each node. The range is for the file that is read.
-Answer Data(Context& api, const Call& call) {
+Answer Data(Context& api, const Call& call, const ByteRangeQuery& query) {
   const StoredBlob stored = TRY(Resolve(api, call, /*to_change=*/false));
   if (IsPeer(call.caller)) {
     if (auto file = TRY(FileToCopy(api, stored.blob)))
@@ -222,15 +213,17 @@ Answer Data(Context& api, const Call& call) {
   if (const auto file = TRY(OpenHere(api, stored.blob))) {
     const auto image =
         stored.blob.stored ? std::nullopt : api.images.FindDigest(stored.blob.sha256);
-    return Send(api, call, TRY(file->Size()), image ? image->file_sha256 : stored.blob.sha256,
+    return Send(api, call, query, TRY(file->Size()),
+                image ? image->file_sha256 : stored.blob.sha256,
                 [&](Span span) -> Result<http::BodyStream> { return FromFile(file, span); });
   }
   for (const BlobLocation& location : stored.locations) {
     if (location.node == api.self || !api.forward.CanReach(location.node)) continue;
-    return Send(api, call, static_cast<std::uint64_t>(location.bytes), location.file_sha256,
+    return Send(api, call, query, static_cast<std::uint64_t>(location.bytes), location.file_sha256,
                 [&](Span span) {
                   // Older releases know no Range. Without a limit, a wrong size in the row shows.
                   http::Request part = call.request;
+                  part.body.clear();
                   part.target = fmt::format("{}?offset={}", part.path, span.offset);
                   if (std::cmp_less(span.offset + span.bytes, location.bytes))
                     part.target += fmt::format("&limit={}", span.bytes);
@@ -244,18 +237,19 @@ Answer Data(Context& api, const Call& call) {
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
   const auto found = TRY(Resolve(api, call, /*to_change=*/call.request.method != "GET"));
-  return Annotated{found.blob.uuid.value, found.metadata, found.holder};
+  return Annotated{store::kBlobMetadata, found.blob.uuid.value, found.metadata,
+                   control::CheckMetadata, found.holder};
 }
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/blobs", List, Access::kAdmin});
-  table.push_back({"GET", "/blobs/{uuid}", Show});
-  table.push_back({"GET", "/blobs/{uuid}/data", Data});
-  table.push_back({"GET", "/blobs/{uuid}/checksum/{algorithm}", ShowChecksum});
-  table.push_back({"GET", "/blob_checksums/sha512/{digest}", FindDigest});
-  AddMetadataRoutes(table, "/blobs/{uuid}", store::kBlobMetadata, FindMetadata);
+  table.Add(endpoints::kListBlobs, List);
+  table.Add(endpoints::kGetBlob, Show);
+  table.Add(endpoints::kDownloadBlob, Data);
+  table.Add(endpoints::kGetBlobChecksum, ShowChecksum);
+  table.Add(endpoints::kFindBlob, FindDigest);
+  AddMetadataRoutes<FindMetadata>(table, endpoints::kBlobMetadata);
 }
 
 }  // namespace sf::api::blobs

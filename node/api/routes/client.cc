@@ -6,6 +6,7 @@
 #include "node/api/resources.h"
 #include "node/api/routes/client_file.h"
 #include "node/base/fingerprint.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api::client_program {
 namespace {
@@ -16,19 +17,16 @@ ClientFile& OwnClient() {
   return file;
 }
 
-Answer Describe(Context& api, const Call& call) {
+Result<ClientView> Describe(Context& api, const Call& call) {
   const ClientFile::Facts facts = TRY(OwnClient().Describe());
-  nlohmann::json answer = {{"architecture", facts.architecture},
-                           {"oldest_system", facts.oldest_system},
-                           {"public_key", nullptr},
-                           {"fingerprint", nullptr}};
+  ClientView answer{.architecture = facts.architecture, .oldest_system = facts.oldest_system};
   // A caller behind a proxy sees the certificate of the proxy, and not that of this node.
   if (api.https && call.request.Header("X-Forwarded-For").empty()) {
-    answer["public_key"] = api.public_key();
+    answer.public_key = api.public_key();
     const auto authorities = api.authorities();
-    if (!authorities->empty()) answer["fingerprint"] = FingerprintOf(*authorities);
+    if (!authorities->empty()) answer.fingerprint = FingerprintOf(*authorities);
   }
-  return Json(answer);
+  return answer;
 }
 
 Answer Download(Context& /*api*/, const Call& /*call*/) { return OwnClient().Download(); }
@@ -36,8 +34,8 @@ Answer Download(Context& /*api*/, const Call& /*call*/) { return OwnClient().Dow
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/client", Describe});
-  table.push_back({"GET", "/client/sf", Download, Access::kPublic});
+  table.Add(endpoints::kDescribeClient, Describe);
+  table.Add(endpoints::kGetClient, Download);
 }
 
 }  // namespace sf::api::client_program

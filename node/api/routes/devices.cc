@@ -6,6 +6,7 @@
 #include "node/api/resources.h"
 #include "node/types/codec.h"
 #include "node/types/device.h"
+#include "node/types/endpoints/nodes.h"
 
 namespace sf::api::devices {
 namespace {
@@ -49,15 +50,15 @@ std::vector<DeviceView> DevicesOf(const NodeRecord& node, const Call& call) {
   return views;
 }
 
-Answer List(Context& /*api*/, const Call& call) {
+Result<std::vector<DeviceView>> List(Context& /*api*/, const Call& call) {
   std::vector<DeviceView> all;
   for (const NodeRecord& node : call.rows.picture->nodes)
     std::ranges::move(DevicesOf(node, call), std::back_inserter(all));
-  return FromRows(call, ToApi(all));
+  return all;
 }
 
 }  // namespace
 
-void AddRoutes(RouteTable& table) { table.push_back({"GET", "/devices", List}); }
+void AddRoutes(RouteTable& table) { table.Add(endpoints::kListDevices, List); }
 
 }  // namespace sf::api::devices

@@ -4,21 +4,17 @@
 
 #include "node/api/resources.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api::dry_run {
 namespace {
 
-Answer Try(Context& api, const Call& call) {
-  const nlohmann::json* const given = Fields(call.body).Any("steps");
-  if (given == nullptr) return WrongField("steps", "is missing");
-  const auto steps = TRY(ReadRequest<std::vector<DryRunStep>>(*given, "steps"));
-  return Json(ToApi(TRY(control::TrySteps(api.control, call.caller, steps))));
+Result<std::vector<StepOutcome>> Try(Context& api, const Call& call, const DryRunRequest& request) {
+  return control::TrySteps(api.control, call.caller, request.steps);
 }
 
 }  // namespace
 
-void AddRoutes(RouteTable& table) {
-  table.push_back(Delegable({"POST", "/dry-run", Try, Access::kUser, kAnyNode, Form::kRead}));
-}
+void AddRoutes(RouteTable& table) { table.AddDelegable(endpoints::kTrySteps, Try); }
 
 }  // namespace sf::api::dry_run

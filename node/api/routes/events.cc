@@ -8,6 +8,7 @@
 #include "node/api/api.h"
 #include "node/api/resources.h"
 #include "node/api/views.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api {
 namespace {
@@ -24,11 +25,10 @@ void HideKeyAndAddress(Event& event) {
     event.message.resize(at + opened.size());
 }
 
-Answer AnswerEvents(const store::EventStore& events, const Call& call, store::EventFilter filter) {
-  constexpr std::int64_t kMost = 10'000;
-  const Fields fields(call.body);
-  filter.limit = TRY(fields.Integer("limit", 1, kMost)).value_or(filter.limit);
-  filter.type = TRY(fields.NonEmpty("event_type"));
+Result<std::vector<EventView>> AnswerEvents(const store::EventStore& events, const Call& call,
+                                            const EventQuery& query, store::EventFilter filter) {
+  filter.limit = query.limit;
+  filter.type = query.event_type;
   if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0) {
     call.warnings.push_back(fmt::format("no event has the type {:.40}; the types are {}",
                                         *filter.type, fmt::join(kEventTypes, ", ")));
@@ -40,26 +40,29 @@ Answer AnswerEvents(const store::EventStore& events, const Call& call, store::Ev
         !call.caller.Owns(NamespaceId(event.actor.value("namespace", ""))))
       HideKeyAndAddress(event);
   }
-  return Json(ViewAll(found));
+  return ViewAll(found);
 }
 
-Answer ListEvents(Context& api, const Call& call) {
-  const Fields fields(call.body);
-  store::EventFilter filter{.also_deleted = call.caller.IsAdmin()};
-  filter.name_space = TRY(ListedNamespace(call));
-  filter.name = TRY(fields.ObjectName("name"));
-  filter.since = TRY(fields.Integer("since", 0, INT64_MAX));
-  filter.before = TRY(fields.Integer("before", 0, INT64_MAX));
-  return AnswerEvents(api.store.events, call, filter);
+Result<std::vector<EventView>> ListEvents(Context& api, const Call& call,
+                                          const AllEventsQuery& query) {
+  const auto name_space = TRY(ListedNamespace(call, query.name_space));
+  return AnswerEvents(api.store.events, call, query,
+                      {.name = query.name,
+                       .name_space = name_space,
+                       .also_deleted = call.caller.IsAdmin(),
+                       .since = query.since,
+                       .before = query.before});
 }
 
 }  // namespace
 
-Answer EventsOf(const store::EventStore& events, const Call& call, std::string_view object_type,
-                const std::string& object) {
-  return AnswerEvents(events, call, {.object_type = std::string(object_type), .object = object});
+Result<std::vector<EventView>> EventsOf(const store::EventStore& events, const Call& call,
+                                        const EventQuery& query, std::string_view object_type,
+                                        const std::string& object) {
+  return AnswerEvents(events, call, query,
+                      {.object_type = std::string(object_type), .object = object});
 }
 
-void events::AddRoutes(RouteTable& table) { table.push_back({"GET", "/events", ListEvents}); }
+void events::AddRoutes(RouteTable& table) { table.Add(endpoints::kListEvents, ListEvents); }
 
 }  // namespace sf::api

@@ -8,14 +8,13 @@
 #include "node/api/resources.h"
 #include "node/base/number.h"
 #include "node/control/groups/groups.h"
-#include "node/control/instances/instance_request.h"
+#include "node/control/groups/take.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/groups.h"
 #include "node/types/error.h"
 
 namespace sf::api::groups {
 namespace {
-
-using nlohmann::json;
 
 /// The cluster has yet to replace a member that is lost or outdated.
 GroupMemberState StateOf(const Instance& member, const std::string& mark) {
@@ -34,12 +33,12 @@ Result<Group> Resolve(Context& api, const Call& call) {
   return FindOwn<store::GroupFilter>(call, api.store.groups, "group");
 }
 
-Result<json> Describe(Context& api, const Call& call, const Group& group) {
+Result<GroupView> Describe(Context& api, const Call& call, const Group& group) {
   const std::string mark = MarkOf(group.wanted);
   const auto members =
       TRY(ListRows(call, api.store.instances, store::InstanceFilter{.group = group.uuid}));
   const auto rows = api.rows.Last();
-  GroupView view = ToView(group);
+  GroupView view = View(group);
   if (api.publish_address) view.address = ToString(*api.publish_address);
   for (const Instance& member : members) {
     GroupMemberView& shown = view.members.emplace_back();
@@ -64,123 +63,92 @@ Result<json> Describe(Context& api, const Call& call, const Group& group) {
   view.members_serving = std::ranges::count_if(members, Serves);
   view.members_ready =
       std::ranges::count(view.members, GroupMemberState::kReady, &GroupMemberView::state);
-  return ToApi(view);
+  return view;
 }
 
-Answer List(Context& api, const Call& call) {
+Result<std::vector<GroupView>> List(Context& api, const Call& call, const Scope& scope) {
   store::GroupFilter filter;
-  filter.name_space = TRY(ListedNamespace(call));
-  json list = json::array();
-  for (const Group& group : TRY(ListRows(call, api.store.groups, filter))) {
+  filter.name_space = TRY(ListedNamespace(call, scope.name_space));
+  std::vector<GroupView> list;
+  for (const Group& group : TRY(ListRows(call, api.store.groups, filter)))
     list.push_back(TRY(Describe(api, call, group)));
-  }
-  return FromRows(call, list);
+  return list;
 }
 
-Answer Show(Context& api, const Call& call) {
-  return FromRows(call, TRY(Describe(api, call, TRY(Resolve(api, call)))));
+Result<GroupView> Show(Context& api, const Call& call) {
+  return Describe(api, call, TRY(Resolve(api, call)));
 }
 
-Answer Create(Context& api, const Call& call) {
-  return Json(TRY(Describe(api, call, TRY(control::CreateGroup(api.control, call.ToRequest())))));
+Result<GroupView> Create(Context& api, const Call& call) {
+  return Describe(api, call, TRY(control::CreateGroup(api.control, call.ToRequest())));
 }
 
-Answer Edit(Context& api, const Call& call, control::GroupEdit edit) {
+template <control::GroupEdit kEdit>
+Result<GroupView> Edit(Context& api, const Call& call) {
   const Group group = TRY(Resolve(api, call));
-  return Json(TRY(
-      Describe(api, call, TRY(control::EditGroup(api.control, call.ToRequest(), group, edit)))));
+  return Describe(api, call, TRY(control::EditGroup(api.control, call.ToRequest(), group, kEdit)));
 }
 
-Answer Set(Context& api, const Call& call) { return Edit(api, call, control::GroupEdit::kSet); }
-Answer Roll(Context& api, const Call& call) { return Edit(api, call, control::GroupEdit::kRoll); }
-Answer Undo(Context& api, const Call& call) { return Edit(api, call, control::GroupEdit::kUndo); }
-
-Answer Change(Context& api, const Call& call) {
+Result<ChangeView> Change(Context& api, const Call& call, const GroupUpdate& request) {
   const Group group = TRY(Resolve(api, call));
-  return AnswerWithChange(api, call, [&](control::Context& context) {
+  return RunOrTry<ChangeView>(api, request.dry_run, [&](control::Context& context) {
     return control::ChangeGroup(context, call.ToRequest(), group);
   });
 }
 
-Answer Delete(Context& api, const Call& call) {
+Result<std::vector<std::string>> Delete(Context& api, const Call& call) {
   const Group group = TRY(Resolve(api, call));
-  json deleted = json::array();
+  std::vector<std::string> deleted;
   for (const Instance& member : TRY(control::DeleteGroup(api.control, group)))
     deleted.push_back(member.uuid.value);
-  return Json(deleted);
+  return deleted;
 }
 
-Answer Take(Context& api, const Call& call) {
-  const Group group = TRY(Resolve(api, call));
-  const Fields fields(call.body);
-  const std::string name = TRY(fields.InstanceName("name"));
-  if (const auto number = MemberNumber(group, name); number > 0 && number <= group.keep) {
-    return Fail(Code::kConflict, "{} is the name of a member; choose another one", name);
-  }
-  const auto member = TRY(ReadAnswer<MemberCreate>(group.wanted));
-  store::GroupStore::Taken as{.name = name, .delete_after_s = member.delete_after_s};
-  as.leased = TRY(fields.Flag("lease", false));
-  if (const auto key = TRY(fields.NonEmpty("ssh_key"))) {
-    as.commands.push_back(ExecuteCommand(TRY(control::CommandToAddKeys(*key))));
-    as.ssh_key = member.ssh_key ? *member.ssh_key + "\n" + *key : *key;
-  }
-  if (as.leased) TRY(api.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  auto taken = api.store.groups.Take(group, as);
-  if (!taken && taken.error().code == Code::kNotReady) {
-    return Because(
-        Reason::kNoMemberReady,
-        Fail(Code::kUnavailable, "no instance of group {} is ready to be taken{}", group.name,
-             as.commands.empty() ? "" : ", with an agent that could add the key"));
-  }
-  const Instance instance = TRY(api.store.instances.Find(TRY(std::move(taken))));
-  api.wake(instance.node);
-  api.wake(api.cluster()->role.holder);
-  return Json(View(instance));
+Result<InstanceView> Take(Context& api, const Call& call, const TakeRequest& request) {
+  return View(TRY(control::TakeMember(api.control, TRY(Resolve(api, call)), request)));
 }
 
 template <bool kIsPublic>
-Answer Publish(Context& api, const Call& call) {
+Result<PortView> Publish(Context& api, const Call& call, const PublishRequest& request) {
   const Group group = TRY(Resolve(api, call));
-  const PublishedPort port = TRY(ports::ReadPort(call, kIsPublic));
+  const PublishedPort port = TRY(ports::ReadPort(call, request, kIsPublic));
   const Network network = TRY(control::PublishGroupPort(api.control, group, port));
-  return Json(ports::PortView(api, port, network.floating_gateway));
+  return ports::Describe(api, port, network.floating_gateway);
 }
 
-Answer Unpublish(Context& api, const Call& call) {
+Result<void> Unpublish(Context& api, const Call& call) {
   const Group group = TRY(Resolve(api, call));
   const auto port = ToNumber<int>(call.names.at(1));
   if (!port) return Fail(Code::kNotFound, "published port {:.10} not found", call.names.at(1));
-  TRY(api.store.groups.Unpublish(group.uuid, *port));
-  api.wake(api.cluster()->role.holder);
-  return Json(nullptr);
+  return control::UnpublishGroupPort(api.control, group, *port);
 }
 
-Answer Events(Context& api, const Call& call) {
-  return EventsOf(api.store.events, call, "group", TRY(Resolve(api, call)).uuid.value);
+Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {
+  return EventsOf(api.store.events, call, query, "group", TRY(Resolve(api, call)).uuid.value);
 }
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
   const auto found = TRY(Resolve(api, call));
-  return Annotated{found.uuid.value, found.metadata};
+  return Annotated{store::kGroupMetadata, found.uuid.value, found.metadata};
 }
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/groups", List});
-  table.push_back(Delegable({"POST", "/groups", Create}));
-  table.push_back({"GET", "/groups/{ref}", Show});
-  table.push_back(Delegable({"POST", "/groups/{ref}", Set}));
-  table.push_back(Delegable({"PUT", "/groups/{ref}", Change}));
-  table.push_back(Delegable({"DELETE", "/groups/{ref}", Delete}));
-  table.push_back(Delegable({"POST", "/groups/{ref}/roll", Roll}));
-  table.push_back(Delegable({"POST", "/groups/{ref}/undo", Undo}));
-  table.push_back(Delegable({"POST", "/groups/{ref}/take", Take}));
-  table.push_back(Delegable({"POST", "/groups/{ref}/ports", Publish<false>}));
-  table.push_back(Delegable({"POST", "/groups/{ref}/public-ports", Publish<true>}));
-  table.push_back(Delegable({"DELETE", "/groups/{ref}/ports/{port}", Unpublish}));
-  table.push_back({"GET", "/groups/{ref}/events", Events});
-  AddMetadataRoutes(table, "/groups/{ref}", store::kGroupMetadata, FindMetadata);
+  table.Add(endpoints::kListGroups, List);
+  table.AddDelegable(endpoints::kCreateGroup, Create);
+  table.Add(endpoints::kGetGroup, Show);
+  table.AddDelegable(endpoints::kChangeGroup, Edit<control::GroupEdit::kSet>);
+  table.AddDelegable(endpoints::kUpdateGroup, Change);
+  table.AddDelegable(endpoints::kDeleteGroup, Delete);
+  table.AddDelegable(endpoints::kRollGroup, Edit<control::GroupEdit::kRoll>);
+  table.AddDelegable(endpoints::kUndoGroupChange, Edit<control::GroupEdit::kUndo>);
+  table.AddDelegable(endpoints::kTakeMember, Take);
+  table.AddDelegable(endpoints::kPublishGroupPort, Publish<false>);
+  table.AddDelegable(endpoints::kPublishPublicGroupPort, Publish<true>);
+  table.AddDelegable(endpoints::kUnpublishGroupPort, Unpublish);
+  table.Add(endpoints::kListGroupEvents, Events);
+  AddMetadataRoutes<FindMetadata>(table, endpoints::kGroupMetadata);
 }
 
 }  // namespace sf::api::groups

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <string>
+#include "node/types/codec.h"
 
 namespace sf::api {
 namespace {
 
 using namespace std::chrono_literals;
-using nlohmann::json;
 
 constexpr Condition kConditions[] = {
     {"NodeDown",
@@ -86,9 +86,9 @@ bool IsOften(std::uint64_t bad_calls, std::uint64_t calls) {
 }
 
 /// Returns the problems that show in the present values.
-json ProblemsOf(const HealthValues& is) {
+std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
   constexpr double kGib = 1 << 30;
-  json problems = json::object();
+  std::map<std::string, std::string> problems;
   if (!is.database.up) {
     problems["DatabaseAway"] = "the database does not answer";
   } else if (!is.database.writable) {
@@ -135,38 +135,36 @@ json ProblemsOf(const HealthValues& is) {
   return problems;
 }
 
-/// Clients and nodes of other releases read these names, and expect numbers.
-json FiguresOf(const HealthValues& is) {
+NodeFigures FiguresOf(const HealthValues& is) {
   const auto number = [](auto value) { return static_cast<double>(value); };
   const std::chrono::duration<double> expiry =
       is.certificate_expires.value_or(std::chrono::system_clock::time_point()).time_since_epoch();
-  const std::optional<double> free_bytes = is.host.storage_free_bytes;
-  return {{"api_certificate_expiry_timestamp_seconds", expiry.count()},
-          {"api_requests_total", number(is.calls.all)},
-          {"backup_missing", number(is.host.backup_missing)},
-          {"blobs_out_of_reach", number(is.blobs_out_of_reach)},
-          {"database_hosts", number(is.database.hosts)},
-          {"database_replicas", number(is.database.replicas)},
-          {"database_round_trip_seconds", is.database.round_trip.count()},
-          {"database_up", number(is.database.up)},
-          {"database_writable", number(is.database.writable)},
-          {"dnsmasq_restarts_total", number(is.networks.dnsmasq_restarts)},
-          {"emulated", number(is.host.emulated)},
-          {"failed_calls", number(is.calls.failed)},
-          {"host_cpus", number(is.host.cpus)},
-          {"host_load", is.host.load},
-          {"host_memory_available_bytes", is.host.memory_available_bytes},
-          {"host_memory_bytes", is.host.memory_bytes},
-          {"lost_found_entries", number(is.lost_found_entries)},
-          {"mesh_encrypted", number(is.networks.mesh_encrypted)},
-          {"network_services_capable", number(is.networks.capable)},
-          {"network_services_failed_networks", number(is.networks.failed)},
-          {"network_services_serving", number(is.networks.serving)},
-          {"passes", number(is.passes)},
-          {"quick_calls", number(is.calls.timed - is.calls.slow)},
-          {"storage_free_bytes", free_bytes ? json(*free_bytes) : json()},
-          {"storage_reserve_bytes", is.host.storage_reserve_bytes},
-          {"timed_calls", number(is.calls.timed)}};
+  return {.api_certificate_expiry_timestamp_seconds = expiry.count(),
+          .api_requests_total = number(is.calls.all),
+          .backup_missing = number(is.host.backup_missing),
+          .blobs_out_of_reach = number(is.blobs_out_of_reach),
+          .database_hosts = number(is.database.hosts),
+          .database_replicas = number(is.database.replicas),
+          .database_round_trip_seconds = is.database.round_trip.count(),
+          .database_up = number(is.database.up),
+          .database_writable = number(is.database.writable),
+          .dnsmasq_restarts_total = number(is.networks.dnsmasq_restarts),
+          .emulated = number(is.host.emulated),
+          .failed_calls = number(is.calls.failed),
+          .host_cpus = number(is.host.cpus),
+          .host_load = is.host.load,
+          .host_memory_available_bytes = is.host.memory_available_bytes,
+          .host_memory_bytes = is.host.memory_bytes,
+          .lost_found_entries = number(is.lost_found_entries),
+          .mesh_encrypted = number(is.networks.mesh_encrypted),
+          .network_services_capable = number(is.networks.capable),
+          .network_services_failed_networks = number(is.networks.failed),
+          .network_services_serving = number(is.networks.serving),
+          .passes = number(is.passes),
+          .quick_calls = number(is.calls.timed - is.calls.slow),
+          .storage_free_bytes = is.host.storage_free_bytes,
+          .storage_reserve_bytes = is.host.storage_reserve_bytes,
+          .timed_calls = number(is.calls.timed)};
 }
 
 /// Returns the growth of a total. Another thread may have taken `then` just after `now` was read.
@@ -213,7 +211,8 @@ HealthValues Health::StartOf(Clock::time_point now, std::chrono::seconds window)
   return samples_.empty() ? HealthValues() : samples_.back().second;
 }
 
-void Health::AddTrends(const HealthValues& is, Clock::time_point now, json& problems) const {
+void Health::AddTrends(const HealthValues& is, Clock::time_point now,
+                       std::map<std::string, std::string>& problems) const {
   const std::lock_guard lock(mutex_);
   // A node that has just started knows too little for these checks.
   if (const HealthValues* const then = Before(now, 30s)) {
@@ -238,11 +237,11 @@ void Health::AddTrends(const HealthValues& is, Clock::time_point now, json& prob
     problems["ApiSlow"] = "more than one call in twenty takes over a second";
 }
 
-json Health::Report(Clock::time_point now) const {
+HealthView Health::Report(Clock::time_point now) const {
   const HealthValues is = read_();
-  json problems = ProblemsOf(is);
+  auto problems = ProblemsOf(is);
   AddTrends(is, now, problems);
-  return {{"problems", std::move(problems)}, {"figures", FiguresOf(is)}};
+  return {std::move(problems), ToApi(FiguresOf(is))};
 }
 
 }  // namespace sf::api

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <mutex>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "node/base/metrics.h"
+#include "node/types/status.h"
 
 namespace sf::api {
 
@@ -105,9 +106,8 @@ class Health {
 
   /// Call a few times a minute: some problems show only in how a value changes.
   void Sample(Clock::time_point now = Clock::now());
-  /// Returns `problems`, which maps names of conditions to texts, and `figures`. The report names
-  /// no object of a user.
-  nlohmann::json Report(Clock::time_point now = Clock::now()) const;
+  /// The report names no object of a user.
+  HealthView Report(Clock::time_point now = Clock::now()) const;
 
  private:
   /// Returns the newest sample that is at least `age` old, or null. The caller holds mutex_.
@@ -116,7 +116,8 @@ class Health {
   /// The caller holds mutex_.
   HealthValues StartOf(Clock::time_point now, std::chrono::seconds window) const;
   /// Adds the problems that show in how the values have changed.
-  void AddTrends(const HealthValues& is, Clock::time_point now, nlohmann::json& problems) const;
+  void AddTrends(const HealthValues& is, Clock::time_point now,
+                 std::map<std::string, std::string>& problems) const;
 
   const ReadHealthValues read_;
   mutable std::mutex mutex_;

@@ -7,23 +7,16 @@
 #include "node/base/text.h"
 #include "node/control/images/image_names.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/images.h"
 
 namespace sf::api::named_images {
 namespace {
 
-Result<NamespaceId> OwnerOf(const Call& call) {
-  NamespaceId owner(
-      TRY(Fields(call.body).ObjectName("namespace")).value_or(call.caller.name_space.value));
-  if (!call.caller.Owns(owner)) return Fail(Code::kNotFound, "namespace {:.63} not found", owner);
-  return owner;
-}
-
 // Released clients take each entry for a short name that no image may have. So the other images
 // and the fallbacks come only with `all`.
-Answer List(Context& api, const Call& call) {
-  const NamespaceId owner = TRY(OwnerOf(call));
-  if (TRY(Fields(call.body).Flag("all", false)))
-    return Json(ToApi(TRY(control::ListImages(api.control, owner))));
+Result<std::vector<ImageView>> List(Context& api, const Call& call, const ImageQuery& query) {
+  const NamespaceId owner = TRY(control::ImageOwner(call.caller, query.name_space));
+  if (query.all) return control::ListImages(api.control, owner);
   std::vector<ImageView> images;
   for (const auto& [name, image] : api.control.short_names) {
     if (image.is_fallback) continue;
@@ -31,19 +24,20 @@ Answer List(Context& api, const Call& call) {
     view.name = name;
     view.origin = view.url = WithoutQueries(ToString(image));
   }
-  return Json(ToApi(images));
+  return images;
 }
 
-Answer Show(Context& api, const Call& call) {
-  const auto images = TRY(control::ListImages(api.control, TRY(OwnerOf(call))));
-  return Json(ToApi(TRY(control::FindImageIn(images, call.names.at(0)))));
+Result<ImageView> Show(Context& api, const Call& call, const Scope& query) {
+  const auto images = TRY(
+      control::ListImages(api.control, TRY(control::ImageOwner(call.caller, query.name_space))));
+  return control::FindImageIn(images, call.names.at(0));
 }
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/images", List});
-  table.push_back({"GET", "/images/{name}", Show});
+  table.Add(endpoints::kListImageNames, List);
+  table.Add(endpoints::kGetImage, Show);
 }
 
 }  // namespace sf::api::named_images

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // /interfaces: the NICs of instances by UUID, with their floating addresses and metadata.
+#include "node/types/endpoints/interfaces.h"
 #include "node/api/resources.h"
+#include "node/control/networks/interfaces.h"
 
 namespace sf::api::interfaces {
 namespace {
 
 /// Which ports are to be open at the floating address: an empty list means all, and nothing means
 /// as before.
-Result<std::optional<std::vector<int>>> ReadPorts(const nlohmann::json& body) {
-  const nlohmann::json* const given = Fields(body).Any("ports");
-  if (given == nullptr) return std::optional<std::vector<int>>();
+Result<std::optional<std::vector<int>>> ReadPorts(const nlohmann::json& given) {
+  if (given.is_null()) return std::optional<std::vector<int>>();
   std::vector<int> ports;
-  if (*given == "all") return std::optional(ports);
-  bool good = given->is_array() && !given->empty() && given->size() <= kMaxPorts;
-  for (const nlohmann::json& each : good ? *given : nlohmann::json::array()) {
+  if (given == "all") return std::optional(ports);
+  bool good = given.is_array() && !given.empty() && given.size() <= kMaxPorts;
+  for (const nlohmann::json& each : good ? given : nlohmann::json::array()) {
     const std::int64_t port = ReadWholeNumber(each).value_or(0);
     good = good && port >= 1 && port <= kLastPort;
     ports.push_back(static_cast<int>(port));
@@ -36,41 +37,29 @@ Result<Interface> Resolve(Context& api, const Call& call) {
   return Fail(Code::kNotFound, "interface {} not found", id);
 }
 
-Answer Show(Context& api, const Call& call) {
-  return FromRows(call, View(TRY(Resolve(api, call))));
+Result<InterfaceView> Show(Context& api, const Call& call) { return View(TRY(Resolve(api, call))); }
+
+Result<void> Float(Context& api, const Call& call, const FloatRequest& request) {
+  const auto ports = TRY(ReadPorts(request.ports));
+  return control::FloatInterface(api.control, TRY(Resolve(api, call)).uuid, ports);
 }
 
-Answer Changed(Context& api) {
-  api.wake(api.cluster()->role.holder);  // that node routes the address
-  return Json(nullptr);
-}
-
-Answer Float(Context& api, const Call& call) {
-  const auto ports = TRY(ReadPorts(call.body));
-  const InterfaceId interface = TRY(Resolve(api, call)).uuid;
-  // Older releases would open all ports.
-  if (ports && !ports->empty()) TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
-  TRY(api.store.interfaces.Float(interface, ports));
-  return Changed(api);
-}
-
-Answer Defloat(Context& api, const Call& call) {
-  TRY(api.store.interfaces.Defloat(TRY(Resolve(api, call)).uuid));
-  return Changed(api);
+Result<void> Defloat(Context& api, const Call& call) {
+  return control::DefloatInterface(api.control, TRY(Resolve(api, call)).uuid);
 }
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {
   const auto found = TRY(Resolve(api, call));
-  return Annotated{found.uuid.value, found.metadata};
+  return Annotated{store::kInterfaceMetadata, found.uuid.value, found.metadata};
 }
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/interfaces/{uuid}", Show});
-  table.push_back(Delegable({"POST", "/interfaces/{uuid}/float", Float}));
-  table.push_back(Delegable({"POST", "/interfaces/{uuid}/defloat", Defloat}));
-  AddMetadataRoutes(table, "/interfaces/{uuid}", store::kInterfaceMetadata, FindMetadata);
+  table.Add(endpoints::kGetInterface, Show);
+  table.AddDelegable(endpoints::kFloatInterface, Float);
+  table.AddDelegable(endpoints::kDefloatInterface, Defloat);
+  AddMetadataRoutes<FindMetadata>(table, endpoints::kInterfaceMetadata);
 }
 
 }  // namespace sf::api::interfaces

@@ -4,51 +4,19 @@
 #include "node/api/resources.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
-#include "node/base/release.h"
+#include "node/control/nodes/nodes.h"
 #include "node/options/sql_url.h"
+#include "node/types/endpoints/nodes.h"
 
 namespace sf::api::joins {
 namespace {
 
-/// Two machines that were copied from one often have the same name. The token stays valid.
-Result<void> CheckIsFree(const store::NodeStore& nodes, const NodeId& name,
-                         const std::string& address) {
-  for (const NodeRecord& known : TRY(nodes.List())) {
-    if (known.name == name && known.ip != address) {
-      return Fail(Code::kConflict,
-                  "the cluster has a node {} already, at {}: give this machine another name"
-                  " (hostnamectl hostname NAME), or delete that node (sf node delete {})",
-                  name, known.ip, name);
-    }
-    if (known.name != name && known.ip == address) {
-      return Fail(Code::kConflict,
-                  "the node {0} has the address {1}. If this machine was that node, delete it "
-                  "first: sf node delete {0}",
-                  known.name, address);
-    }
-  }
-  return {};
-}
-
-/// Lets a machine reach a closed database, and returns the new list of its clients. The machine's
-/// packets may come from another address than its own.
-Result<std::string> AdmitToDatabase(Context& api, const std::string& address,
-                                    const std::string& source) {
-  for (const std::string& each : {address, source}) {
-    if (IpAddress::Parse(each)) TRY(api.store.cluster.AddToList(store::kDatabaseClients, each));
-  }
-  control::WakeAll(api.control);
-  return api.store.cluster.Get(store::kDatabaseClients);
-}
-
-Answer Join(Context& api, const Call& call) {
+Result<std::map<std::string, std::string>> Join(Context& api, const Call& call,
+                                                const JoinRequest& request) {
   if (!api.https) {
     return Fail(Code::kForbidden, "machines join by HTTPS only, and this node speaks plain HTTP");
   }
-  const Fields fields(call.body);
-  const std::string secret = TRY(fields.Required("secret"));
-  const NodeId name(TRY(fields.Required("name")));
-  const std::string address = TRY(fields.Required("address"));
+  const NodeId name(request.name);
   if (!IsName(name.value)) {
     return Fail(Code::kInvalid, "name must be 1 to 63 letters, digits, '.', '-' and '_'");
   }
@@ -58,10 +26,7 @@ Answer Join(Context& api, const Call& call) {
     return Fail(Code::kUnavailable, "too many attempts to join from {}; try again in a minute",
                 source);
   }
-  const auto architecture = ReadArchitecture(TRY(fields.Text("architecture")).value_or(""));
-  if (!architecture) return WrongField("architecture", "is neither amd64 nor arm64");
-  TRY(CheckSameArchitecture(api.control.architecture, *architecture));
-  TRY(CheckIsFree(api.store.nodes, name, address));
+
   auto options = api.join_options;
   // The copies of the database may have moved since this daemon started.
   if (const std::string hosts = TRY(api.store.cluster.DatabaseHosts()); !hosts.empty()) {
@@ -74,21 +39,14 @@ Answer Join(Context& api, const Call& call) {
     options[store::kDatabaseAuthority] = TRY(authority);
   if (const std::string& path = options.at("SQL_TLS_CA"); !path.empty())
     options[store::kServerAuthority] = TRY(ReadWhole(path));
-  const bool is_closed = !TRY(api.store.cluster.GetOrEmpty(store::kDatabaseClients)).empty();
-  if (is_closed && TRY(fields.Integer("schema", 0, INT32_MAX)).value_or(0) < store::kPublicSchema) {
-    return Fail(Code::kConflict,
-                "this machine has an older release, which would leave its copy of the database "
-                "open; install {}",
-                ThisRelease());
-  }
-  TRY(api.store.join_tokens.Use(secret, name));
-  if (is_closed) options[store::kDatabaseClients] = TRY(AdmitToDatabase(api, address, source));
+  const std::string clients = TRY(control::AdmitNode(api.control, request, source));
+  if (!clients.empty()) options[store::kDatabaseClients] = clients;
   log::Info("a machine joins with a token node={} address={}", name, source);
-  return Json(options);
+  return options;
 }
 
 }  // namespace
 
-void AddRoutes(RouteTable& table) { table.push_back({"POST", "/join", Join, Access::kPublic}); }
+void AddRoutes(RouteTable& table) { table.Add(endpoints::kJoinCluster, Join); }
 
 }  // namespace sf::api::joins

@@ -11,6 +11,7 @@
 #include "node/api/resources.h"
 #include "node/api/routes/dashboard.h"
 #include "node/base/text.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api::pages {
 namespace {
@@ -168,12 +169,12 @@ Answer Description(Context&, const Call&) {
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/", Root, Access::kPublic});
-  table.push_back({"GET", "/ui", Page, Access::kPublic});
-  table.push_back({"GET", "/ui/{file}", Page, Access::kPublic});
-  table.push_back({"GET", "/ui/lib/{path}", Library, Access::kPublic, kAnyNode, Form::kFolder});
-  table.push_back({"GET", "/openapi.json", Description, Access::kPublic});
-  table.push_back({"GET", "/authority", ShowAuthorities, Access::kPublic});
+  table.Add(endpoints::kGetHomePage, Root);
+  table.Add(endpoints::kGetWebPage, Page);
+  table.Add(endpoints::kGetWebPageFile, Page);
+  table.Add(endpoints::kGetWebPageLibrary, Library);
+  table.Add(endpoints::kGetApiDescription, Description);
+  table.Add(endpoints::kGetAuthority, ShowAuthorities);
 }
 
 }  // namespace sf::api::pages

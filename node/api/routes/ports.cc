@@ -1,82 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 // /instances/{ref}/ports: ports of an instance that others can reach at the gateway of its
 // network, at one address for the whole cluster, or at the address of each node.
-#include <algorithm>
 #include "node/api/resources.h"
-#include "node/base/number.h"
+#include "node/control/networks/interfaces.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/interfaces.h"
 
 namespace sf::api::ports {
 namespace {
 
-using nlohmann::json;
-
-Result<json> ListOf(Context& api, const Call& call, const Instance& instance) {
-  json list = json::array();
-  for (const Interface& interface : instance.interfaces) {
+Result<std::vector<InstancePortView>> ListOf(Context& api, const Call& call,
+                                             const std::vector<Interface>& interfaces) {
+  std::vector<InstancePortView> list;
+  for (const Interface& interface : interfaces) {
     if (interface.published.empty()) continue;
     const auto networks =
         TRY(ListRows(call, api.store.networks, store::NetworkFilter{.uuid = interface.network}));
-    std::string gateway;
-    for (const Network& network : networks) gateway = network.floating_gateway;
-    for (const PublishedPort& port : interface.published) {
-      list.push_back(PortView(api, port, gateway));
-      list.back().update(
-          {{"interface_uuid", interface.uuid.value}, {"network_uuid", interface.network.value}});
-    }
+    const std::string gateway = networks.empty() ? "" : networks.front().floating_gateway;
+    for (const PublishedPort& port : interface.published)
+      list.push_back({Describe(api, port, gateway), interface.uuid.value, interface.network.value});
   }
   return list;
 }
 
-Answer List(Context& api, const Call& call) {
-  return FromRows(call, TRY(ListOf(api, call, TRY(instances::Resolve(api, call)))));
-}
-
-/// The one in the network that the call names, or else the first that can have a published port.
-Result<Interface> Choose(Context& api, const Call& call, const Instance& instance) {
-  const auto wanted = TRY(Fields(call.body).NonEmpty("network"));
-  for (const Interface& interface : instance.interfaces) {
-    const Network network = TRY(api.store.networks.Find(interface.network));
-    if (wanted ? *wanted == network.name || *wanted == network.uuid.value
-               : network.provide_nat && !interface.ipv4.empty()) {
-      return interface;
-    }
-  }
-  if (wanted) {
-    return Fail(Code::kNotFound, "network {:.63} not found among those of instance {}", *wanted,
-                instance.uuid);
-  }
-  return Fail(Code::kInvalid, "instance {} has no address in a network with NAT (provide_nat)",
-              instance.uuid);
+Result<std::vector<InstancePortView>> List(Context& api, const Call& call) {
+  return ListOf(api, call, TRY(instances::Resolve(api, call)).interfaces);
 }
 
 template <bool kIsPublic>
-Answer Publish(Context& api, const Call& call) {
+Result<InstancePortView> Publish(Context& api, const Call& call,
+                                 const InstancePublishRequest& request) {
   const Instance instance = TRY(instances::Resolve(api, call));
-  const PublishedPort port = TRY(ReadPort(call, kIsPublic));
-  const Interface interface = TRY(Choose(api, call, instance));
-  TRY(api.store.nodes.CheckAllKnow(store::kSharingSchema));
-  TRY(api.store.interfaces.Publish(interface.uuid, port, api.publish_address.has_value()));
-  api.wake(api.cluster()->role.holder);
-  for (const json& each : TRY(ListOf(api, call, TRY(api.store.instances.Find(instance.uuid))))) {
-    if (each["port"] == port.port && each["interface_uuid"] == interface.uuid.value)
-      return Json(each);
+  const PublishedPort port = TRY(ReadPort(call, request, kIsPublic));
+  const Interface interface =
+      TRY(control::PublishInstancePort(api.control, instance, port, request.network));
+  for (const InstancePortView& each : TRY(ListOf(api, call, {interface}))) {
+    if (each.port == port.port) return each;
   }
   return Fail(Code::kConflict, "port {} was closed at the same time", port.port);
 }
 
-Answer Unpublish(Context& api, const Call& call) {
-  const Instance instance = TRY(instances::Resolve(api, call));
-  const auto port = ToNumber<int>(call.names.at(1));
-  for (const Interface& interface : instance.interfaces) {
-    const auto& all = interface.published;
-    if (!port || std::ranges::find(all, *port, &PublishedPort::port) == all.end()) continue;
-    TRY(api.store.interfaces.Unpublish(interface.uuid, *port));
-    api.wake(api.cluster()->role.holder);
-    return Json(nullptr);
-  }
-  return Fail(Code::kNotFound, "published port {:.10} of instance {} not found", call.names.at(1),
-              instance.uuid);
+Result<void> Unpublish(Context& api, const Call& call) {
+  return control::UnpublishInstancePort(api.control, TRY(instances::Resolve(api, call)),
+                                        call.names.at(1));
 }
 
 }  // namespace
@@ -90,29 +56,28 @@ std::vector<PublicAddress> PublicAddresses(Context& api) {
   return addresses;
 }
 
-// The bodies of POST …/ports must keep their fields: see about_frozen_schemas in openapi.json.
-Result<PublishedPort> ReadPort(const Call& call, bool is_public) {
-  PublishedPort port = TRY(ReadRequest<PortCreate>(call.body)).published();
-  if (port.is_public && !is_public) return WrongField("public", "needs the route …/public-ports");
-  port.is_public = is_public;
-  return port;
+Result<PublishedPort> ReadPort(const Call& call, const PublishRequest& request, bool is_public) {
+  if (TRY(ReadField<bool>(call.body, "public")) && !is_public)
+    return WrongField("public", "needs the route …/public-ports");
+  return PublishedPort{request.port, request.to.value_or(request.port), is_public};
 }
 
-json PortView(Context& api, const PublishedPort& port, const std::string& gateway) {
-  json view = ToApi(port);
-  view["address"] = api.publish_address ? ToString(*api.publish_address) : gateway;
+PortView Describe(Context& api, const PublishedPort& port, const std::string& gateway) {
+  PortView view{.address = api.publish_address ? ToString(*api.publish_address) : gateway,
+                .port = port.port,
+                .to = port.to,
+                .is_public = port.is_public};
   if (!port.is_public) return view;
-  const auto addresses = PublicAddresses(api);
-  view["public_addresses"] = ToApi(addresses);
-  if (!addresses.empty()) view["address"] = addresses.front().address;
+  const auto& addresses = view.public_addresses.emplace(PublicAddresses(api));
+  if (!addresses.empty()) view.address = addresses.front().address;
   return view;
 }
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/instances/{ref}/ports", List});
-  table.push_back(Delegable({"POST", "/instances/{ref}/ports", Publish<false>}));
-  table.push_back(Delegable({"POST", "/instances/{ref}/public-ports", Publish<true>}));
-  table.push_back(Delegable({"DELETE", "/instances/{ref}/ports/{port}", Unpublish}));
+  table.Add(endpoints::kListInstancePorts, List);
+  table.AddDelegable(endpoints::kPublishInstancePort, Publish<false>);
+  table.AddDelegable(endpoints::kPublishPublicInstancePort, Publish<true>);
+  table.AddDelegable(endpoints::kUnpublishInstancePort, Unpublish);
 }
 
 }  // namespace sf::api::ports

@@ -9,6 +9,7 @@
 #include "node/api/resources.h"
 #include "node/api/views.h"
 #include "node/protocols/http_client.h"
+#include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
 namespace sf::api::status {
@@ -24,12 +25,12 @@ class Problems {
     if (!node.empty()) nodes.push_back(node);
   }
 
-  json View() {
+  std::vector<ProblemView> View() {
     constexpr std::size_t kMostCauses = 5;
-    json list = json::array();
+    std::vector<ProblemView> list;
     for (const auto& [name, remedy] : Conditions()) {
       const auto& all = causes_[std::string(name)];
-      json causes = json::array();
+      std::vector<std::string> causes;
       for (const auto& [cause, nodes] : all) {
         if (causes.size() == kMostCauses) break;
         causes.push_back(nodes.empty() ? cause
@@ -37,7 +38,7 @@ class Problems {
       }
       if (all.size() > kMostCauses)
         causes.push_back(fmt::format("and {} more", all.size() - kMostCauses));
-      if (!all.empty()) list.push_back({{"name", name}, {"causes", causes}, {"remedy", remedy}});
+      if (!all.empty()) list.push_back({std::string(name), causes, std::string(remedy)});
     }
     return list;
   }
@@ -47,16 +48,14 @@ class Problems {
 };
 
 /// Returns the report of a node. It is empty if the node's release makes no reports.
-Result<json> AskHealth(Context& api, const NodeId& node) {
+Result<HealthView> AskHealth(Context& api, const NodeId& node) {
   constexpr std::chrono::milliseconds kDeadline{800};
   if (node == api.self) return api.health.Report();
-  const std::string url = TRY(ApiUrlOf(*api.cluster(), node)) + "/healthz";
+  const std::string url =
+      TRY(ApiUrlOf(*api.cluster(), node)) + std::string(endpoints::kCheckHealth.path);
   const HttpResponse answer =
       TRY(HttpClient().Request({.url = url, .trust = {*api.authorities()}, .timeout = kDeadline}));
-  const json report = json::parse(answer.body, nullptr, false);
-  return report.contains("figures")
-             ? report
-             : json{{"problems", json::object()}, {"figures", json::object()}};
+  return ReadAnswer<HealthView>(json::parse(answer.body, nullptr, false)).value_or(HealthView());
 }
 
 void AddRoomProblem(Problems& problems, std::string_view what, std::int64_t used,
@@ -84,13 +83,14 @@ void AddSlowNode(Problems& problems, const SlowNode& node, Milliseconds between_
 }
 
 /// Asks all nodes at once.
-json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& problems) {
+std::vector<NodeStatus> DescribeNodes(Context& api, const std::vector<NodeRecord>& rows,
+                                      Problems& problems) {
   const auto cluster = api.cluster();
-  std::vector<std::future<Result<json>>> reports;
+  std::vector<std::future<Result<HealthView>>> reports;
   reports.reserve(rows.size());
   for (const NodeRecord& node : rows)
     reports.push_back(std::async(std::launch::async, AskHealth, std::ref(api), node.name));
-  json nodes = json::array();
+  std::vector<NodeStatus> nodes;
   std::vector<std::string> serving;
   Capacity used, limit;
   std::vector<SlowNode> slow;
@@ -99,8 +99,9 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
     const auto report = reports[nodes.size()].get();
     const std::string& name = node.name.value;
     CorrectState(node, *cluster);
-    json& view = nodes.emplace_back(View(node, *cluster, api.rows.Last()->cluster));
-    view["figures"] = report ? report->at("figures") : json::object();
+    nodes.push_back({View(node, *cluster, api.rows.Last()->cluster),
+                     report ? report->figures : json::object()});
+    const auto figures = ReadAnswer<NodeFigures>(nodes.back().figures).value_or(NodeFigures());
     if (node.state == "missing") {
       problems.Add("NodeSilent", "it is silent", name);
     } else if (!report) {
@@ -109,11 +110,10 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
                                            : "it is stopped",
                    name);
     } else {
-      const Milliseconds round_trip(1000 *
-                                    view["figures"].value("database_round_trip_seconds", 0.0));
+      const Milliseconds round_trip(1000 * figures.database_round_trip_seconds);
       if (IsDatabaseNode(node, api.rows.Last()->cluster.database_hosts))
         between_copies = std::max(between_copies, round_trip);
-      for (const auto& [condition, cause] : report->at("problems").items()) {
+      for (const auto& [condition, cause] : report->problems) {
         if (condition == "ApiSlow") {
           slow.push_back({name, cause, round_trip});
         } else {
@@ -125,7 +125,7 @@ json DescribeNodes(Context& api, const std::vector<NodeRecord>& rows, Problems& 
       limit += node.drained ? Capacity() : node.limit;
     }
     const bool holds = node.state == "created" && node.name == cluster->role.holder;
-    if (view["figures"].value("network_services_serving", holds ? 1 : 0) == 1)
+    if (nodes.back().figures.empty() ? holds : figures.network_services_serving == 1)
       serving.push_back(name);
   }
   for (const SlowNode& node : slow) AddSlowNode(problems, node, between_copies);
@@ -164,65 +164,65 @@ void AddObjectProblems(const store::Picture& rows, const ClusterView& cluster,
   }
 }
 
-Answer Show(Context& api, const Call& call) {
-  const auto only = TRY(ListedNamespace(call));
+Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
+  const auto only = TRY(ListedNamespace(call, scope.name_space));
   const store::Picture& rows = *call.rows.picture;
   const auto cluster = api.cluster();
   Problems problems;
   AddObjectProblems(rows, *cluster, only, problems);
-  json status = {{"instances", rows.List(store::InstanceFilter{.name_space = only}).size()}};
+  StatusView status{.instances = std::ssize(rows.List(store::InstanceFilter{.name_space = only}))};
   if (only) {
     const MemberView* const holder = cluster->Find(cluster->role.holder);
     if (holder == nullptr || holder->state >= gossip::MemberState::kUnreachable)
       problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
     if (!call.rows.stale) {
       // A full quota is no problem: a class has a quota that fits its lab exactly.
-      status["limits"] = TRY(api.store.namespaces.Find(*only)).limits;
-      status["used"] = TRY(api.store.namespaces.Use(*only));
+      status.limits = TRY(api.store.namespaces.Find(*only)).limits;
+      status.used = TRY(api.store.namespaces.Use(*only));
     }
   } else {
     const auto reported = api.rows.Read(store::Heartbeats::kNeeded).picture;
-    status["nodes"] = DescribeNodes(api, reported->nodes, problems);
-    status["own_database"] = !rows.cluster.database_hosts.empty();
+    status.nodes = DescribeNodes(api, reported->nodes, problems);
+    status.own_database = !rows.cluster.database_hosts.empty();
   }
   if (call.rows.stale) problems.Add("DatabaseAway", "the database does not answer");
-  status["problems"] = problems.View();
+  status.problems = problems.View();
   if (!call.caller.IsAdmin()) {
-    for (json& problem : status["problems"]) {
-      if (problem["name"] == "NodeSilent" || problem["name"] == "NoNetworkServices" ||
-          problem["name"] == "DatabaseAway")
-        problem["remedy"] = "Tell an administrator if it lasts.";
+    for (ProblemView& problem : status.problems) {
+      if (problem.name == "NodeSilent" || problem.name == "NoNetworkServices" ||
+          problem.name == "DatabaseAway")
+        problem.remedy = "Tell an administrator if it lasts.";
     }
   }
-  return FromRows(call, status);
+  return status;
 }
 
-Answer IsLive(Context&, const Call&) { return Json("ok"); }
+Result<std::string> IsLive(Context&, const Call&) { return "ok"; }
 
-Answer IsReady(Context& api, const Call&) {
+Result<std::string> IsReady(Context& api, const Call&) {
   if (api.rows.Read().stale)
     return Fail(Code::kUnavailable, "the database does not answer this node");
-  return Json("ok");
+  return "ok";
 }
 
 // It waits for nothing, because other nodes ask it for /status.
-Answer ShowHealth(Context& api, const Call&) {
-  json report = api.health.Report();
-  if (!report["problems"].contains("DatabaseAway")) return Json(report);
+Answer ShowHealth(Context& api, const Call& call) {
+  const HealthView report = api.health.Report();
+  json body = ToApi(report);
+  const auto away = report.problems.find("DatabaseAway");
+  if (away == report.problems.end()) return FromRows(call, body);
   constexpr int kUnavailable = 503;
-  report.update({{"error", report["problems"]["DatabaseAway"]},
-                 {"status", kUnavailable},
-                 {"reason", ToString(Reason::kUnavailable)}});
-  return http::Response{.status = kUnavailable, .body = ToText(report)};
+  body.update(ErrorBody(kUnavailable, {.message = away->second}));
+  return http::Response{.status = kUnavailable, .body = JsonText(body)};
 }
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/status", Show});
-  table.push_back({"GET", "/livez", IsLive, Access::kPublic});
-  table.push_back({"GET", "/readyz", IsReady, Access::kPublic});
-  table.push_back({"GET", "/healthz", ShowHealth, Access::kPublic});
+  table.Add(endpoints::kGetStatus, Show);
+  table.Add(endpoints::kCheckLiveness, IsLive);
+  table.Add(endpoints::kCheckReadiness, IsReady);
+  table.Add(endpoints::kCheckHealth, ShowHealth);
 }
 
 }  // namespace sf::api::status

@@ -9,6 +9,9 @@
 #include "node/api/resources.h"
 #include "node/base/json_text.h"
 #include "node/base/metrics.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/nodes.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::api::usage {
 namespace {
@@ -17,34 +20,29 @@ using compute::Usage;
 using compute::UsageSample;
 using nlohmann::json;
 
-json BusyCpus(const UsageSample& sample) {
+double BusyCpus(const UsageSample& sample) {
   constexpr double kDigits = 1000;
   return std::round(sample.cpus * kDigits) / kDigits;
 }
 
-json GuestMemory(const UsageSample& sample) {
-  return std::isnan(sample.guest_memory_bytes) ? json()
-                                               : json(std::llround(sample.guest_memory_bytes));
+std::optional<std::int64_t> GuestMemory(const UsageSample& sample) {
+  if (std::isnan(sample.guest_memory_bytes)) return std::nullopt;
+  return std::llround(sample.guest_memory_bytes);
 }
 
-/// One list for each figure, oldest sample first.
-json View(const std::vector<UsageSample>& samples) {
-  const auto column = [&](auto figure) {
-    json list = json::array();
-    for (const UsageSample& sample : samples) list.push_back(figure(sample));
-    return list;
-  };
-  const auto whole = [&](auto figure) {
-    return column([figure](const UsageSample& sample) { return std::llround(sample.*figure); });
-  };
-  return {{"at", column([](const UsageSample& sample) { return sample.at; })},
-          {"cpus", column(BusyCpus)},
-          {"memory", whole(&UsageSample::memory_bytes)},
-          {"guest_memory", column(GuestMemory)},
-          {"disk_read", whole(&UsageSample::read_rate)},
-          {"disk_written", whole(&UsageSample::written_rate)},
-          {"received", whole(&UsageSample::received_rate)},
-          {"sent", whole(&UsageSample::sent_rate)}};
+UsageView View(const std::vector<UsageSample>& samples) {
+  UsageView view;
+  for (const UsageSample& sample : samples) {
+    view.at.push_back(sample.at);
+    view.cpus.push_back(BusyCpus(sample));
+    view.memory.push_back(std::llround(sample.memory_bytes));
+    view.guest_memory.push_back(GuestMemory(sample));
+    view.disk_read.push_back(std::llround(sample.read_rate));
+    view.disk_written.push_back(std::llround(sample.written_rate));
+    view.received.push_back(std::llround(sample.received_rate));
+    view.sent.push_back(std::llround(sample.sent_rate));
+  }
+  return view;
 }
 
 std::string UsageMetrics(const std::vector<Instance>& instances,
@@ -92,76 +90,77 @@ Answer InstanceMetrics(Context& api, const Call& call) {
                         .content_type = kMetricsType};
 }
 
-Answer OfInstance(Context& api, const Call& call) {
-  return Json(View(api.usage.Of(TRY(instances::Resolve(api, call)).uuid.value)));
+Result<UsageView> OfInstance(Context& api, const Call& call) {
+  return View(api.usage.Of(TRY(instances::Resolve(api, call)).uuid.value));
 }
 
-json PresentUsage(const Instance& instance, const std::vector<UsageSample>& samples) {
-  return {{"uuid", instance.uuid.value},
-          {"name", instance.spec.name},
-          {"namespace", instance.spec.name_space.value},
-          {"cpus", instance.spec.cpus},
-          {"memory", instance.spec.memory_mb},
-          {"busy_cpus", samples.empty() ? json() : BusyCpus(samples.back())},
-          {"guest_memory", samples.empty() ? json() : GuestMemory(samples.back())}};
+PresentUsageView PresentUsage(const Instance& instance, const std::vector<UsageSample>& samples) {
+  PresentUsageView view{instance.uuid.value, instance.spec.name, instance.spec.name_space.value,
+                        instance.spec.cpus, instance.spec.memory_mb};
+  if (samples.empty()) return view;
+  view.busy_cpus = BusyCpus(samples.back());
+  view.guest_memory = GuestMemory(samples.back());
+  return view;
 }
 
 /// Asks the other nodes of `instances` in turn, so that the call takes only one slot for
 /// forwarding. Returns their entries by UUID. A node that is away or has an older release adds
 /// none.
-std::map<std::string, json> UsageElsewhere(Context& api, const Call& call,
-                                           const std::vector<Instance>& instances) {
+std::map<std::string, PresentUsageView> UsageElsewhere(Context& api, const Call& call,
+                                                       const std::vector<Instance>& instances) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   std::set<NodeId> asked = {api.self};
-  std::map<std::string, json> entries;
+  std::map<std::string, PresentUsageView> entries;
   for (const Instance& instance : instances) {
     if (!asked.insert(instance.node).second || std::chrono::steady_clock::now() > deadline)
       continue;
     const auto answer = api.forward.To(instance.node, call);
-    const json list = answer ? json::parse(answer->body, nullptr, false) : json();
-    if (!list.is_array()) continue;
-    for (const json& entry : list) entries[TextAt(entry, "uuid")] = entry;
+    const auto list = ReadAnswer<std::vector<PresentUsageView>>(
+        answer ? json::parse(answer->body, nullptr, false) : json());
+    if (!list) continue;
+    for (const PresentUsageView& entry : *list) entries[entry.uuid] = entry;
   }
   return entries;
 }
 
-Answer OfAllInstances(Context& api, const Call& call) {
+Result<std::vector<PresentUsageView>> OfAllInstances(Context& api, const Call& call,
+                                                     const Scope& scope) {
   store::InstanceFilter filter;
-  filter.name_space = TRY(ListedNamespace(call));
+  filter.name_space = TRY(ListedNamespace(call, scope.name_space));
   if (!call.caller.via.empty()) filter.node = api.self;
   auto instances = TRY(ListRows(call, api.store.instances, filter));
   std::erase_if(instances, [](const Instance& one) { return one.power_state != "on"; });
   const auto elsewhere = UsageElsewhere(api, call, instances);
-  json list = json::array();
+  std::vector<PresentUsageView> list;
   for (const Instance& instance : instances) {
     const auto found = elsewhere.find(instance.uuid.value);
     list.push_back(found != elsewhere.end()
                        ? found->second
                        : PresentUsage(instance, api.usage.Of(instance.uuid.value)));
   }
-  // In the order of JSON values, null is less than any number.
-  std::stable_sort(list.begin(), list.end(), [](const json& one, const json& other) {
-    return one.value("busy_cpus", json()) > other.value("busy_cpus", json());
+  std::stable_sort(list.begin(), list.end(), [](const auto& one, const auto& other) {
+    return one.busy_cpus > other.busy_cpus;
   });
-  return FromRows(call, list);
+  return list;
 }
 
-Answer OfNode(Context& api, const Call&) {
-  return Json(View(api.usage.Of(compute::UsageHistory::kHost)));
+Result<UsageView> OfNode(Context& api, const Call&) {
+  return View(api.usage.Of(compute::UsageHistory::kHost));
 }
 
-Answer OfProcesses(Context& api, const Call&) { return Json(TRY(api.processes())); }
+Result<std::map<std::string, double>> OfProcesses(Context& api, const Call&) {
+  return api.processes();
+}
 
 }  // namespace
 
 void AddRoutes(RouteTable& table) {
-  table.push_back({"GET", "/metrics", NodeMetrics, Access::kPublic});
-  table.push_back({"GET", "/metrics/instances", InstanceMetrics});
-  table.push_back({"GET", "/usage", OfAllInstances});
-  table.push_back({"GET", "/instances/{ref}/usage", OfInstance, Access::kUser, instances::Host});
-  table.push_back({"GET", "/nodes/{name}/usage", OfNode, Access::kAdmin, nodes::Named});
-  table.push_back(
-      {"GET", "/nodes/{name}/processmetrics", OfProcesses, Access::kAdmin, nodes::Named});
+  table.Add(endpoints::kGetMetrics, NodeMetrics);
+  table.Add(endpoints::kGetInstanceMetrics, InstanceMetrics);
+  table.Add(endpoints::kListInstanceUsage, OfAllInstances);
+  table.Add(endpoints::kGetInstanceUsage, OfInstance, instances::Host);
+  table.Add(endpoints::kGetNodeUsage, OfNode, nodes::Named);
+  table.Add(endpoints::kGetProcessMetrics, OfProcesses, nodes::Named);
 }
 
 }  // namespace sf::api::usage

@@ -20,6 +20,7 @@
 #include "node/control/metadata.h"
 #include "node/control/networks/networks.h"
 #include "node/types/codec.h"
+#include "node/types/group_request.h"
 #include "node/types/side_channels.h"
 
 namespace sf::control {
@@ -40,7 +41,7 @@ Result<void> SetHealthCheck(const std::optional<std::string>& ready, Group& grou
 /// Copies the fields of `given` that members have to `wanted`. Null removes a field.
 Result<void> MergeMemberFields(const json& given, json& wanted) {
   if (!given.is_object()) return WrongField("instance", "is not an object");
-  if (Fields(given).Any("placed_on") != nullptr) {
+  if (IsGiven(given, "placed_on")) {
     return InField(
         "instance.placed_on",
         Fail(Code::kInvalid, "placed_on is not for groups: their members are spread over nodes"));
@@ -60,8 +61,7 @@ Result<Instance> CheckGroup(const Group& group, const json& body) {
   auto member = ParseMember(group, group.wanted);
   if (!member) return InMember(body, member.error());
   const auto& interfaces = member->spec.interfaces;
-  const bool chosen =
-      Fields(body).Any("ready") != nullptr || Fields(body).Any("instance") != nullptr;
+  const bool chosen = IsGiven(body, "ready") || IsGiven(body, "instance");
   if (chosen && group.ready == "agent" && !HasAgentChannel(member->spec.side_channels)) {
     return WrongField("ready", "is agent, but side_channels lacks sf-agent");
   }
@@ -92,7 +92,6 @@ Result<void> AdmitMember(Context& context, const Request& request,
   const store::NodeStore& nodes = context.store.nodes;
   WarnOfIgnored(context.architecture, described->spec, request.warnings);
   TRY(CheckNodesUnderstand(nodes, *described));
-  if (described->spec.spare_disk_gb > 0) return nodes.CheckAllKnow(store::kLeaseSchema);
   for (std::size_t i = 0; i < described->disks.size(); ++i) {
     if (described->disks[i].url.starts_with("http") &&
         described->spec.disks[i].base->find('/') == std::string::npos) {
@@ -147,7 +146,7 @@ Result<void> PutImageOnDisk(Context& context, const Request& request, const Grou
                             json& given) {
   json changed = group.wanted;
   TRY(MergeMemberFields(given, changed));
-  const auto image = TRY(Fields(given, "instance.").NonEmpty("image"));
+  const auto image = TRY(ReadField<std::optional<std::string>>(given, "image", {}, "instance"));
   if (!image) return {};
   const auto member = ParseMember(group, changed);
   const json::json_pointer disk =
@@ -160,13 +159,12 @@ Result<void> PutImageOnDisk(Context& context, const Request& request, const Grou
 
 /// Changes the fields of `group` that `body` names.
 Result<void> ReadSomeFields(const json& body, Group& group) {
-  const Fields fields(body);
-  group.keep = TRY(fields.Integer("keep", 0, kMaxMembers)).value_or(group.keep);
-  group.surge = TRY(fields.Flag("surge", group.surge));
-  TRY(SetHealthCheck(TRY(fields.NonEmpty("ready")), group));
-  const json* const member = fields.Any("instance");
-  if (member == nullptr) return {};
-  return MergeMemberFields(*member, group.wanted);
+  const auto change = TRY(ReadRequest<GroupChange>(body));
+  group.keep = change.keep.value_or(group.keep);
+  group.surge = change.surge.value_or(group.surge);
+  TRY(SetHealthCheck(change.ready, group));
+  if (change.instance.is_null()) return {};
+  return MergeMemberFields(change.instance, group.wanted);
 }
 
 /// A field of `set` replaces the whole list or object, which people do not expect.
@@ -379,15 +377,14 @@ Result<Group> EditGroup(Context& context, const Request& request, const Group& g
                         GroupEdit edit) {
   json body = request.body;
   std::vector<std::string> in_full = group.named_in_full;
-  if (edit == GroupEdit::kSet && Fields(body).Any("instance") != nullptr) {
+  if (edit == GroupEdit::kSet && IsGiven(body, "instance")) {
     in_full =
         TRY(UseFullImageNames(context, request, group, body["instance"], /*keeps_meanings=*/false));
     TRY(PutImageOnDisk(context, request, group, body["instance"]));
   }
   Group preview = group;
   TRY(ApplyEdit(edit, body, preview));
-  const bool sets_request =
-      edit == GroupEdit::kSet && Fields(request.body).Any("instance") != nullptr;
+  const bool sets_request = edit == GroupEdit::kSet && IsGiven(request.body, "instance");
   const bool keeps_request = edit == GroupEdit::kSet && !sets_request;
   RowChange row{.edit = {}, .renews_stale_members = sets_request};
   row.edit = [&](Group& present) -> Result<void> {
@@ -445,6 +442,12 @@ Result<Network> PublishGroupPort(Context& context, const Group& group, const Pub
   return Fail(Code::kInvalid,
               "the instances of group {} have no address in a network with NAT (provide_nat)",
               group.name);
+}
+
+Result<void> UnpublishGroupPort(Context& context, const Group& group, int port) {
+  TRY(context.store.groups.Unpublish(group.uuid, port));
+  WakeHolder(context);
+  return {};
 }
 
 Result<std::vector<Instance>> DeleteGroup(Context& context, const Group& group) {

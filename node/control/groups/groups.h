@@ -32,6 +32,7 @@ Result<ChangeView> ChangeGroup(Context& context, const Request& request, const G
 
 /// Returns the network in which others reach the port.
 Result<Network> PublishGroupPort(Context& context, const Group& group, const PublishedPort& port);
+Result<void> UnpublishGroupPort(Context& context, const Group& group, int port);
 
 /// Returns the group's members, which are deleted with it.
 Result<std::vector<Instance>> DeleteGroup(Context& context, const Group& group);

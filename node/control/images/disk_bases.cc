@@ -255,8 +255,8 @@ store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared) {
   return filter;
 }
 
-Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
-                            bool or_shared) {
+Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
+                            const std::string& uuid, bool or_shared) {
   store::BlobFilter filter = VisibleBlobs(caller, or_shared);
   filter.uuid = BlobId(uuid);
   auto found = IsUuid(uuid) ? TRY(blobs.List(filter)) : std::vector<StoredBlob>{};
@@ -264,7 +264,7 @@ Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const
   return std::move(found.front());
 }
 
-Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& caller,
+Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Caller& caller,
                               const NamespaceId& name_space, const std::string& type,
                               const std::string& source_url) {
   for (Artifact& artifact : TRY(artifacts.List({.source_url = source_url}))) {

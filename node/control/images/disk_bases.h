@@ -33,14 +33,14 @@ std::size_t DiskForImage(Context& context, const Request& request, const Instanc
 bool IsOnLiveNode(const Context& context, const StoredBlob& stored);
 
 /// Returns the artifact of `type` and `source_url` in `name_space`, if `caller` may see it.
-Result<Artifact> FindArtifact(store::ArtifactStore& artifacts, const Caller& caller,
+Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Caller& caller,
                               const NamespaceId& name_space, const std::string& type,
                               const std::string& source_url);
 
 /// Selects the blobs of the namespaces that `caller` manages and, with `or_shared`, shared ones.
 store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared);
 /// Returns the blob with this UUID, if VisibleBlobs() selects it.
-Result<StoredBlob> FindBlob(store::BlobStore& blobs, const Caller& caller, const std::string& uuid,
-                            bool or_shared = true);
+Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
+                            const std::string& uuid, bool or_shared = true);
 
 }  // namespace sf::control

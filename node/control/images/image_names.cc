@@ -36,12 +36,6 @@ bool IsBareName(const std::string& text) {
 
 std::string LastPartOf(const std::string& url) { return url.substr(url.rfind('/') + 1); }
 
-/// Returns whether `word` is a short name that no stored image can take.
-bool IsReserved(const Context& context, const std::string& word) {
-  const auto found = context.short_names.find(Lowered(word));
-  return found != context.short_names.end() && !found->second.is_fallback;
-}
-
 /// Returns an empty text if `word` is no short name.
 std::string VendorUrlOf(const Context& context, const std::string& word) {
   const auto found = context.short_names.find(Lowered(word));
@@ -250,6 +244,17 @@ std::string FixedMeaning(const Context& context, const std::string& word) {
 }
 
 }  // namespace
+
+bool IsReserved(const Context& context, const std::string& word) {
+  const auto found = context.short_names.find(Lowered(word));
+  return found != context.short_names.end() && !found->second.is_fallback;
+}
+
+Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::string>& named) {
+  NamespaceId owner(named.value_or(caller.name_space.value));
+  if (!caller.Owns(owner)) return Fail(Code::kNotFound, "namespace {:.63} not found", owner);
+  return owner;
+}
 
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space) {
   std::vector<NamedImage> named = TRY(NameImages(context, name_space));

@@ -13,6 +13,13 @@
 // always means what the list says.
 namespace sf::control {
 
+/// Returns whether `word` is a short name that no stored image can take.
+bool IsReserved(const Context& context, const std::string& word);
+
+/// Returns the namespace `named`, or else the caller's own. An image names the instances that use
+/// it, so trust is not enough.
+Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::string>& named);
+
 /// Returns the images that `name_space` can use: the short names, its own, and shared ones.
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space);
 

@@ -17,6 +17,7 @@
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/successor.h"
+#include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/networks.h"
 #include "node/store/access/leftovers.h"
@@ -38,9 +39,8 @@ Result<void> CheckIsInNoGroup(const Instance& instance) {
 
 /// An answer names these fields differently. Sent back as it is, it would ask for no interfaces.
 Result<void> CheckIsNoAnswer(const json& body) {
-  const Fields fields(body);
   for (const auto& [shown, asked] : {std::pair("disk_spec", "disk"), {"interfaces", "network"}}) {
-    if (fields.Any(shown) != nullptr && fields.Any(asked) == nullptr)
+    if (IsGiven(body, shown) && !IsGiven(body, asked))
       return WrongField(shown, "is a field of answers; in a request, its name is {}", asked);
   }
   return {};
@@ -71,7 +71,7 @@ void CompareDeadline(Context& context, const Request& request, const Instance& i
   const std::int64_t lifetime = LifetimeOf(is);
   const auto granted = GrantedLifetime(context, is);
   const bool is_shortened = granted && *granted < static_cast<double>(lifetime - kShortestNoticeS);
-  if (lifetime == 0 && Fields(request.body).Any("delete_after") != nullptr) {
+  if (lifetime == 0 && IsGiven(request.body, "delete_after")) {
     differences.push_back({"delete_after",
                            std::max<std::int64_t>(1, std::llround(is.delete_at - is.created_at)), 0,
                            true});
@@ -163,7 +163,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   }
   TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
   if (wanted.spec.has_config_drive()) wanted.spec.password_hash = old.spec.password_hash;
-  TRY(CheckNodesKnow(context, wanted));
+  TRY(CheckNodesUnderstand(context.store.nodes, wanted));
   const bool all_nodes_know = TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
   TRY(ChooseDefaults(context, wanted));
   wanted.uuid = InstanceId(MakeUuid());
@@ -217,7 +217,7 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
                            const std::vector<Difference>& differences) {
   store::Store& store = context.store;
   TRY(store.instances.Lock(is));
-  TRY(CheckNodesKnow(context, wanted));
+  TRY(CheckNodesUnderstand(context.store.nodes, wanted));
   for (std::size_t i = is.interfaces.size(); i < wanted.spec.interfaces.size(); ++i) {
     const auto added = store.interfaces.Add(is.uuid, wanted.spec.interfaces[i]);
     if (!added) return InField(fmt::format("network[{}]", i), tl::unexpected(added.error()));
@@ -262,7 +262,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     const std::int64_t lifetime = wanted.spec.delete_after_s;
     change.loses_disks =
         HasNewLifetime(change.differences) && lifetime > 0 && lifetime < kShortestNoticeS;
-    if (change.loses_disks && !TRY(Fields(request.body).Flag("replace", false))) {
+    if (change.loses_disks && !TRY(ReadField<bool>(request.body, "replace"))) {
       return Because(
           Reason::kMustReplace,
           InField(
@@ -298,13 +298,13 @@ Result<json> RebuildRequest(const json& body, const Succession& succession) {
   whole.lease = old.leased;
   if (old.spec.placed_on) whole.placed_on = old.spec.placed_on->value;
 
-  const Fields fields(body);
-  whole.force = fields.Any("memory") == nullptr;
+  whole.force = !IsGiven(body, "memory");
   if (succession.named_anew)
-    whole.disks.at(*succession.named_anew).base = TRY(fields.NonEmpty("image"));
+    whole.disks.at(*succession.named_anew).base =
+        TRY(ReadField<std::optional<std::string>>(body, "image"));
   json request = ToApi(whole);
   for (const char* const field : {"cpus", "memory"}) {
-    if (fields.Any(field) != nullptr) request[field] = body[field];
+    if (IsGiven(body, field)) request[field] = body[field];
   }
   return request;
 }
@@ -337,7 +337,7 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   TRY(CheckIsInNoGroup(instance));
   const Instance is = AsRequested(instance);
   Succession succession{.predecessor = instance, .is_rebuild = true};
-  if (const auto image = TRY(Fields(request.body).NonEmpty("image")))
+  if (const auto image = TRY(ReadField<std::optional<std::string>>(request.body, "image")))
     succession.named_anew = DiskForImage(context, request, instance, *image);
   Instance wanted =
       TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, succession)), request.caller));

@@ -15,14 +15,12 @@
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/networks.h"
 #include "node/store/instances/device_claims.h"
+#include "node/types/codec.h"
 #include "node/types/error.h"
-#include "node/types/json_fields.h"
 #include "node/types/side_channels.h"
 
 namespace sf::control {
 namespace {
-
-bool HasPorts(const InterfaceSpec& nic) { return nic.open_ports || !nic.published.empty(); }
 
 Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
@@ -104,7 +102,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
   parsed.idempotency_key = repeatable.key;
   parsed.body_digest = repeatable.body;
   PlacedInstance placed;
-  if (TRY(Fields(request.body).Flag("password", false))) {
+  if (TRY(ReadField<bool>(request.body, "password"))) {
     if (!parsed.spec.has_config_drive()) return WrongField("password", "needs a config drive");
     Password password = TRY(MakePassword());
     parsed.spec.password_hash = std::move(password.hash);
@@ -114,7 +112,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
                          [&](Context& within) -> Result<void> {
                            Instance wanted = parsed;
                            TRY(LookUp(within, request.caller, wanted));
-                           TRY(CheckNodesKnow(within, wanted));
+                           TRY(CheckNodesUnderstand(within.store.nodes, wanted));
                            placed.placement = TRY(Rank(within, wanted));
                            placed.instance = TRY(Record(within, wanted, placed.placement));
                            WakeFor(within, placed.instance);
@@ -155,14 +153,6 @@ Result<Placement> Rank(Context& context, const Instance& wanted, const Instance*
   if (auto placement = TryToRank(*cached, context, wanted, leaving)) return *std::move(placement);
   return RankOrRefuse(TRY(context.rows.Fresh(store::Heartbeats::kNeeded)), context, wanted,
                       leaving);
-}
-
-Result<void> CheckNodesKnow(Context& context, const Instance& wanted) {
-  const store::NodeStore& nodes = context.store.nodes;
-  if (wanted.spec.delete_after_s > 0 || std::ranges::any_of(wanted.spec.interfaces, HasPorts))
-    TRY(nodes.CheckAllKnow(store::kSharingSchema));
-  if (wanted.leased || wanted.spec.spare_disk_gb > 0) TRY(nodes.CheckAllKnow(store::kLeaseSchema));
-  return CheckNodesUnderstand(nodes, wanted);
 }
 
 // Addresses and ports are released first, so that another interface can take them.

@@ -21,9 +21,6 @@ Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
 /// Chooses the nodes for `wanted`, as if `leaving` were gone.
 Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving = nullptr);
 
-/// Returns kConflict if a node has an older release, which would ignore a part of `wanted`.
-Result<void> CheckNodesKnow(Context& context, const Instance& wanted);
-
 /// Gives the interfaces of the instance `id` the floating addresses and the ports of `wanted`.
 Result<void> Expose(Context& context, const InstanceId& id,
                     const std::vector<InterfaceSpec>& wanted);

@@ -107,12 +107,10 @@ Result<std::vector<std::string>> ReadDeviceModels(const std::vector<std::string>
 
 /// Only the short form has defaults for these fields.
 Result<void> CheckHasSize(const json& long_form) {
-  const Fields fields(long_form);
-  if (fields.Any("disk") == nullptr &&
-      (fields.Any("cpus") == nullptr || fields.Any("memory") == nullptr))
+  if (!IsGiven(long_form, "disk") && (!IsGiven(long_form, "cpus") || !IsGiven(long_form, "memory")))
     return WrongField("image", "is missing; name one, or else give cpus, memory and disk");
   for (const char* const field : {"cpus", "memory", "disk"}) {
-    if (fields.Any(field) == nullptr)
+    if (!IsGiven(long_form, field))
       return WrongField(field, "is missing; it has a default only if you name an image");
   }
   return {};

@@ -4,6 +4,7 @@
 #include <string>
 #include <variant>
 
+#include <algorithm>
 #include "images/image_ref.h"
 #include "node/control/instances/affinity.h"
 #include "node/store/schema.h"
@@ -39,6 +40,9 @@ Result<void> CheckAllKnow(const store::NodeStore& nodes, int step, const std::st
 }  // namespace
 
 Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted) {
+  if (wanted.spec.delete_after_s > 0 || std::ranges::any_of(wanted.spec.interfaces, HasPorts))
+    TRY(nodes.CheckAllKnow(store::kSharingSchema));
+  if (wanted.leased || wanted.spec.spare_disk_gb > 0) TRY(nodes.CheckAllKnow(store::kLeaseSchema));
   // An older node gives no instance the agent, and every instance Hyper-V's enlightenments.
   if (wanted.spec.agent == true) TRY(CheckAllKnow(nodes, store::kLoginSchema, "agent"));
   if (wanted.spec.hyperv == false) TRY(CheckAllKnow(nodes, store::kLoginSchema, "hyperv"));

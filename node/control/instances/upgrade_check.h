@@ -7,8 +7,10 @@
 
 namespace sf {
 
-/// Returns kConflict if the request of `wanted` uses something of store::kChangeSchema, and a node
-/// has an older release. That node may have to run the instance, rebuild it, or keep its group.
+inline bool HasPorts(const InterfaceSpec& nic) { return nic.open_ports || !nic.published.empty(); }
+
+/// Returns kConflict if the request of `wanted` has a field that some node would ignore. That node
+/// may have to run the instance, rebuild it, or keep its group.
 Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted);
 
 }  // namespace sf

@@ -10,6 +10,7 @@
 #include "node/base/uuid.h"
 #include "node/control/metadata.h"
 #include "node/types/codec.h"
+#include "node/types/network_request.h"
 
 namespace sf::control {
 namespace {
@@ -91,7 +92,7 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
 }
 
 Result<std::string> ParseDnsName(const json& body) {
-  const std::string name = TRY(Fields(body).Required("name"));
+  const std::string name = TRY(ReadRequest<DnsNameRequest>(body)).name;
   if (IsHostName(name)) return CanonicalHostName(name);
   return Fail(Code::kNotReady,
               "name {:.60} is not a host name: it must be labels of letters, digits and hyphens "
@@ -102,7 +103,7 @@ Result<std::string> ParseDnsName(const json& body) {
 Result<DnsRecord> ParseDnsRecord(const json& body) {
   DnsRecord record;
   record.name = TRY(ParseDnsName(body));
-  const std::string value = TRY(Fields(body).Required("value"));
+  const std::string value = TRY(ReadRequest<DnsEntry>(body)).value;
   const auto address = IpAddress::Parse(value);
   if (!address) return WrongField("value", "{:.60} is not an IPv4 address", value);
   record.address = *address;

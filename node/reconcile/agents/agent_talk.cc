@@ -59,7 +59,7 @@ std::string SystemState(const json& packet) {
 void AgentTalk::Connected(Time now) {
   connected_ = true;
   heard_ = false;
-  if (!facts_.ready()) facts_.state = AgentFacts::kNoContact;
+  if (!facts_.ready()) facts_.state = kAgentNoContact;
   Ask("is-system-running", now);
 }
 
@@ -67,13 +67,13 @@ void AgentTalk::Disconnected() {
   connected_ = heard_ = false;
   asked_ = {};
   replies_.clear();
-  if (power_ == Power::kRunning) facts_.state = AgentFacts::kNoContact;
+  if (power_ == Power::kRunning) facts_.state = kAgentNoContact;
 }
 
 void AgentTalk::Reset() {
   heard_ = false;
   asked_ = {};
-  if (power_ == Power::kRunning) facts_.state = AgentFacts::kNoContact;
+  if (power_ == Power::kRunning) facts_.state = kAgentNoContact;
 }
 
 void AgentTalk::SetPower(Power power, Time now) {
@@ -83,7 +83,7 @@ void AgentTalk::SetPower(Power power, Time now) {
     facts_.state = power == Power::kPaused ? kPaused : kOff;
     return;
   }
-  facts_.state = heard_ ? kStarting : AgentFacts::kNoContact;
+  facts_.state = heard_ ? kStarting : kAgentNoContact;
   if (connected_ && heard_) Ask("is-system-running", now);
 }
 
@@ -129,7 +129,7 @@ void AgentTalk::HearSystem(const json& packet) {
   if (result != packet.end() && *result == true) {
     facts_.state = "ready";
   } else if (message != nullptr && *message == "degraded") {
-    facts_.state = "ready (degraded)";
+    facts_.state = kAgentDegraded;
   } else {
     facts_.state = "not ready (" + SystemState(packet) + ")";
   }

@@ -18,6 +18,8 @@
 #include "net/wireguard.h"
 #include "node/base/log.h"
 #include "node/reconcile/networks/wanted_networks.h"
+#include "node/types/codec.h"
+#include "node/types/event.h"
 
 namespace sf::reconcile {
 namespace {
@@ -199,7 +201,8 @@ void NetworkServices::NoteStatus(bool serving) {
     (void)events_.Add({.object_type = "network",
                        .object = network.value,
                        .type = "status",
-                       .message = fmt::format("names refused: {}", fmt::join(names, ", "))});
+                       .message = fmt::format("names refused: {}", fmt::join(names, ", ")),
+                       .extra = ToApi(RefusalExtra{{names.begin(), names.end()}})});
   }
 }
 

@@ -30,7 +30,7 @@ Result<std::string> ClusterStore::GetOrMake(std::string_view name, const std::st
   return Get(name);
 }
 
-Result<std::string> ClusterStore::Get(std::string_view name) {
+Result<std::string> ClusterStore::Get(std::string_view name) const {
   const auto rows = TRY(database_.Query("SELECT value FROM cluster WHERE name = ?", name));
   if (rows.empty()) return Fail(Code::kNotFound, "there is no cluster setting {}", name);
   return rows.front().Text(0);
@@ -45,7 +45,7 @@ Result<void> ClusterStore::Replace(std::string_view name, const std::string& fro
   return {};
 }
 
-Result<std::string> ClusterStore::GetOrEmpty(std::string_view name) {
+Result<std::string> ClusterStore::GetOrEmpty(std::string_view name) const {
   const auto value = Get(name);
   return !value && value.error().code == Code::kNotFound ? std::string() : value;
 }
@@ -72,7 +72,7 @@ Result<void> ClusterStore::RemoveFromList(std::string_view name, const std::stri
       [&](Session& session) { return store::RemoveFromList(session, name, entry); });
 }
 
-Result<std::string> ClusterStore::DatabaseHosts() { return GetOrEmpty(kDatabaseHosts); }
+Result<std::string> ClusterStore::DatabaseHosts() const { return GetOrEmpty(kDatabaseHosts); }
 
 Result<void> ClusterStore::AddDatabaseHost(const std::string& ip) {
   return AddToList(kDatabaseHosts, HostOf(ip));

@@ -36,8 +36,8 @@ class ClusterStore {
   /// Stores `fresh` as the value of `name` if it has none, and returns the stored value.
   Result<std::string> GetOrMake(std::string_view name, const std::string& fresh);
 
-  Result<std::string> Get(std::string_view name);  ///< kNotFound
-  Result<std::string> GetOrEmpty(std::string_view name);
+  Result<std::string> Get(std::string_view name) const;  ///< kNotFound
+  Result<std::string> GetOrEmpty(std::string_view name) const;
   Result<void> Set(std::string_view name, const std::string& value);
   /// kConflict if the value is no longer `from`.
   Result<void> Replace(std::string_view name, const std::string& from, const std::string& to);
@@ -48,7 +48,7 @@ class ClusterStore {
 
   /// The hosts of a database that `sf-node setup` made, in the order in which nodes use them, as in
   /// an SQL_URL. Empty for other databases.
-  Result<std::string> DatabaseHosts();
+  Result<std::string> DatabaseHosts() const;
   Result<void> AddDatabaseHost(const std::string& ip);  ///< as the last one, unless it is there
   Result<void> RemoveDatabaseHost(const std::string& ip);
 

@@ -276,6 +276,7 @@ class Rights(ThreeNodes):
                 "upload_uuid": self.objects["to be published"]},
             ("POST", "/instances/{ref}/agent/put"): {
                 "blob_uuid": self.objects["/blobs/{uuid}"]},
+            ("PUT", "/images/{name}"): {"upload_uuid": None, "blob_uuid": self.objects["/blobs/{uuid}"]},
             ("POST", "/label/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]},
             ("POST", "/label/{namespace}/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]}
         }.get(route[:2], {})

@@ -23,6 +23,8 @@ WITHOUT_STEP = {
     "shows an artifact to all namespaces on purpose: test_rights": (
         "POST /artifacts/{ref}/share", "POST /artifacts/{ref}/unshare"),
     "only changes the file of an unfinished upload: test_uploads": ("POST /upload/{uuid}/truncate/{offset}",),
+    "joins calls that have steps: test_whole_jobs": (
+        "PUT /images/{name}", "POST /auth/namespaces/{name}/invitations", "DELETE /objects"),
     "only orders the runs of sf apply: test_lab_histories": ("POST /apply-lock", "PUT /apply-lock",
                                                              "DELETE /apply-lock"),
     "begins and ends each history": ("POST /auth/namespaces", "DELETE /auth/namespaces/{name}"),

@@ -6,8 +6,6 @@
 namespace sf::api {
 namespace {
 
-using nlohmann::json;
-
 Network Front() {
   Network network;
   network.uuid = NetworkId("front");
@@ -28,14 +26,11 @@ Interface Nic(const char* ipv4, const char* floating) {
 }
 
 /// Each entry as "ADDRESS TYPE USER".
-std::vector<std::string> Lines(const json& list) {
+std::vector<std::string> Lines(const std::vector<AddressView>& list) {
   std::vector<std::string> lines;
-  for (const json& entry : list) {
-    CHECK(entry.size() == 4);
-    CHECK_FALSE(entry["comment"].get<std::string>().empty());
-    lines.push_back(fmt::format("{} {} {}", entry["address"].get<std::string>(),
-                                entry["type"].get<std::string>(),
-                                entry["user"][1].get<std::string>()));
+  for (const AddressView& entry : list) {
+    CHECK_FALSE(entry.comment.empty());
+    lines.push_back(fmt::format("{} {} {}", entry.address, entry.type, entry.user.at(1)));
   }
   return lines;
 }

@@ -57,7 +57,7 @@ struct WatchedNode {
   Names ProblemsAfter(std::chrono::seconds time) {
     Names names;
     const auto report = health.Report(now += time);
-    for (const auto& problem : report["problems"].items()) names.insert(problem.key());
+    for (const auto& problem : report.problems) names.insert(problem.first);
     health.Sample(now);
     return names;
   }
@@ -137,11 +137,11 @@ TEST_CASE("Health: a value that is unknown is no problem") {
   WatchedNode node;
   node.values.host.storage_reserve_bytes = 100;
   CHECK(node.ProblemsAfter(1s).empty());
-  CHECK(node.health.Report()["figures"]["storage_free_bytes"].is_null());
+  CHECK(node.health.Report().figures["storage_free_bytes"].is_null());
   node.values.host.storage_free_bytes = 99;
   node.values.certificate_expires = std::chrono::system_clock::now() + std::chrono::days(13);
   CHECK(node.ProblemsAfter(1s) == Names{"CertificateExpires", "DiskReserve"});
-  CHECK(node.health.Report()["problems"]["CertificateExpires"] ==
+  CHECK(node.health.Report().problems["CertificateExpires"] ==
         "its certificate expires in 13 days");
 }
 

@@ -79,13 +79,10 @@ std::string WrongBy(const json& document, const json& schema, const json& value)
 
 }  // namespace
 
-TEST_CASE("OpenAPI: exactly the existing routes are described") {
-  for (const std::string& difference : ApiDifferences(AllRoutes())) FAIL_CHECK(difference);
-}
-
 TEST_CASE("OpenAPI: paths and methods are those of the route table") {
   std::set<std::string> table;
-  for (const Route& route : AllRoutes()) table.insert(route.method + " " + route.pattern);
+  for (const Route& route : AllRoutes())
+    table.insert(fmt::format("{} {}", route.endpoint.method, route.endpoint.path));
   std::set<std::string> described;
   const json paths = Description()["paths"];
   for (const auto& [path, item] : paths.items()) {

@@ -47,8 +47,8 @@ TEST_CASE("SplitPath: broken escapes and control characters are refused") {
 TEST_CASE("Router: the labels of metrics only have values from the route table") {
   TestRouter test;
   const auto fine = [](const Call&) -> Result<http::Response> { return Json({}); };
-  test.router.Add({"GET", "/things/{name}", {}, Access::kPublic}, fine);
-  test.router.Add({"POST", "/things/{name}", {}, Access::kUser}, fine);
+  test.router.Add({{.method = "GET", .path = "/things/{name}", .access = Access::kPublic}}, fine);
+  test.router.Add({{.method = "POST", .path = "/things/{name}", .access = Access::kUser}}, fine);
   const auto ask = [&](const std::string& method, const std::string& path) {
     return test.Ask(method, path).status;
   };
@@ -76,10 +76,11 @@ TEST_CASE("Router: the labels of metrics only have values from the route table")
 
 TEST_CASE("Router: the last name of a folder is the rest of the path") {
   TestRouter test;
-  test.router.Add({"GET", "/ui/{path}", {}, Access::kPublic, kAnyNode, Form::kFolder},
-                  [](const Call& call) -> Result<http::Response> {
-                    return http::Response{.body = call.names.at(0)};
-                  });
+  test.router.Add(
+      {{.method = "GET", .path = "/ui/{path}", .access = Access::kPublic, .form = Form::kFolder}},
+      [](const Call& call) -> Result<http::Response> {
+        return http::Response{.body = call.names.at(0)};
+      });
   const auto get = [&](const std::string& path) { return test.Ask("GET", path); };
   CHECK(get("/ui/a.js").body == "a.js");
   CHECK(get("/ui/a/b/c.js").body == "a/b/c.js");
@@ -89,8 +90,10 @@ TEST_CASE("Router: the last name of a folder is the rest of the path") {
 TEST_CASE("Router: only routes for raw data stream their body, and not from another node") {
   TestRouter test;
   const auto fine = [](const Call&) -> Result<http::Response> { return Json({}); };
-  test.router.Add({"POST", "/upload", {}, Access::kUser}, fine);
-  test.router.Add({"POST", "/upload/{uuid}", {}, Access::kUser, kAnyNode, Form::kBytes}, fine);
+  test.router.Add({{.method = "POST", .path = "/upload", .access = Access::kUser}}, fine);
+  test.router.Add(
+      {{.method = "POST", .path = "/upload/{uuid}", .access = Access::kUser, .form = Form::kBytes}},
+      fine);
   http::Request request;
   request.method = "POST";
   request.path = "//upload/x";  // A client whose base URL ends in a slash sends two.

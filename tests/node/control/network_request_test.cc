@@ -5,6 +5,7 @@
 
 #include "node/api/views.h"
 #include "node/control/instances/instance_request.h"
+#include "node/types/codec.h"
 #include "tests/catch.h"
 
 namespace sf::control {
@@ -46,21 +47,21 @@ TEST_CASE("ParseNetworkRequest: accepts the body of sf-client, and shows what it
   network->uuid = NetworkId("6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10");
   network->vni = 7340211;
   network->version = 4;
-  CHECK(View(*network) == json({{"uuid", "6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10"},
-                                {"name", "front"},
-                                {"namespace", "team"},
-                                {"netblock", "10.0.0.0/24"},
-                                {"provide_dhcp", true},
-                                {"provide_nat", true},
-                                {"provide_dns", false},
-                                {"floating_gateway", nullptr},
-                                {"vxid", 7340211},
-                                {"state", "created"},
-                                {"reach", nullptr},
-                                {"reachable", nullptr},
-                                {"any_address", false},
-                                {"metadata", json::object()},
-                                {"version", 4}}));
+  CHECK(ToApi(View(*network)) == json({{"uuid", "6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10"},
+                                       {"name", "front"},
+                                       {"namespace", "team"},
+                                       {"netblock", "10.0.0.0/24"},
+                                       {"provide_dhcp", true},
+                                       {"provide_nat", true},
+                                       {"provide_dns", false},
+                                       {"floating_gateway", nullptr},
+                                       {"vxid", 7340211},
+                                       {"state", "created"},
+                                       {"reach", nullptr},
+                                       {"reachable", nullptr},
+                                       {"any_address", false},
+                                       {"metadata", json::object()},
+                                       {"version", 4}}));
 }
 
 TEST_CASE("ParseNetworkRequest: DHCP, NAT and DNS can be switched on and off") {
@@ -211,7 +212,7 @@ TEST_CASE("View: an interface has the fields that sf-client reads, null if unset
                    {"state", "created"},
                    {"metadata", json::object()},
                    {"version", 3}};
-  CHECK(View(interface) == expected);
+  CHECK(ToApi(View(interface)) == expected);
   interface.ipv4 = "10.0.0.20";
   interface.floating = "192.168.20.3";
   interface.open_ports = {22, 443};
@@ -220,15 +221,15 @@ TEST_CASE("View: an interface has the fields that sf-client reads, null if unset
   expected["floating"] = "192.168.20.3";
   expected["open_ports"] = {22, 443};
   expected["published"] = {{{"port", 80}, {"to", 8080}}};
-  CHECK(View(interface) == expected);
+  CHECK(ToApi(View(interface)) == expected);
 }
 
 TEST_CASE("View: an instance shows its interfaces") {
   Instance instance;
   instance.interfaces.resize(2);
   instance.interfaces[1].order = 1;
-  CHECK(View(instance)["interfaces"] == api::ViewAll(instance.interfaces));
-  CHECK(View(instance)["interfaces"].size() == 2);
+  CHECK(ToApi(View(instance))["interfaces"] == ToApi(api::ViewAll(instance.interfaces)));
+  CHECK(ToApi(View(instance))["interfaces"].size() == 2);
 }
 
 TEST_CASE("ParseDnsRecord: accepts a host name and an IPv4 address") {

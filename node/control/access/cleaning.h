@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/control/context.h"
+#include "node/types/namespace.h"
+
+namespace sf::control {
+
+/// Holds UUIDs.
+struct DeletedNetworks {
+  std::vector<std::string> deleted;
+  std::vector<std::string> in_use;
+};
+
+/// Returns the namespace in which `request` deletes everything. It must have `confirm`, and
+/// administrators must name the namespace, so that no mistake empties the cluster.
+Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequest& request);
+
+/// Also deletes the groups. Returns the UUIDs of the instances.
+Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name);
+
+/// With `wait`, a network in use is deleted with its last interface.
+Result<DeletedNetworks> DeleteAllNetworks(Context& context, const NamespaceId& name, bool wait);
+
+/// Also deletes the unfinished uploads. Returns the UUIDs of the artifacts.
+Result<std::vector<std::string>> DeleteAllArtifacts(Context& context, const NamespaceId& name);
+
+/// Returns kInvalid while it has instances, networks or groups, because clients expect a 400.
+Result<void> DeleteNamespace(Context& context, const Caller& caller, const NamespaceId& name);
+
+/// Deletes all objects of a namespace. It deletes none if the caller may not do all that is asked.
+Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
+                                 const CleanRequest& request);
+
+}  // namespace sf::control

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/access/keys.h"
+
+#include <sodium.h>
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+
+#include "node/base/line_end.h"
+#include "node/base/uuid.h"
+#include "node/store/features.h"
+#include "node/types/error.h"
+#include "node/types/json_fields.h"
+
+namespace sf::control {
+namespace {
+
+constexpr std::size_t kLongestSecret = 1024;
+constexpr std::size_t kKeyNonceBytes = 16;
+
+// Argon2id with 4 MiB and two passes, about 5 ms: enough to make guessing a stored key expensive,
+// and still acceptable for scripts, which log in for every command.
+constexpr unsigned long long kHashPasses = 2;
+constexpr std::size_t kHashMemory = std::size_t{4} << 20;
+
+std::int64_t EpochNow() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::seconds>(now).count();
+}
+
+/// Returns when a key ends, in seconds since the epoch, if `rights` say so.
+Result<std::optional<std::int64_t>> EndOfKey(const KeyRights& rights) {
+  const std::int64_t now = EpochNow();
+  if (rights.expiry.is_null())
+    return rights.expires_in ? std::optional(now + *rights.expires_in) : std::nullopt;
+  if (rights.expires_in)
+    return WrongField("expiry", "and expires_in are both given; send only one of them");
+  if (!rights.expiry.is_number())
+    return WrongField("expiry", "is not a number of seconds since 1970");
+  const double end = std::floor(rights.expiry.get<double>());
+  if (end <= static_cast<double>(now))
+    return WrongField("expiry", "is in the past; give a later time, in seconds since 1970");
+  if (end > static_cast<double>(now + kLongestKeySeconds))
+    return WrongField("expiry", "is more than ten years away; give it in seconds since 1970");
+  return std::optional(static_cast<std::int64_t>(end));
+}
+
+}  // namespace
+
+Result<NamespaceKey> MakeKey(std::string name, const std::string& secret) {
+  char hash[crypto_pwhash_STRBYTES];
+  if (crypto_pwhash_str(hash, secret.data(), secret.size(), kHashPasses, kHashMemory) != 0) {
+    return Fail(Code::kUnavailable, "not enough memory to hash the key {}", name);
+  }
+  return NamespaceKey{std::move(name), hash, RandomHex(kKeyNonceBytes)};
+}
+
+Result<void> CheckMayChangeKeys(const Caller& caller) {
+  if (!caller.has_lesser_key) return {};
+  return Fail(Code::kForbidden,
+              "the key {} expires, so it can neither make nor delete keys, nor change trust",
+              caller.key_name);
+}
+
+Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Namespace& space,
+                              const NamedKeyRequest& wanted) {
+  TRY(CheckMayChangeKeys(request.caller));
+  const std::string& name = wanted.key_name;
+  const std::string secret = WithoutLineEnd(wanted.key);
+  if (name.starts_with("_service_key"))
+    return Fail(Code::kForbidden, "key names beginning with _service_key are reserved");
+  if (!IsName(name))
+    return Fail(Code::kInvalid, "key_name must be 1 to 63 letters, digits, '.', '-' and '_'");
+  if (secret.empty()) return Fail(Code::kInvalid, "key is an empty line");
+  if (secret.size() > kLongestSecret)
+    return Fail(Code::kInvalid, "key has more than {} bytes", kLongestSecret);
+  if (IsGiven(request.body, "scopes"))
+    return WrongField("scopes", "is not supported; use read_only to restrict a key");
+
+  const auto lesser = std::ranges::find(space.lesser_keys, name, &NamespaceKey::name);
+  const NamespaceKey before = lesser == space.lesser_keys.end() ? NamespaceKey() : *lesser;
+  NamespaceKey key = TRY(MakeKey(name, secret));
+  key.read_only = wanted.read_only.value_or(before.read_only);
+  key.expires_at = TRY(EndOfKey(wanted)).value_or(before.expires_at);
+  if (key.expires_at != 0 && key.expires_at <= EpochNow()) {
+    return Fail(
+        Code::kInvalid,
+        "key {} has expired: give the new one a time with expires_in, or delete the key first",
+        name);
+  }
+  // Older nodes do not know lesser keys, and would refuse their owners.
+  if (key.IsLesser()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
+  return key;
+}
+
+Result<NamespaceKey> PutKey(Context& context, const Request& request, const Namespace& space,
+                            const NamedKeyRequest& wanted) {
+  NamespaceKey key = TRY(AdmitKey(context, request, space, wanted));
+  TRY(context.store.namespaces.PutKey(space.name, key));
+  return key;
+}
+
+Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,
+                                const NamedKeyRequest& wanted) {
+  TRY(CheckMayChangeKeys(request.caller));
+  if (std::ranges::count(space.key_names, wanted.key_name) == 0)
+    return Fail(Code::kNotFound, "key {:.63} of namespace {} not found", wanted.key_name,
+                space.name);
+  return PutKey(context, request, space, wanted);
+}
+
+Result<void> DeleteKey(Context& context, const Caller& caller, const NamespaceId& space,
+                       const std::string& name) {
+  TRY(CheckMayChangeKeys(caller));
+  return context.store.namespaces.DeleteKey(space, name);
+}
+
+}  // namespace sf::control

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "node/control/context.h"
+#include "node/model/namespace.h"
+#include "node/types/namespace.h"
+
+namespace sf::control {
+
+/// Hashes `secret` for storage, and makes a new nonce.
+Result<NamespaceKey> MakeKey(std::string name, const std::string& secret);
+
+/// A key that may do less, or ends, must not be able to make itself another one.
+Result<void> CheckMayChangeKeys(const Caller& caller);
+
+/// Checks the request for a key of `space`, and returns the key. One that replaces another has its
+/// rights, unless the request names others.
+Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Namespace& space,
+                              const NamedKeyRequest& wanted);
+
+/// Adds a key, or replaces the one of its name.
+Result<NamespaceKey> PutKey(Context& context, const Request& request, const Namespace& space,
+                            const NamedKeyRequest& wanted);
+
+/// Returns kNotFound unless there is a key of this name.
+Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,
+                                const NamedKeyRequest& wanted);
+
+Result<void> DeleteKey(Context& context, const Caller& caller, const NamespaceId& space,
+                       const std::string& name);
+
+}  // namespace sf::control

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/groups/take.h"
+
+#include "node/control/groups/group_members.h"
+#include "node/control/instances/instance_request.h"
+#include "node/store/features.h"
+#include "node/types/codec.h"
+
+namespace sf::control {
+
+Result<Instance> TakeMember(Context& context, const Group& group, const TakeRequest& request) {
+  TRY(CheckInstanceName(request.name, "name"));
+  if (const auto number = MemberNumber(group, request.name); number > 0 && number <= group.keep)
+    return Fail(Code::kConflict, "{} is the name of a member; choose another one", request.name);
+  const auto member = TRY(ReadAnswer<MemberCreate>(group.wanted));
+  store::GroupStore::Taken as{.name = request.name, .delete_after_s = member.delete_after_s};
+  as.leased = request.lease;
+  if (const auto& key = request.ssh_key) {
+    as.commands.push_back(ExecuteCommand(TRY(CommandToAddKeys(*key))));
+    as.ssh_key = member.ssh_key ? *member.ssh_key + "\n" + *key : *key;
+  }
+  if (as.leased) TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
+
+  auto taken = context.store.groups.Take(group, as);
+  if (!taken && taken.error().code == Code::kNotReady) {
+    return Because(
+        Reason::kNoMemberReady,
+        Fail(Code::kUnavailable, "no instance of group {} is ready to be taken{}", group.name,
+             as.commands.empty() ? "" : ", with an agent that could add the key"));
+  }
+  Instance instance = TRY(context.store.instances.Find(TRY(std::move(taken))));
+  context.wake(instance.node);
+  WakeHolder(context);
+  return instance;
+}
+
+}  // namespace sf::control

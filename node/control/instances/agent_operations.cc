@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instances/agent_operations.h"
+
+#include <charconv>
+
+#include "node/base/number.h"
+#include "node/control/images/disk_bases.h"
+#include "node/control/instances/password.h"
+#include "node/store/features.h"
+#include "node/types/error.h"
+#include "node/types/json_fields.h"
+
+namespace sf::control {
+namespace {
+
+constexpr std::size_t kMaxGuestPath = 4096;
+constexpr std::size_t kMaxCommandLine = 64 << 10;
+constexpr int kMostMode = 0177777;
+
+Result<void> CheckGuestArgument(const std::string& text, const char* field, std::size_t most) {
+  if (text.size() <= most && text.find('\0') == std::string::npos) return {};
+  return Fail(Code::kInvalid, "{} is not 1 to {} bytes, none of them 0", field, most);
+}
+
+/// Some clients send the number 33188 as a text, and people write "0644" or "755". Three digits
+/// above 511 are octal, because the decimal number would set the sticky bit of a file.
+std::optional<int> ModeInDigits(const std::string& text, std::vector<std::string>& warnings) {
+  constexpr int kPermissions = 0777;
+  const auto decimal = ToNumber<int>(text);
+  int octal = 0;
+  const char* const end = text.data() + text.size();
+  const bool may_be_octal = decimal && std::from_chars(text.data(), end, octal, 8).ptr == end;
+  if (text.starts_with('0')) return may_be_octal ? std::optional(octal) : std::nullopt;
+  if (!may_be_octal || text.size() > 4) return decimal;
+  if (text.size() == 3 && decimal > kPermissions) return octal;
+  warnings.push_back(
+      fmt::format("mode {0} is read as a decimal number; for an octal one, write 0{0}", text));
+  return decimal;
+}
+
+/// Reads a number, also as a string of digits, or a symbolic mode of chmod(1). The API requires
+/// kNotReady for anything else.
+Result<nlohmann::json> ReadFileMode(const nlohmann::json& mode,
+                                    std::vector<std::string>& warnings) {
+  std::optional<std::int64_t> number = ToWholeNumber(mode);
+  if (mode.is_string()) {
+    const auto& text = mode.get_ref<const std::string&>();
+    if (text.size() <= kMaxGuestPath && IsSymbolicMode(text)) return mode;
+    number = ModeInDigits(text, warnings);
+  }
+  if (number && *number >= 0 && *number <= kMostMode) return nlohmann::json(*number);
+  return Fail(Code::kNotReady, "mode is neither a number up to {} nor like u+x,go=r", kMostMode);
+}
+
+Result<void> CheckAgentIsReady(const Instance& instance) {
+  if (instance.state == InstanceState::kCreated && instance.agent.ready()) return {};
+  const char* const why =
+      instance.spec.has_agent ? "" : "; its config drive has none, so its image must bring one";
+  return Because(Reason::kAgentNotReady, Fail(Code::kInvalid, "the agent in instance {} is {}{}",
+                                              instance.uuid, instance.agent.state, why));
+}
+
+Result<AgentOperation> AskAgent(Context& context, const Instance& instance,
+                                const std::vector<nlohmann::json>& commands) {
+  AgentOperation made = TRY(context.store.agent_operations.Create(instance.uuid, commands));
+  context.wake(instance.node);
+  return made;
+}
+
+}  // namespace
+
+Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
+                                    const Instance& instance, const PutFileRequest& wanted) {
+  TRY(CheckAgentIsReady(instance));
+  TRY(CheckGuestArgument(wanted.path, "path", kMaxGuestPath));
+  const nlohmann::json mode = TRY(ReadFileMode(wanted.mode, request.warnings));
+  const Blob blob = TRY(FindBlob(context.store.blobs, request.caller, wanted.blob_uuid)).blob;
+  if (!blob.stored) {
+    return Fail(
+        Code::kInvalid,
+        "blob {} is an image from a URL, which cannot be sent to a guest: upload the file instead",
+        blob.uuid);
+  }
+  TRY(context.store.namespaces.RoomForAgentFiles(instance.spec.name_space, blob.size));
+  return AskAgent(context, instance,
+                  {PutBlobCommand(blob.uuid, wanted.path), ChmodCommand(wanted.path, mode)});
+}
+
+Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
+                                    const std::string& path) {
+  TRY(CheckAgentIsReady(instance));
+  TRY(context.store.namespaces.RoomForAgentFiles(instance.spec.name_space, 1));
+  TRY(CheckGuestArgument(path, "path", kMaxGuestPath));
+  return AskAgent(context, instance, {GetFileCommand(path)});
+}
+
+Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
+                                      const std::string& command_line) {
+  TRY(CheckAgentIsReady(instance));
+  TRY(CheckGuestArgument(command_line, "command_line", kMaxCommandLine));
+  return AskAgent(context, instance, {ExecuteCommand(command_line)});
+}
+
+Result<PasswordView> SetGuestPassword(Context& context, const Instance& instance) {
+  TRY(CheckAgentIsReady(instance));
+  TRY(context.store.nodes.CheckAllKnow(store::kPasswordSchema));
+  const Password password = TRY(MakePassword());
+  const AgentOperation made = TRY(AskAgent(context, instance, {SetPasswordCommand(password.hash)}));
+  return PasswordView{password.text, made.uuid.value};
+}
+
+Result<AgentOperation> DeleteAgentOperation(Context& context, const AgentOperation& operation) {
+  TRY(context.store.agent_operations.Delete(operation.uuid));
+  if (const auto instance = context.store.instances.Find(operation.instance))
+    context.wake(instance->node);
+  return context.store.agent_operations.Find(operation.uuid);
+}
+
+}  // namespace sf::control

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "node/control/context.h"
+#include "node/model/agent_operation.h"
+#include "node/model/instance.h"
+
+namespace sf::control {
+
+// A request for the agent of an instance becomes a row, which the instance's node carries out.
+// These functions return kInvalid while the agent is not ready.
+
+Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
+                                    const Instance& instance, const PutFileRequest& wanted);
+
+Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
+                                    const std::string& path);
+
+Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
+                                      const std::string& command_line);
+
+Result<PasswordView> SetGuestPassword(Context& context, const Instance& instance);
+
+/// Also ends an operation in progress. The guest may have run a part of it.
+Result<AgentOperation> DeleteAgentOperation(Context& context, const AgentOperation& operation);
+
+}  // namespace sf::control

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <vector>
+
+#include "node/control/context.h"
+#include "node/model/snapshot.h"
+#include "node/types/disk_snapshot.h"
+
+namespace sf::control {
+
+/// Asks the node of `instance` for unnamed copies of its disks.
+Result<std::vector<Snapshot>> RequestDiskSnapshots(Context& context, const Request& request,
+                                                   const Instance& instance,
+                                                   const SnapshotRequest& wanted);
+
+}  // namespace sf::control

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+
+#include "node/control/context.h"
+#include "node/model/instance.h"
+
+namespace sf::control {
+
+/// Has the instance deleted after `seconds` from now. 0 removes the deadline.
+Result<Instance> SetDeadline(Context& context, const InstanceId& id, std::int64_t seconds);
+
+Result<void> RenewLease(Context& context, const InstanceId& id);
+
+/// Checks that `instance` can obey a power call. One that has failed after it was built gets
+/// another try when it is switched on.
+Result<void> AdmitPowerCall(Context& context, const Instance& instance, bool switches_on);
+
+}  // namespace sf::control

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/networks/interfaces.h"
+
+#include <algorithm>
+
+#include "node/base/number.h"
+#include "node/control/instances/instance_request.h"
+#include "node/control/networks/networks.h"
+#include "node/store/features.h"
+#include "node/types/error.h"
+
+namespace sf::control {
+namespace {
+
+Result<Interface> InterfaceForPort(const Context& context, const Instance& instance,
+                                   const std::optional<std::string>& wanted) {
+  for (const Interface& interface : instance.interfaces) {
+    const Network network = TRY(context.store.networks.Find(interface.network));
+    if (wanted ? *wanted == network.name || *wanted == network.uuid.value
+               : network.provide_nat && !interface.ipv4.empty())
+      return interface;
+  }
+  if (wanted)
+    return Fail(Code::kNotFound, "network {:.63} not found among those of instance {}", *wanted,
+                instance.uuid);
+  return Fail(Code::kInvalid, "instance {} has no address in a network with NAT (provide_nat)",
+              instance.uuid);
+}
+
+}  // namespace
+
+Result<Interface> AddInterface(Context& context, const Instance& instance,
+                               const InterfaceCreate& wanted, bool names_model) {
+  InterfaceSpec spec = TRY(ToInterfaceSpec(wanted, "network"));
+  if (instance.spec.windows && !names_model) spec.model = kWindowsNic;
+  spec.network = TRY(FindNetwork(context, instance.spec.name_space, spec.network_name)).uuid;
+  const auto add = [&](Context& within) -> Result<Interface> {
+    auto added = within.store.interfaces.Add(instance.uuid, spec);
+    if (!added && !added.error().field.empty())
+      return InField("network", tl::unexpected(added.error()));
+    if (!added || !spec.open_ports) return added;
+    TRY(FloatInterface(within, added->uuid, spec.open_ports));
+    return within.store.interfaces.Find(added->uuid);
+  };
+  Interface made = TRY(Together<Interface>(context, store::Finish::kCommit, add));
+  context.wake(instance.node);
+  WakeHolder(context);
+  return made;
+}
+
+Result<void> FloatInterface(Context& context, const InterfaceId& id,
+                            const std::optional<std::vector<int>>& open_ports) {
+  // Older releases would open all ports.
+  if (open_ports && !open_ports->empty())
+    TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
+  TRY(context.store.interfaces.Float(id, open_ports));
+  WakeHolder(context);
+  return {};
+}
+
+Result<void> DefloatInterface(Context& context, const InterfaceId& id) {
+  TRY(context.store.interfaces.Defloat(id));
+  WakeHolder(context);
+  return {};
+}
+
+Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
+                                      const PublishedPort& port,
+                                      const std::optional<std::string>& network) {
+  const InterfaceId id = TRY(InterfaceForPort(context, instance, network)).uuid;
+  TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
+  TRY(context.store.interfaces.Publish(id, port, context.shares_ports));
+  WakeHolder(context);
+  return context.store.interfaces.Find(id);
+}
+
+Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
+                                   const std::string& text) {
+  const auto port = ToNumber<int>(text);
+  for (const Interface& interface : instance.interfaces) {
+    if (!port || std::ranges::count(interface.published, *port, &PublishedPort::port) == 0)
+      continue;
+    TRY(context.store.interfaces.Unpublish(interface.uuid, *port));
+    WakeHolder(context);
+    return {};
+  }
+  return Fail(Code::kNotFound, "published port {:.10} of instance {} not found", text,
+              instance.uuid);
+}
+
+}  // namespace sf::control

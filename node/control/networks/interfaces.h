@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/control/context.h"
+#include "node/model/instance.h"
+
+namespace sf::control {
+
+/// Adds a NIC, which the node of the instance plugs in. Unless the request `names_model`, the NIC
+/// gets one that the guest has a driver for.
+Result<Interface> AddInterface(Context& context, const Instance& instance,
+                               const InterfaceCreate& wanted, bool names_model);
+
+/// An empty list of `open_ports` opens all ports. Without a list, they stay as they are.
+Result<void> FloatInterface(Context& context, const InterfaceId& id,
+                            const std::optional<std::vector<int>>& open_ports);
+
+Result<void> DefloatInterface(Context& context, const InterfaceId& id);
+
+/// Returns the interface that has the port: the one in `network`, or else the first that can.
+Result<Interface> PublishInstancePort(Context& context, const Instance& instance,
+                                      const PublishedPort& port,
+                                      const std::optional<std::string>& network);
+
+Result<void> UnpublishInstancePort(Context& context, const Instance& instance,
+                                   const std::string& text);
+
+}  // namespace sf::control

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/networks/network_edits.h"
+
+#include "node/store/features.h"
+
+namespace sf::control {
+
+Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list) {
+  Reach reach = TRY(ParseReach(list));
+  if (!reach.empty()) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+  return reach;
+}
+
+Result<Network> SetNetworkReach(Context& context, const Network& network,
+                                const nlohmann::json& list) {
+  if (!network.provide_nat)
+    return Fail(Code::kConflict, "network {} has no NAT, so its guests reach nothing outside",
+                network.uuid);
+  TRY(context.store.networks.SetReach(network.uuid, TRY(AdmitReach(context, list))));
+  WakeAll(context);
+  return context.store.networks.Find(network.uuid);
+}
+
+Result<Network> DeleteNetwork(Context& context, Network network) {
+  TRY(context.store.networks.Delete(network.uuid, /*wait=*/true));
+  WakeAll(context);
+  // The deletion is stored, even if the database does not answer now.
+  network.state = NetworkState::kDeleteWait;
+  return context.store.networks.Find(network.uuid).value_or(network);
+}
+
+Result<Network> UndeleteNetwork(Context& context, const NetworkId& id) {
+  TRY(context.store.networks.Undelete(id));
+  return context.store.networks.Find(id);
+}
+
+Result<std::string> RouteAddress(Context& context, const NetworkId& id) {
+  std::string address = TRY(context.store.networks.Route(id));
+  WakeHolder(context);
+  return address;
+}
+
+Result<void> UnrouteAddress(Context& context, const NetworkId& id, const std::string& text) {
+  const auto address = IpAddress::Parse(text);
+  if (!address)
+    return Fail(Code::kNotFound, "address {:.40} not found among those routed to network {}", text,
+                id);
+  TRY(context.store.networks.Unroute(id, *address));
+  WakeHolder(context);
+  return {};
+}
+
+Result<void> SetDnsRecord(Context& context, const NetworkId& id, const DnsRecord& record) {
+  TRY(context.store.networks.SetDnsRecord(id, record));
+  WakeHolder(context);
+  return {};
+}
+
+Result<void> DeleteDnsRecord(Context& context, const NetworkId& id, const std::string& name) {
+  TRY(context.store.networks.DeleteDnsRecord(id, name));
+  WakeHolder(context);
+  return {};
+}
+
+}  // namespace sf::control

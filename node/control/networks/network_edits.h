@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "node/control/context.h"
+#include "node/model/network.h"
+#include "node/types/reach.h"
+
+namespace sf::control {
+
+/// Reads a list of what networks may reach. Returns kConflict while a node would ignore it.
+Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list);
+
+Result<Network> SetNetworkReach(Context& context, const Network& network,
+                                const nlohmann::json& list);
+
+/// A network in use is deleted with its last interface.
+Result<Network> DeleteNetwork(Context& context, Network network);
+
+Result<Network> UndeleteNetwork(Context& context, const NetworkId& id);
+
+/// Returns the floating address that is now routed to the network.
+Result<std::string> RouteAddress(Context& context, const NetworkId& id);
+
+Result<void> UnrouteAddress(Context& context, const NetworkId& id, const std::string& text);
+
+Result<void> SetDnsRecord(Context& context, const NetworkId& id, const DnsRecord& record);
+
+Result<void> DeleteDnsRecord(Context& context, const NetworkId& id, const std::string& name);
+
+}  // namespace sf::control

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "node/types/enum_names.h"
+#include "node/types/field.h"
+#include "node/types/metadata.h"
+
+namespace sf {
+
+/// queued -> preflight -> executing -> complete; error from any of the first three, deleted from
+/// all. Preflight copies the files for the instance to its node, and may be repeated. An operation
+/// that was executing is never started again, because it may have run in part.
+enum class AgentOperationState : std::uint8_t {
+  kQueued,
+  kPreflight,
+  kExecuting,
+  kComplete,
+  kError,
+  kDeleted
+};
+
+constexpr auto NamesOf(AgentOperationState /*any*/) {
+  return std::to_array<Named<AgentOperationState>>({{AgentOperationState::kQueued, "queued"},
+                                                    {AgentOperationState::kPreflight, "preflight"},
+                                                    {AgentOperationState::kExecuting, "executing"},
+                                                    {AgentOperationState::kComplete, "complete"},
+                                                    {AgentOperationState::kError, "error"},
+                                                    {AgentOperationState::kDeleted, "deleted"}});
+}
+
+/// Holds the field that all entries of AgentOperationView::commands have.
+struct AgentCommand {
+  std::string command = {};
+};
+
+void ListApiFields(AgentCommand& view, auto field) { field("command", view.command, {}); }
+
+/// An entry of AgentOperationView::results has some of these fields.
+struct CommandResult {
+  std::optional<std::int64_t> return_code = {};
+  std::string output = {};
+  std::string output_blob = {};
+  std::string errors = {};
+  std::string errors_blob = {};
+  std::string content_blob = {};
+};
+
+void ListApiFields(CommandResult& view, auto field) {
+  field("return-code", view.return_code, {});
+  field("stdout", view.output, {});
+  field("stdout_blob", view.output_blob, {});
+  field("stderr", view.errors, {});
+  field("stderr_blob", view.errors_blob, {});
+  field("content_blob", view.content_blob, {});
+}
+
+struct AgentOperationView {
+  static constexpr std::string_view kSchema = "AgentOperation";
+  static constexpr std::string_view kExample =
+      R"({"uuid": "66bb0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d04", "namespace": "team1",
+          "instance_uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11", "state": "complete",
+          "commands": [{"command": "execute", "commandline": "uname", "block-for-result": true}],
+          "results": {"0": {"command-line": "uname", "result": true, "return-code": 0,
+          "stdout": "Linux\n", "stderr": ""}}, "version": 4})";
+
+  std::string uuid = {};
+  std::string name_space = {};
+  std::string instance_uuid = {};
+  AgentOperationState state = AgentOperationState::kQueued;
+  nlohmann::json commands = nlohmann::json::array();
+  nlohmann::json results = nlohmann::json::object();
+  std::optional<std::string> error_message = {};
+  nlohmann::json metadata = nlohmann::json::object();
+  std::int64_t version = 0;
+};
+
+void ListApiFields(AgentOperationView& view, auto field) {
+  field("uuid", view.uuid, {});
+  field("namespace", view.name_space, {});
+  field("instance_uuid", view.instance_uuid, {});
+  field("state", view.state, {});
+  field("commands", view.commands, {.about = "In the order of execution"},
+        DescribedAs<std::vector<JsonObject>>());
+  field("results", view.results, {.about = "By the position of the command"},
+        DescribedAs<std::map<std::string, JsonObject>>());
+  field("error_message", view.error_message, {.about = "The reason for the state error"});
+  field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
+  field("version", view.version, {});
+}
+
+struct AgentOperationQuery {
+  bool all = false;
+};
+
+void ListApiFields(AgentOperationQuery& request, auto field) {
+  field("all", request.all, {.about = "Include operations that ended within the last day"});
+}
+
+struct PutFileRequest {
+  static constexpr std::string_view kExample =
+      R"({"blob_uuid": "55aa2c5e-6d0e-4b06-8f07-0b3b1f0f7a01", "path": "/tmp/report",
+          "mode": 33188})";
+
+  std::string blob_uuid = {};
+  std::string path = {};
+  nlohmann::json mode = {};
+};
+
+void ListApiFields(PutFileRequest& request, auto field) {
+  field("blob_uuid", request.blob_uuid, {.required = true});
+  field("path", request.path, {.about = "In the guest", .required = true});
+  field("mode", request.mode,
+        {.about = "A number, like 420 or 33188 for rw-r--r--, or a text as for chmod, like 0644 or "
+                  "u+x,go=r",
+         .required = true},
+        DescribedAs<std::variant<std::int64_t, std::string>>());
+}
+
+struct GetFileRequest {
+  static constexpr std::string_view kExample = R"({"path": "/etc/motd"})";
+
+  std::string path = {};
+};
+
+void ListApiFields(GetFileRequest& request, auto field) {
+  field("path", request.path, {.about = "In the guest", .required = true});
+}
+
+struct ExecuteRequest {
+  static constexpr std::string_view kExample = R"({"command_line": "uname -a"})";
+
+  std::string command_line = {};
+};
+
+void ListApiFields(ExecuteRequest& request, auto field) {
+  field("command_line", request.command_line, {.required = true});
+}
+
+struct PasswordView {
+  static constexpr std::string_view kExample = R"({"password": "k7mp-x3td-9hvb-q2nw",
+          "operation_uuid": "5f0c3c0e-7d52-4b7e-8a41-6f2d9f1b7a30"})";
+
+  std::string password = {};
+  std::string operation_uuid = {};
+};
+
+void ListApiFields(PasswordView& view, auto field) {
+  field("password", view.password, {});
+  field("operation_uuid", view.operation_uuid, {.about = "Of the agent operation"});
+}
+
+}  // namespace sf

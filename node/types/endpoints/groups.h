@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/types/change.h"
+#include "node/types/endpoints/any_object.h"
+#include "node/types/endpoints/endpoint.h"
+#include "node/types/group.h"
+#include "node/types/group_request.h"
+#include "node/types/instance_view.h"
+#include "node/types/port.h"
+#include "node/types/scope.h"
+
+namespace sf::endpoints {
+
+inline constexpr Endpoint<Scope, std::vector<GroupView>> kListGroups = {{.id = "listGroups",
+                                                                         .method = kGet,
+                                                                         .path = "/groups",
+                                                                         .summary = "Your groups",
+                                                                         .is_scoped = true}};
+
+inline constexpr Endpoint<GroupCreate, GroupView> kCreateGroup = {
+    {.id = "createGroup",
+     .method = kPost,
+     .path = "/groups",
+     .summary = "Create a group. The cluster makes its instances, and replaces those that fail or "
+                "disappear, with fresh disks.",
+     .is_scoped = true,
+     .errors = {409}}};
+
+inline constexpr Endpoint<Scope, GroupView> kGetGroup = {
+    {.id = "getGroup", .method = kGet, .path = "/groups/{ref}", .summary = "A group"}};
+
+inline constexpr Endpoint<GroupChange, GroupView> kChangeGroup = {
+    {.id = "changeGroup",
+     .method = kPost,
+     .path = "/groups/{ref}",
+     .summary = "Change a group. What is absent stays, and null removes a field of `instance`. Its "
+                "instances are replaced one by one, each when the last one is ready.",
+     .errors = {409}}};
+
+inline constexpr Endpoint<GroupUpdate, ChangeView> kUpdateGroup = {
+    {.id = "updateGroup",
+     .method = kPut,
+     .path = "/groups/{ref}",
+     .summary =
+         "Make a group as a whole request says. Members that differ are replaced one by one.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<Empty, std::vector<std::string>> kDeleteGroup = {
+    {.id = "deleteGroup",
+     .method = kDelete,
+     .path = "/groups/{ref}",
+     .summary = "Delete a group with its instances; returns their UUIDs",
+     .example = R"(["0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11"])"}};
+
+inline constexpr Endpoint<Empty, GroupView> kRollGroup = {
+    {.id = "rollGroup",
+     .method = kPost,
+     .path = "/groups/{ref}/roll",
+     .summary = "Replace all instances one by one, with fresh disks and the newest images"}};
+
+inline constexpr Endpoint<Empty, GroupView> kUndoGroupChange = {
+    {.id = "undoGroupChange",
+     .method = kPost,
+     .path = "/groups/{ref}/undo",
+     .summary = "Go back to the last `instance` with which the group was complete",
+     .errors = {409}}};
+
+inline constexpr Endpoint<TakeRequest, InstanceView> kTakeMember = {
+    {.id = "takeMember",
+     .method = kPost,
+     .path = "/groups/{ref}/take",
+     .summary = "Take a ready instance out of the group, which makes another one. It keeps its "
+                "addresses and disks. 503 if none is ready. With ssh_key, its agent adds the key: "
+                "see GET /instances/{ref}/agentoperations."}};
+
+inline constexpr Endpoint<PublishRequest, PortView> kPublishGroupPort = {
+    {.id = "publishGroupPort",
+     .method = kPost,
+     .path = "/groups/{ref}/ports",
+     .summary = "Open a port to the outside. New connections are spread over the ready instances "
+                "of the group.",
+     .errors = {409}}};
+
+inline constexpr Endpoint<PublishRequest, PortView> kPublishPublicGroupPort = {
+    {.id = "publishPublicGroupPort",
+     .method = kPost,
+     .path = "/groups/{ref}/public-ports",
+     .summary = "Publish a port of a group, and let each node answer it at its own address. 403 if "
+                "it is not granted to the namespace; 409 if the nodes do not offer it, or if it is "
+                "public already.",
+     .errors = {403, 409}}};
+
+inline constexpr Endpoint<Empty, void> kUnpublishGroupPort = {
+    {.id = "unpublishGroupPort",
+     .method = kDelete,
+     .path = "/groups/{ref}/ports/{port}",
+     .summary = "Close a published port"}};
+
+inline constexpr auto kListGroupEvents = EventsAt("/groups/{ref}/events");
+inline constexpr auto kGroupMetadata = MetadataAt("/groups/{ref}/metadata/{key}");
+
+}  // namespace sf::endpoints

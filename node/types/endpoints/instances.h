@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/types/change.h"
+#include "node/types/disk_snapshot.h"
+#include "node/types/endpoints/any_object.h"
+#include "node/types/endpoints/endpoint.h"
+#include "node/types/instance_request.h"
+#include "node/types/instance_view.h"
+#include "node/types/interface.h"
+#include "node/types/scope.h"
+#include "node/types/usage.h"
+
+namespace sf::endpoints {
+
+inline constexpr Endpoint<InstanceQuery, std::vector<InstanceView>> kListInstances = {
+    {.id = "listInstances",
+     .method = kGet,
+     .path = "/instances",
+     .summary = "Your instances",
+     .is_scoped = true,
+     .has_etag = true}};
+
+inline constexpr Endpoint<NewInstanceRequest, InstanceView> kCreateInstance = {
+    {.id = "createInstance",
+     .method = kPost,
+     .path = "/instances",
+     .summary = "Create an instance. It is placed on a node, which then builds it. Names need not "
+                "be unique: send an Idempotency-Key header to repeat the call safely.",
+     .repeat = Repeat::kWithKey,
+     .is_scoped = true,
+     .errors = {404, 406, 409, 507}}};
+
+inline constexpr Endpoint<DeleteAllRequest, std::vector<std::string>> kDeleteAllInstances = {
+    {.id = "deleteAllInstances",
+     .method = kDelete,
+     .path = "/instances",
+     .summary = "Delete all instances of a namespace; returns their UUIDs",
+     .is_scoped = true,
+     .example = R"(["0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11"])"}};
+
+inline constexpr Endpoint<Scope, InstanceView> kGetInstance = {
+    {.id = "getInstance",
+     .method = kGet,
+     .path = "/instances/{ref}",
+     .summary = "An instance. A deleted one can be read by its UUID for an hour."}};
+
+inline constexpr Endpoint<Scope, InstanceView> kDeleteInstance = {
+    {.id = "deleteInstance",
+     .method = kDelete,
+     .path = "/instances/{ref}",
+     .summary = "Delete an instance, its disks and its addresses"}};
+
+inline constexpr Endpoint<DeadlineRequest, InstanceView> kSetDeleteAfter = {
+    {.id = "setDeleteAfter",
+     .method = kPost,
+     .path = "/instances/{ref}/deleteafter",
+     .summary =
+         "Have an instance deleted in this many seconds from now; null: only when somebody asks",
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kRenewLease = {
+    {.id = "renewLease",
+     .method = kPost,
+     .path = "/instances/{ref}/lease",
+     .summary = "Renew the lease of an instance for 90 s. Time counts only while the database is "
+                "writable.",
+     .repeat = Repeat::kSafe,
+     .errors = {409}}};
+
+inline constexpr Endpoint<InstanceUpdate, ChangeView> kUpdateInstance = {
+    {.id = "updateInstance",
+     .method = kPut,
+     .path = "/instances/{ref}",
+     .summary = "Make an instance as a whole request says: in place if that is possible, and else "
+                "by a successor. An omitted field has its default; addresses, MAC addresses and "
+                "unnamed open ports are kept.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<InstanceRebuild, InstanceView> kRebuildInstance = {
+    {.id = "rebuildInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/rebuild",
+     .summary = "Replace an instance by one with fresh disks and a new UUID, and with the same "
+                "name and interfaces. Images and room are checked first: 406 while an image is "
+                "fetched or inspected.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<Empty, std::vector<InterfaceView>> kListInstanceInterfaces = {
+    {.id = "listInstanceInterfaces",
+     .method = kGet,
+     .path = "/instances/{ref}/interfaces",
+     .summary = "The interfaces of an instance, in order"}};
+
+inline constexpr Endpoint<InterfaceAdd, InterfaceView> kAddInterface = {
+    {.id = "addInterface",
+     .method = kPost,
+     .path = "/instances/{ref}/interfaces",
+     .summary = "Add an interface to an existing instance. Its state is initial until the node has "
+                "attached it.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<ConsoleQuery, Bytes> kGetConsoleLog = {
+    {.id = "getConsoleLog",
+     .method = kGet,
+     .path = "/instances/{ref}/consoledata",
+     .summary = "The end of the serial console's output; answered by the instance's node",
+     .media_type = "text/plain"}};
+
+inline constexpr Endpoint<Empty, void> kClearConsoleLog = {
+    {.id = "clearConsoleLog",
+     .method = kDelete,
+     .path = "/instances/{ref}/consoledata",
+     .summary = "Clear the log of the serial console"}};
+
+inline constexpr Endpoint<Empty, std::vector<SnapshotView>> kListSnapshots = {
+    {.id = "listSnapshots",
+     .method = kGet,
+     .path = "/instances/{ref}/snapshot",
+     .summary =
+         "The snapshots of an instance, the oldest first. Failed ones are listed for an hour."}};
+
+inline constexpr Endpoint<SnapshotRequest, std::map<std::string, AskedSnapshot>> kTakeSnapshot = {
+    {.id = "takeSnapshot",
+     .method = kPost,
+     .path = "/instances/{ref}/snapshot",
+     .summary = "Take a snapshot of the first disk, of one disk, or of all disks at the same "
+                "moment. Returns the future snapshots by device, or nothing if there is no such "
+                "disk. Only one snapshot can be taken at a time.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<Empty, Bytes> kGetViewerFile = {
+    {.id = "getViewerFile",
+     .method = kGet,
+     .path = "/instances/{ref}/vdiconsolehelper",
+     .summary = "A file with which virt-viewer opens the screen. It is valid for five minutes, or "
+                "until the next one is made. Answered by the instance's node.",
+     .access = Access::kControl,
+     .errors = {406, 409},
+     .media_type = "application/x-virt-viewer"}};
+
+inline constexpr Endpoint<TicketRequest, TicketView> kCreateTicket = {
+    {.id = "createTicket",
+     .method = kPost,
+     .path = "/instances/{ref}/ticket",
+     .summary = "Ask for a stream of bytes to the instance. Returns a path that is valid once, for "
+                "30 s: GET it at any node with WebSocket. A close frame with a code other than "
+                "1000 has the reason.",
+     .repeat = Repeat::kSafe,
+     .form = Form::kRead,
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, Bytes> kOpenStream = {
+    {.id = "openStream",
+     .method = kGet,
+     .path = "/streams/{ticket}",
+     .summary = "Open a stream that was asked for with POST /instances/{ref}/ticket. Needs "
+                "WebSocket, and no token.",
+     .access = Access::kPublic,
+     .errors = {401, 409, 426, 503},
+     .media_type = "text/plain"}};
+
+inline constexpr Endpoint<Scope, std::vector<PresentUsageView>> kListInstanceUsage = {
+    {.id = "listInstanceUsage",
+     .method = kGet,
+     .path = "/usage",
+     .summary = "The newest usage of your running instances on all nodes, the busiest first",
+     .is_scoped = true}};
+
+inline constexpr Endpoint<Empty, UsageView> kGetInstanceUsage = {
+    {.id = "getInstanceUsage",
+     .method = kGet,
+     .path = "/instances/{ref}/usage",
+     .summary = "CPU, memory, disk and network usage in the last hour, in samples 20 s apart; "
+                "answered by the instance's node"}};
+
+inline constexpr Endpoint<Empty, std::string> kTakeScreenshot = {
+    {.id = "takeScreenshot",
+     .method = kGet,
+     .path = "/instances/{ref}/screenshot",
+     .summary = "Take a screenshot; returns the UUID of a blob with a PNG. The last three are "
+                "kept, as versions of an artifact.",
+     .access = Access::kControl,
+     .errors = {406, 409},
+     .example = R"("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03")"}};
+
+inline constexpr Endpoint<Empty, void> kRebootInstance = {
+    {.id = "rebootInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/rebootsoft",
+     .summary = "Ask the operating system to reboot",
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kResetInstance = {{.id = "resetInstance",
+                                                          .method = kPost,
+                                                          .path = "/instances/{ref}/reboothard",
+                                                          .summary = "Reset it",
+                                                          .errors = {406, 409}}};
+
+inline constexpr Endpoint<PowerOffRequest, void> kPowerOffInstance = {
+    {.id = "powerOffInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/poweroff",
+     .summary = "Switch the instance off without asking its operating system",
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kShutDownInstance = {
+    {.id = "shutDownInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/poweroffsoft",
+     .summary =
+         "Ask the operating system to shut down. power_state becomes off when it has done so.",
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kPowerOnInstance = {{.id = "powerOnInstance",
+                                                            .method = kPost,
+                                                            .path = "/instances/{ref}/poweron",
+                                                            .summary = "Switch it on",
+                                                            .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kPauseInstance = {{.id = "pauseInstance",
+                                                          .method = kPost,
+                                                          .path = "/instances/{ref}/pause",
+                                                          .summary = "Stop its processors",
+                                                          .errors = {406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kUnpauseInstance = {{.id = "unpauseInstance",
+                                                            .method = kPost,
+                                                            .path = "/instances/{ref}/unpause",
+                                                            .summary = "Resume the instance",
+                                                            .errors = {406, 409}}};
+
+inline constexpr auto kListInstanceEvents = EventsAt("/instances/{ref}/events");
+inline constexpr auto kInstanceMetadata = MetadataAt("/instances/{ref}/metadata/{key}");
+
+}  // namespace sf::endpoints

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <vector>
+
+#include "node/types/endpoints/any_object.h"
+#include "node/types/endpoints/endpoint.h"
+#include "node/types/interface.h"
+#include "node/types/port.h"
+
+namespace sf::endpoints {
+
+inline constexpr Endpoint<Empty, std::vector<InstancePortView>> kListInstancePorts = {
+    {.id = "listInstancePorts",
+     .method = kGet,
+     .path = "/instances/{ref}/ports",
+     .summary = "The published ports of an instance"}};
+
+inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishInstancePort = {
+    {.id = "publishInstancePort",
+     .method = kPost,
+     .path = "/instances/{ref}/ports",
+     .summary = "Publish a port of an instance: others reach it, with TCP and UDP, at the floating "
+                "gateway of its network, or at PUBLISH_ADDRESS if the cluster has one. 409 if the "
+                "port is published already.",
+     .errors = {406, 409}}};
+
+inline constexpr Endpoint<InstancePublishRequest, InstancePortView> kPublishPublicInstancePort = {
+    {.id = "publishPublicInstancePort",
+     .method = kPost,
+     .path = "/instances/{ref}/public-ports",
+     .summary = "Publish a port of an instance, and let each node answer it at its own address. "
+                "403 if it is not granted to the namespace; 409 if the nodes do not offer it, or "
+                "if it is public already.",
+     .errors = {403, 406, 409}}};
+
+inline constexpr Endpoint<Empty, void> kUnpublishInstancePort = {
+    {.id = "unpublishInstancePort",
+     .method = kDelete,
+     .path = "/instances/{ref}/ports/{port}",
+     .summary = "Close a published port"}};
+
+inline constexpr Endpoint<Empty, InterfaceView> kGetInterface = {{.id = "getInterface",
+                                                                  .method = kGet,
+                                                                  .path = "/interfaces/{uuid}",
+                                                                  .summary = "An interface"}};
+
+inline constexpr Endpoint<FloatRequest, void> kFloatInterface = {
+    {.id = "floatInterface",
+     .method = kPost,
+     .path = "/interfaces/{uuid}/float",
+     .summary = "Give the interface a floating address, or change which ports are open at it",
+     .errors = {403, 406, 409, 507}}};
+
+inline constexpr Endpoint<Empty, void> kDefloatInterface = {
+    {.id = "defloatInterface",
+     .method = kPost,
+     .path = "/interfaces/{uuid}/defloat",
+     .summary = "Take the floating address away",
+     .errors = {406, 409}}};
+
+inline constexpr auto kInterfaceMetadata = MetadataAt("/interfaces/{uuid}/metadata/{key}");
+
+}  // namespace sf::endpoints

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/types/device.h"
+#include "node/types/endpoints/any_object.h"
+#include "node/types/endpoints/endpoint.h"
+#include "node/types/instance_view.h"
+#include "node/types/node.h"
+#include "node/types/usage.h"
+
+namespace sf::endpoints {
+
+inline constexpr Endpoint<Empty, std::map<std::string, WorkView>> kListWork = {
+    {.id = "listWork",
+     .method = kGet,
+     .path = "/admin/locks",
+     .summary = "The running operations of all nodes, by instance/UUID, artifact/UUID/NODE, "
+                "blob/UUID/NODE and role/NAME",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<Empty, Bytes> kGetTrustedAuthorities = {
+    {.id = "getTrustedAuthorities",
+     .method = kGet,
+     .path = "/admin/cacert",
+     .summary = "The certificate authorities of the nodes' certificates, as PEM",
+     .access = Access::kAdmin,
+     .errors = {404},
+     .media_type = "text/plain"}};
+
+inline constexpr Endpoint<Empty, std::map<std::string, double>> kGetProcessMetrics = {
+    {.id = "getProcessMetrics",
+     .method = kGet,
+     .path = "/nodes/{name}/processmetrics",
+     .summary =
+         "CPU and memory usage of sf-node (process_…_sf-node) and each QEMU (process_…_qemu-UUID): "
+         "process_cpu_fraction_…, of one processor, and process_resident_bytes_…",
+     .access = Access::kAdmin,
+     .example =
+         R"({"process_cpu_fraction_sf-node": 0.02, "process_resident_bytes_sf-node": 41943040})"}};
+
+inline constexpr Endpoint<Empty, UsageView> kGetNodeUsage = {
+    {.id = "getNodeUsage",
+     .method = kGet,
+     .path = "/nodes/{name}/usage",
+     .summary = "CPU, memory, disk and network usage of the machine in the last hour. The disk is "
+                "that of STORAGE_PATH.",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<JoinRequest, std::map<std::string, std::string>> kJoinCluster = {
+    {.id = "joinCluster",
+     .method = kPost,
+     .path = "/join",
+     .summary = "The options that a new node needs, among them the password of the database, for a "
+                "token of `sf-node setup`. `sf-node join` calls this. Only by HTTPS; each token is "
+                "valid once, and for an hour.",
+     .access = Access::kPublic,
+     .errors = {403, 409, 503},
+     .example = R"({"SQL_URL": "mysql://…", "ZONE": "default"})"}};
+
+inline constexpr Endpoint<Empty, std::vector<GossipView>> kListMembers = {
+    {.id = "listMembers",
+     .method = kGet,
+     .path = "/members",
+     .summary = "The members of the cluster, as this node sees them now; needs no database",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<Empty, std::vector<DeviceView>> kListDevices = {
+    {.id = "listDevices",
+     .method = kGet,
+     .path = "/devices",
+     .summary = "The PCI devices that the nodes offer to instances"}};
+
+inline constexpr Endpoint<Empty, std::vector<NodeView>> kListNodes = {{.id = "listNodes",
+                                                                       .method = kGet,
+                                                                       .path = "/nodes",
+                                                                       .summary = "The nodes",
+                                                                       .access = Access::kAdmin}};
+
+inline constexpr Endpoint<Empty, NodeView> kGetNode = {{.id = "getNode",
+                                                        .method = kGet,
+                                                        .path = "/nodes/{name}",
+                                                        .summary = "A node",
+                                                        .access = Access::kAdmin}};
+
+inline constexpr Endpoint<Empty, std::vector<InstanceView>> kDrainNode = {
+    {.id = "drainNode",
+     .method = kPost,
+     .path = "/nodes/{name}/drain",
+     .summary = "Stop placing instances on a node; returns the instances that are still there. Can "
+                "be repeated.",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<Empty, NodeView> kUndrainNode = {
+    {.id = "undrainNode",
+     .method = kPost,
+     .path = "/nodes/{name}/undrain",
+     .summary = "Place instances on the node again",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<Empty, NodeView> kDeleteNode = {
+    {.id = "deleteNode",
+     .method = kDelete,
+     .path = "/nodes/{name}",
+     .summary = "Delete a node that will not return, with its instances and their addresses",
+     .access = Access::kAdmin,
+     .errors = {409}}};
+
+inline constexpr auto kListNodeEvents = EventsAt("/nodes/{name}/events", Access::kAdmin);
+inline constexpr auto kNodeMetadata = MetadataAt("/nodes/{name}/metadata/{key}", Access::kAdmin);
+
+}  // namespace sf::endpoints

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/field.h"
+#include "node/types/limits.h"
+#include "node/types/metadata.h"
+#include "node/types/scope.h"
+
+namespace sf {
+
+inline constexpr std::int64_t kLongestKeySeconds = std::int64_t{10} * 366 * 24 * 3600;
+inline constexpr std::int64_t kLargestLimit = std::int64_t{1} << 40;
+
+struct LoginRequest {
+  static constexpr std::string_view kExample = R"({"namespace": "team1", "key": "a long secret"})";
+
+  std::string name_space = {};
+  std::string key = {};
+  bool session = false;
+};
+
+void ListApiFields(LoginRequest& request, auto field) {
+  field("namespace", request.name_space,
+        {.about = "Required, except on the local socket", .is_name = true});
+  field("key", request.key, {.about = "Likewise"});
+  field(
+      "session", request.session,
+      {.about = "The token lasts ten hours instead of 15 minutes, for a client that keeps no key"});
+}
+
+struct SessionView {
+  static constexpr std::string_view kExample =
+      R"({"access_token": "eyJhbGciOi…", "token_type": "Bearer", "expires_in": 900,
+          "nodes": ["https://192.0.2.11:13000"], "idempotency_key": true, "reasons": true,
+          "key_name": "deploy", "read_only": false, "manages_keys": true})";
+  static constexpr std::array<std::string_view, 1> kTokenTypeValues = {"Bearer"};
+
+  std::string access_token = {};
+  std::string token_type = "Bearer";
+  std::int64_t expires_in = 0;
+  std::vector<std::string> nodes = {};
+  bool idempotency_key = false;
+  bool reasons = false;
+  std::string key_name = {};
+  bool read_only = false;
+  bool manages_keys = false;
+};
+
+void ListApiFields(SessionView& view, auto field) {
+  field("access_token", view.access_token, {.about = "A JWT"});
+  field("token_type", view.token_type, {.one_of = SessionView::kTokenTypeValues});
+  field("expires_in", view.expires_in, {.about = "In seconds"});
+  field("nodes", view.nodes, {.about = "The URLs of all nodes that are up"});
+  field("idempotency_key", view.idempotency_key,
+        {.about = "This node obeys the header Idempotency-Key"});
+  field(
+      "reasons", view.reasons,
+      {.about =
+           "This node gives errors a reason, makes the network default, and has PUT and /dry-run"});
+  field("key_name", view.key_name, {});
+  field("read_only", view.read_only, {.about = "The key can change nothing"});
+  field("manages_keys", view.manages_keys, {.about = "The key can make and delete keys"});
+}
+
+struct LesserKeyView {
+  static constexpr std::string_view kSchema = "LesserKey";
+  static constexpr std::string_view kExample = R"({"read_only": true})";
+
+  bool read_only = false;
+  std::optional<std::int64_t> expires_at = {};
+};
+
+void ListApiFields(LesserKeyView& view, auto field) {
+  field("read_only", view.read_only, {});
+  field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
+}
+
+struct TrustView {
+  std::vector<std::string> full = {};
+};
+
+void ListApiFields(TrustView& view, auto field) {
+  field("full", view.full, {.about = "Namespaces that may manage this one"});
+}
+
+struct NamespaceView {
+  static constexpr std::string_view kSchema = "Namespace";
+  static constexpr std::string_view kExample =
+      R"({"name": "team1", "state": "created", "keys": ["deploy", "ci"],
+          "lesser_keys": {"ci": {"read_only": true}}, "trust": {"full": ["system"]},
+          "limits": {"cpus": 16}, "public_ports": "80,443", "metadata": {"owner": "ops"},
+          "version": 5})";
+  static constexpr std::array<std::string_view, 2> kStateValues = {"created", "deleted"};
+
+  std::string name = {};
+  std::string state = {};
+  std::vector<std::string> keys = {};
+  std::map<std::string, LesserKeyView> lesser_keys = {};
+  TrustView trust = {};
+  Limits limits = {};
+  nlohmann::json reach = {};
+  std::optional<std::string> public_ports = {};
+  std::optional<Limits> used = {};
+  nlohmann::json metadata = nlohmann::json::object();
+  std::int64_t version = 0;
+};
+
+void ListApiFields(NamespaceView& view, auto field) {
+  field("name", view.name, {});
+  field("state", view.state, {.one_of = NamespaceView::kStateValues});
+  field("keys", view.keys, {.about = "The names of its keys"});
+  field("lesser_keys", view.lesser_keys, {.about = "Those of its keys that may do less, by name"});
+  field("trust", view.trust, {});
+  field("limits", view.limits, {.about = "What it may take, by resource; no entry: no limit"});
+  field("reach", view.reach,
+        {.about = "The most that its networks may reach outside; null: everything"},
+        DescribedAs<std::optional<std::vector<std::string>>>());
+  field("public_ports", view.public_ports,
+        {.about = "The ports that it may make public; system may use all that the nodes offer"});
+  field("used", view.used,
+        {.about = "What it takes now; only when one namespace is asked for or changed",
+         .omitted_if_unset = true});
+  field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
+  field("version", view.version, {});
+}
+
+/// A key that replaces another one keeps the rights that are unset here.
+struct KeyRights {
+  std::optional<bool> read_only = {};
+  std::optional<std::int64_t> expires_in = {};
+  nlohmann::json expiry = {};
+};
+
+void ListApiFields(KeyRights& request, auto field) {
+  field("read_only", request.read_only, {});
+  field("expires_in", request.expires_in,
+        {.about = "The seconds after which it ends", .least = 1, .most = kLongestKeySeconds});
+  field("expiry", request.expiry,
+        {.about = "The time at which it ends, in seconds since 1970; instead of expires_in"},
+        DescribedAs<double>());
+}
+
+struct KeyRequest : KeyRights {
+  static constexpr std::string_view kExample = R"({"key": "a long secret"})";
+
+  std::string key = {};
+};
+
+void ListApiFields(KeyRequest& request, auto field) {
+  ListApiFields(static_cast<KeyRights&>(request), field);
+  field("key", request.key, {.required = true});
+}
+
+struct NamedKeyRequest : KeyRequest {
+  static constexpr std::string_view kExample = R"({"key_name": "deploy", "key": "a long secret"})";
+
+  std::string key_name = {};
+};
+
+void ListApiFields(NamedKeyRequest& request, auto field) {
+  ListApiFields(static_cast<KeyRequest&>(request), field);
+  field("key_name", request.key_name, {.required = true});
+}
+
+struct NamespaceCreate : KeyRights {
+  static constexpr std::string_view kExample =
+      R"({"namespace": "team1", "key_name": "deploy", "key": "a long secret"})";
+
+  std::string name_space = {};
+  std::optional<std::string> key_name = {};
+  std::optional<std::string> key = {};
+};
+
+void ListApiFields(NamespaceCreate& request, auto field) {
+  ListApiFields(static_cast<KeyRights&>(request), field);
+  field("namespace", request.name_space, {.required = true});
+  field("key_name", request.key_name, {});
+  field("key", request.key, {});
+}
+
+struct LimitsRequest {
+  static constexpr std::string_view kExample =
+      R"({"cpus": 1000, "memory": 64000000, "disk": 500000, "instances": null})";
+
+  std::optional<std::int64_t> cpus = {};
+  std::optional<std::int64_t> memory = {};
+  std::optional<std::int64_t> disk = {};
+  std::optional<std::int64_t> instances = {};
+  std::optional<std::int64_t> addresses = {};
+  std::optional<std::int64_t> networks = {};
+  std::optional<std::int64_t> devices = {};
+};
+
+void ListApiFields(LimitsRequest& request, auto field) {
+  field("cpus", request.cpus, {.least = 0, .most = kLargestLimit});
+  field("memory", request.memory, {.about = "In MB", .least = 0, .most = kLargestLimit});
+  field("disk", request.disk,
+        {.about = "In GB; also counts uploads, labels and snapshots, each once",
+         .least = 0,
+         .most = kLargestLimit});
+  field("instances", request.instances, {.least = 0, .most = kLargestLimit});
+  field("addresses", request.addresses,
+        {.about = "Floating and routed ones", .least = 0, .most = kLargestLimit});
+  field("networks", request.networks, {.least = 0, .most = kLargestLimit});
+  field("devices", request.devices,
+        {.about = "PCI devices. Without this limit, only system gets any",
+         .least = 0,
+         .most = kLargestLimit});
+}
+
+struct PublicPortsRequest {
+  static constexpr std::string_view kExample = R"({"ports": "80,443"})";
+
+  std::string ports = {};
+};
+
+void ListApiFields(PublicPortsRequest& request, auto field) {
+  field("ports", request.ports, {.about = "Such as 80,443,20000-20099, or none", .required = true});
+}
+
+struct TrustRequest {
+  static constexpr std::string_view kExample = R"({"external_namespace": "ops"})";
+
+  std::string external_namespace = {};
+};
+
+void ListApiFields(TrustRequest& request, auto field) {
+  field("external_namespace", request.external_namespace, {.required = true, .is_name = true});
+}
+
+struct InvitationRequest : KeyRights {
+  static constexpr std::string_view kExample = R"({"expires_in": 2592000})";
+
+  std::optional<std::string> key_name = {};
+  std::optional<LimitsRequest> limits = {};
+};
+
+void ListApiFields(InvitationRequest& request, auto field) {
+  ListApiFields(static_cast<KeyRights&>(request), field);
+  field("key_name", request.key_name,
+        {.about = "Default: invited- and some digits. A key of this name is replaced, and keeps "
+                  "its rights unless they are given"});
+  field(
+      "limits", request.limits,
+      {.about = "The quota of a new namespace. With this field, a namespace that exists is a 409"});
+}
+
+struct InvitationView {
+  static constexpr std::string_view kExample =
+      R"({"namespace": "ann", "key_name": "invited-5f0c3c0e",
+          "key": "2b7e151628aed2a6abf7158809cf4f3c"})";
+
+  std::string name_space = {};
+  std::string key_name = {};
+  std::string key = {};
+  bool read_only = false;
+  std::optional<std::int64_t> expires_at = {};
+};
+
+void ListApiFields(InvitationView& view, auto field) {
+  field("namespace", view.name_space, {});
+  field("key_name", view.key_name, {});
+  field("key", view.key, {.about = "Only this answer shows it"});
+  field("read_only", view.read_only, {});
+  field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
+}
+
+struct CleanRequest : DeleteAllRequest {
+  bool with_namespace = false;
+};
+
+void ListApiFields(CleanRequest& request, auto field) {
+  ListApiFields(static_cast<DeleteAllRequest&>(request), field);
+  field("with_namespace", request.with_namespace,
+        {.about = "Delete the namespace, too, as soon as it is empty; for administrators"});
+}
+
+struct CleanView {
+  static constexpr std::string_view kExample =
+      R"({"instances": ["0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11"]})";
+
+  std::vector<std::string> instances = {};
+  std::vector<std::string> networks = {};
+  std::vector<std::string> artifacts = {};
+  bool namespace_deleted = false;
+};
+
+void ListApiFields(CleanView& view, auto field) {
+  field("instances", view.instances, {.about = "The UUIDs of those that are being deleted"});
+  field("networks", view.networks, {.about = "Each is deleted with the last of its instances"});
+  field("artifacts", view.artifacts, {});
+  field("namespace_deleted", view.namespace_deleted,
+        {.about = "With with_namespace, repeat the call until this is true"});
+}
+
+}  // namespace sf

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "node/types/field.h"
+#include "node/types/interface.h"
+
+namespace sf {
+
+/// The fields of this type and the next are frozen: see node/api/openapi/frozen_schemas.json.
+struct PublishRequest {
+  static constexpr std::string_view kExample = R"({"port": 80, "to": 8080})";
+
+  int port = 0;
+  std::optional<int> to = {};
+};
+
+void ListApiFields(PublishRequest& request, auto field) {
+  field("port", request.port,
+        {.about = "Outside", .required = true, .least = 1, .most = kLastPort});
+  field("to", request.to,
+        {.about = "That of the instances (default: the same)", .least = 1, .most = kLastPort});
+}
+
+struct InstancePublishRequest : PublishRequest {
+  static constexpr std::string_view kExample = R"({"port": 443, "to": 8443})";
+
+  std::optional<std::string> network = {};
+};
+
+void ListApiFields(InstancePublishRequest& request, auto field) {
+  ListApiFields(static_cast<PublishRequest&>(request), field);
+  field("network", request.network, {.about = "Of the interface; default: the first one with NAT"});
+}
+
+struct PortView {
+  static constexpr std::string_view kExample =
+      R"({"address": "192.168.20.5", "port": 80, "to": 8080})";
+
+  std::string address = {};
+  int port = 0;
+  int to = 0;
+  bool is_public = false;
+  std::optional<std::vector<PublicAddress>> public_addresses = {};
+};
+
+void ListApiFields(PortView& view, auto field) {
+  field("address", view.address, {.about = "Where others reach it"});
+  field("port", view.port, {});
+  field("to", view.to, {.about = "The port of the instance"});
+  field("public", view.is_public,
+        {.about = "Each node answers it at its own address", .omitted_if_unset = true});
+  field("public_addresses", view.public_addresses, {.omitted_if_unset = true});
+}
+
+struct InstancePortView : PortView {
+  static constexpr std::string_view kSchema = "Port";
+  static constexpr std::string_view kExample =
+      R"({"address": "192.168.20.3", "port": 443, "to": 8443,
+          "interface_uuid": "b1d76a0e-3c65-4f6c-8d2d-5a3d3c1f9b02",
+          "network_uuid": "6f0e6c1e-8d6c-4b0f-9a55-5b8d5e2f2a10"})";
+
+  std::string interface_uuid = {};
+  std::string network_uuid = {};
+};
+
+void ListApiFields(InstancePortView& view, auto field) {
+  ListApiFields(static_cast<PortView&>(view), field);
+  field("interface_uuid", view.interface_uuid, {});
+  field("network_uuid", view.network_uuid, {});
+}
+
+struct FloatRequest {
+  static constexpr std::string_view kExample = R"({"ports": "all"})";
+
+  nlohmann::json ports = {};
+};
+
+void ListApiFields(FloatRequest& request, auto field) {
+  field("ports", request.ports,
+        {.about = "Only these let connections in, with TCP and UDP; all: all of them. Default: as "
+                  "before, or all."},
+        DescribedAs<std::variant<std::vector<int>, std::string>>());
+}
+
+}  // namespace sf
