@@ -54,6 +54,7 @@ sf_unit_tests(node/control sf_api) # They also check how the API shows the resul
 sf_unit_tests(node/api sf_api)
 sf_unit_tests(node/reconcile sf_reconcile)
 sf_unit_tests(node/commands sf_commands)
+sf_unit_tests(node/client sf_client images/bad_server.cc)
 sf_unit_tests(node/cli sf_cli images/bad_server.cc)
 sf_unit_tests(node sf_daemon node/http/test_certificates.cc)
 

@@ -2,7 +2,6 @@
 # sf, the command line: a client of the HTTP API. It shares only base, protocols and types with the daemon.
 
 sf_library(sf_cli
-  ../client/api_client.cc
   args/completion.cc
   args/moment.cc
   args/secret_file.cc
@@ -32,9 +31,6 @@ sf_library(sf_cli
   lab/lab_trial.cc
   lab/yaml_reader.cc
   lab/yaml_writer.cc
-  ../client/local.cc
-  ../client/login_file.cc
-  ../client/older_nodes.cc
   output/output.cc
   output/progress.cc
   output/terminal.cc
@@ -48,7 +44,6 @@ sf_library(sf_cli
   run/leased_machine.cc
   run/output_relay.cc
   run/take_member.cc
-  ../client/settings.cc
   ssh/guest_login.cc
   ssh/guest_shell.cc
   ssh/program.cc
@@ -61,11 +56,13 @@ sf_library(sf_cli
   verbs/blob.cc
   verbs/build.cc
   verbs/copy.cc
+  verbs/disk_snapshots.cc
   verbs/export.cc
   verbs/group.cc
   verbs/image.cc
   verbs/instance.cc
   verbs/instance_request.cc
+  verbs/instance_waits.cc
   verbs/interface.cc
   verbs/inventory.cc
   verbs/invitation.cc
@@ -81,7 +78,7 @@ sf_library(sf_cli
   verbs/status.cc
   verbs/stored_images.cc
   verbs/streams.cc)
-target_link_libraries(sf_cli PUBLIC sf_common sf_protocols sf_types PRIVATE sf_archive sf_sodium sf_yaml)
+target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 
 add_executable(sf main.cc stamp.cc)
 set_source_files_properties(stamp.cc PROPERTIES COMPILE_DEFINITIONS SF_BUILT_ON="${SF_BUILT_ON}")

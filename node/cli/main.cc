@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // sf: builds the command line from the table of nouns, and runs the verb that was typed.
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cerrno>
@@ -11,16 +12,16 @@
 
 #include "node/base/line_end.h"
 #include "node/base/release.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/completion.h"
 #include "node/cli/args/typed_words.h"
 #include "node/cli/args/verb.h"
-#include "node/client/login_file.h"
+#include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
-#include "node/client/settings.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/verbs/login.h"
+#include "node/client/login_file.h"
+#include "node/client/settings.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 
@@ -101,20 +102,21 @@ Environment ReadEnvironment() {
 /// another login, which must not go to this cluster.
 Result<Settings> ReadSavedSettings(const Flags& flags) {
   Environment environment = ReadEnvironment();
-  const auto urls = SplitUrls(environment["SHAKENFIST_API_URL"]);
+  const auto urls = client::SplitUrls(environment["SHAKENFIST_API_URL"]);
   const std::string& name_space = environment["SHAKENFIST_NAMESPACE"];
-  const bool is_same = std::ranges::find_first_of(urls, SplitUrls(flags.url)) != urls.end() &&
-                       name_space == flags.name_space;
+  const bool is_same =
+      std::ranges::find_first_of(urls, client::SplitUrls(flags.url)) != urls.end() &&
+      name_space == flags.name_space;
   if (!is_same) {
     for (const char* const name : {"SHAKENFIST_KEY", "SHAKENFIST_NAMESPACE", "SHAKENFIST_CACERT"})
       environment.erase(name);
   }
-  return ReadSettings(flags, environment, SettingsFiles(environment));
+  return ReadSettings(flags, environment, client::SettingsFiles(environment));
 }
 
 Result<Settings> ReadSettings(const Flags& flags) {
   const Environment environment = ReadEnvironment();
-  return ReadSettings(flags, environment, SettingsFiles(environment));
+  return ReadSettings(flags, environment, client::SettingsFiles(environment));
 }
 
 int Report(const Error& error, const Verb* verb = nullptr) {
@@ -149,7 +151,8 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
   CLI::App* const app = noun_app.add_subcommand(std::string(verb.name), std::string(verb.help));
   std::string calls;
   for (const Call& call : verb.calls) {
-    calls += fmt::format("{}{} {}", calls.empty() ? "" : ", ", call.method, call.path);
+    calls +=
+        fmt::format("{}{} {}", calls.empty() ? "" : ", ", call.endpoint.method, call.endpoint.path);
   }
   app->footer(
       fmt::format("Asks the API: {}\nFlags of all commands: see sf --help\n\nExample:\n  {} {}",
@@ -301,14 +304,25 @@ int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nloh
   return status;
 }
 
+client::Listener TerminalListener() {
+  client::Listener listener{.warn = &Warn, .check = &HeldInterruption::Check};
+  if (::isatty(STDERR_FILENO) != 1) return listener;
+  listener.hint = &Hint;
+  listener.waits_for = [](const std::string& why) {
+    fmt::print(stderr, "sf: waiting: {}\n", Printable(why));
+  };
+  return listener;
+}
+
 Result<int> Run(const CommandLine& line, const CommandLine::Typed& typed) {
-  const Verb& verb = *typed.verb;
+  Verb verb = *typed.verb;
   Arguments arguments = TRY(Collect(typed, line.words));
+  if (verb.adapt != nullptr) TRY(verb.adapt(verb, arguments));
   if (!line.command.empty()) arguments["command"] = line.command;
   const nlohmann::json body = TRY(BodyOf(verb, arguments));
-  const bool is_saved =
-      (verb.name == "ssh-proxy" || verb.name == "host-keys") && !line.flags.url.empty();
-  ApiClient client(TRY(is_saved ? ReadSavedSettings(line.flags) : ReadSettings(line.flags)));
+  const bool is_saved = verb.is_saved && !line.flags.url.empty();
+  ApiClient client(TRY(is_saved ? ReadSavedSettings(line.flags) : ReadSettings(line.flags)),
+                   TerminalListener());
   if (Has(arguments, "namespace") &&
       std::ranges::count(verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(arguments, "namespace"));
@@ -318,27 +332,32 @@ Result<int> Run(const CommandLine& line, const CommandLine::Typed& typed) {
   return Perform(client, verb, arguments, body, line.style(), &Print);
 }
 
+/// The parts of an answer that stay plain JSON can still have an unexpected type. Catching that
+/// also lets destructors delete a job's machine.
+Result<int> RunGuarded(const CommandLine& line, const CommandLine::Typed& typed) {
+  try {
+    return Run(line, typed);
+  } catch (const nlohmann::json::exception& error) {
+    return Fail(Code::kUnavailable, "the node's answer is unexpected: {}", error.what());
+  }
+}
+
 std::vector<std::string> LoginNames() {
   std::vector<std::string> names;
-  if (const auto file = LoginFile::Open(ReadEnvironment())) {
+  if (const auto file = client::LoginFile::Open(ReadEnvironment())) {
     for (const auto& login : file->logins().items()) names.push_back(login.key());
   }
   return names;
 }
 
-std::vector<std::string> NamesAt(const Flags& flags, std::string_view path) {
-  if (path == kStoredLogins) return LoginNames();
+std::vector<std::string> NamesAt(const Flags& flags, std::string_view noun) {
+  if (noun == kStoredLogins) return LoginNames();
   auto settings = ReadSettings(flags);
   if (!settings) return {};
   settings->patience = {};
   settings->timeout = kCompletionTimeout;
-  const auto objects = ApiClient(*settings).Ask("GET", path);
-  std::vector<std::string> names;
-  if (!objects || !objects->is_array()) return names;
-  for (const auto& object : *objects) {
-    names.push_back(TextAt(object, object.contains("name") ? "name" : "uuid"));
-  }
-  return names;
+  ApiClient client(*settings);
+  return FindNoun(noun)->names(client);
 }
 
 /// Answers `sf complete -- WORD...`, which the completion scripts call. CLI11 would refuse
@@ -353,7 +372,7 @@ int PrintCandidates(const std::vector<std::string>& words) {
     if (words[i] == "--local") flags.local = true;
   }
   for (const std::string& candidate :
-       Complete(words, [&](std::string_view path) { return NamesAt(flags, path); })) {
+       Complete(words, [&](std::string_view noun) { return NamesAt(flags, noun); })) {
     fmt::print("{}\n", candidate);
   }
   return 0;
@@ -383,7 +402,7 @@ int Dispatch(const CLI::App& app, const CommandLine& line) {
   }
   for (const CommandLine::Typed& typed : line.verbs) {
     if (!typed.app->parsed()) continue;
-    const auto done = Run(line, typed);
+    const auto done = RunGuarded(line, typed);
     if (!done) return Report(done.error(), typed.verb);
     // A full disk is an error. A reader that has closed the pipe is not.
     if (std::fflush(stdout) != 0 && print_error == 0) print_error = errno;

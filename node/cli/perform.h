@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 
 namespace sf::cli {
 
@@ -13,6 +13,9 @@ namespace sf::cli {
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 int ExitCodeOf(Code code);
+
+/// Returns the output for an answer. Returns kUnavailable if `view` is for another kind of answer.
+Result<std::string> Present(ApiClient& client, const View& view, Style style, std::string answer);
 
 /// Makes the calls of a verb, waits for what they have started, and passes the output to `print`,
 /// also if waiting fails. Returns the exit status.

@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/client/api_client.h"
 
-#include <unistd.h>
-
 #include <limits>
 #include <thread>
 #include <utility>
 
+#include "node/base/check.h"
+#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/client/local.h"
 #include "node/client/older_nodes.h"
-#include "node/cli/output/terminal.h"
 #include "node/protocols/http_tunnel.h"
 #include "node/protocols/local_api.h"
 #include "node/protocols/web_socket.h"
+#include "node/types/endpoints/groups.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/namespaces.h"
+#include "node/types/endpoints/networks.h"
 #include "node/types/error.h"
 
-namespace sf::cli {
+namespace sf::client {
 namespace {
 
 using nlohmann::json;
@@ -46,20 +50,24 @@ bool MayUseProxy(const std::string& url) {
          !url.starts_with("https://localhost:");
 }
 
+tl::unexpected<Error> TooOld(const std::string& url) {
+  return Because(
+      Reason::kUpgradeNeeded,
+      Fail(Code::kConflict, "{} has an older release, which cannot do this: upgrade it", url));
+}
+
 /// The server's error message. An answer in another format is quoted, with its status.
 tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& response) {
   const int status = response.head.status;
-  const json body = json::parse(response.body, nullptr, false);
-  if (body.is_object() && body.contains("error")) {
-    const json& error = body["error"];
-    const std::string message = error.is_string() ? error.get<std::string>() : ToText(error);
+  if (const auto body = ParseAnswer<ErrorView>(response.body); body && !body->error.is_null()) {
+    const std::string message =
+        body->error.is_string() ? body->error.get<std::string>() : JsonText(body->error);
+    if (LacksEndpoint(status, message)) return TooOld(url);
     const Reason reason =
-        body.contains("reason")
-            ? FromName<Reason>(TextAt(body, "reason")).value_or(ReasonOfStatus(status))
-            : ReasonOfOlderNode(status, message);
+        body->reason == Reason::kUnset ? ReasonOfOlderNode(status, message) : body->reason;
     // The API answers this one with 400, which older clients expect.
     const Code code = reason == Reason::kAgentNotReady ? Code::kNotReady : ToCode(status);
-    return tl::unexpected(Error{code, message, reason, TextAt(body, "field")});
+    return tl::unexpected(Error{code, message, reason, body->field});
   }
   if (const std::string target = response.head.Header("location"); !target.empty()) {
     return Fail(Code::kUnavailable, "{} answers {}, see {}: give that as the API URL", url, status,
@@ -69,72 +77,78 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
                                               response.body.substr(0, kMaxQuoted)));
 }
 
-}  // namespace
-
-std::string ToText(const json& value) {
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
+/// Escapes everything that is special in a path, also slashes (RFC 3986, section 2.3).
+std::string AsSegment(const std::string& text) {
+  // These would be resolved as folders on the way.
+  if (text == ".") return "%2E";
+  if (text == "..") return "%2E%2E";
+  return PercentEncoded(text);
 }
 
-Result<std::string> ApiClient::Call(std::string_view method, std::string_view path,
-                                    const json& given) {
-  json body = given;
-  std::string in_namespace;
-  if (!acting_.empty() && path.starts_with("/label/") && path.find("%2F") == std::string::npos)
-    path = in_namespace = fmt::format("/label/{}%2F{}", acting_, path.substr(path.rfind('/') + 1));
-  for (const char* const kind : {"/instances", "/networks", "/groups", "/artifacts", "/images",
-                                 "/events", "/status", "/usage"}) {
-    if (!acting_.empty() && path.starts_with(kind) && !body.contains("namespace"))
-      body["namespace"] = acting_;
+}  // namespace
+
+std::string PathOf(const endpoints::Operation& endpoint, const Names& names) {
+  std::string path;
+  std::string_view rest = endpoint.path;
+  for (const std::string& name : names) {
+    const std::size_t open = rest.find('{');
+    SF_CHECK(open != std::string_view::npos);
+    path.append(rest.substr(0, open)).append(AsSegment(name));
+    rest.remove_prefix(rest.find('}') + 1);
   }
-  if (!body.contains("namespace")) NameForeignOwner(path);
+  SF_CHECK(rest.find('{') == std::string_view::npos);
+  return path.append(rest);
+}
+
+Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint, Names names,
+                                           json body, const CallOptions& options) {
+  const char* const scope = KeyOf(&Scope::name_space);
+  if (!acting_.empty()) {
+    if (endpoint.path == endpoints::kGetLabel.path && names.at(0).find('/') == std::string::npos)
+      names[0].insert(0, acting_ + "/");
+    if (endpoint.TakesNamespace() && !body.contains(scope)) body[scope] = acting_;
+  }
+  if (!body.contains(scope)) NameForeignOwner(endpoint, names);
+
+  Outgoing call{&endpoint, PathOf(endpoint, names), body.is_null() ? "" : JsonText(body),
+                options.needs_newer_node};
+  if (endpoint.repeat == endpoints::Repeat::kWithKey) call.idempotency_key = MakeUuid();
   const auto deadline = std::chrono::steady_clock::now() + settings_.patience;
   for (int attempt = 1;; ++attempt) {
-    Result<std::string> answer = CallOnce(method, path, ToContent(body));
+    Result<std::string> answer = CallOnce(call);
+
+    if (answer && options.text != nullptr) *options.text = *answer;
     if (answer || answer.error().code != Code::kNotReady ||
         std::chrono::steady_clock::now() >= deadline) {
       return answer;
     }
     // The API also answers "not yet" for an object in error, where waiting does not help.
     if (answer.error().reason == Reason::kInError) return answer;
-    if (caller_waits_ != nullptr && caller_waits_(answer.error())) return answer;
-    const std::string& why = answer.error().message;
-    if (attempt == 3 && ::isatty(STDERR_FILENO) != 0) fmt::print(stderr, "sf: waiting: {}\n", why);
+    if (options.caller_waits != nullptr && options.caller_waits(answer.error())) return answer;
+    if (attempt == 3 && listener_.waits_for) listener_.waits_for(answer.error().message);
     std::this_thread::sleep_for(kTooEarlyInterval);
   }
 }
 
-Result<json> ApiClient::Ask(std::string_view method, std::string_view path, const json& body) {
-  json answer = json::parse(TRY(Call(method, path, body)), nullptr, false);
-  if (answer.is_discarded()) {
-    return Fail(Code::kUnavailable, "{}{} does not answer in JSON", settings_.url, path);
-  }
-  return answer;
-}
-
-Result<json> ApiClient::AskNewerNode(std::string_view method, std::string_view path,
-                                     const json& body, CallerWaits caller_waits) {
-  needs_newer_node_ = true;
-  caller_waits_ = caller_waits;
-  auto answer = Ask(method, path, body);
-  caller_waits_ = nullptr;
-  needs_newer_node_ = false;
-  return answer;
+Result<void> ApiClient::Connect() {
+  TRY(CallOnce({}));
+  return {};
 }
 
 Result<bool> ApiClient::NodeIsOlder() {
-  TRY(CallOnce("", "", {}));
+  TRY(Connect());
   return older_;
 }
 
-ApiClient::Content ApiClient::ToContent(const json& body) {
-  return body.is_null() ? Content() : Content{"application/json", ToText(body)};
+Result<void> ApiClient::Append(const std::string& upload, std::uint64_t offset, std::string bytes) {
+  const std::string path = fmt::format("{}?{}={}", PathOf(endpoints::kAppendToUpload, {upload}),
+                                       KeyOf(&AppendQuery::offset), offset);
+  TRY(CallOnce({&endpoints::kAppendToUpload, path, std::move(bytes)}));
+  return {};
 }
 
-Result<std::string> ApiClient::Give(std::string_view path, std::string bytes) {
-  return CallOnce("POST", path, {"application/octet-stream", std::move(bytes)});
-}
-
-Result<void> ApiClient::Fetch(std::string_view path, const HttpClient::Sink& sink) {
+Result<void> ApiClient::Fetch(const std::string& blob, const HttpClient::Sink& sink) {
+  const std::string path = PathOf(endpoints::kDownloadBlob, {blob});
   constexpr int kAttempts = 30;  // without progress
   Fetched fetched;
   for (int attempt = 1;; ++attempt) {
@@ -150,7 +164,7 @@ Result<void> ApiClient::Fetch(std::string_view path, const HttpClient::Sink& sin
 
 Result<void> ApiClient::FetchRest(std::string_view path, const HttpClient::Sink& sink,
                                   Fetched& fetched) {
-  TRY(CallOnce("", "", {}));
+  TRY(Connect());
   HttpDownload download;
   download.url = settings_.url + std::string(path);
   download.headers = {{"Authorization", "Bearer " + token_}};
@@ -211,27 +225,29 @@ Result<std::unique_ptr<ByteStream>> ApiClient::Open(std::string_view path) {
   return std::make_unique<WebSocket>(std::move(answer->stream), WebSocket::Side::kClient);
 }
 
-void ApiClient::NameForeignOwner(std::string_view path) {
-  if (name_space() != "system" || ::isatty(STDERR_FILENO) != 1) return;
-  for (const char* const kind : {"instance", "group", "network"}) {
-    const std::string list = fmt::format("/{}s/", kind);
-    if (!path.starts_with(list)) continue;
-    const std::string object(path.substr(0, path.find_first_of("/?", list.size())));
-    const std::string ref = object.substr(list.size());
-    if (IsUuid(ref) || ref.find("%2F") != std::string::npos || !looked_up_.insert(object).second)
-      return;
-    const json found = json::parse(CallOnce("GET", object, {}).value_or(""), nullptr, false);
-    if (const std::string owner = TextAt(found, "namespace");
-        !owner.empty() && owner != name_space())
-      Hint(fmt::format("{} {} belongs to the namespace {}", kind, TextAt(found, "name"), owner));
+void ApiClient::NameForeignOwner(const endpoints::Operation& endpoint, const Names& names) {
+  if (name_space() != "system" || !listener_.hint || names.empty()) return;
+  const std::string& ref = names.front();
+  if (IsUuid(ref) || ref.find('/') != std::string::npos) return;
+  const std::pair<const char*, const endpoints::Operation*> kinds[] = {
+      {"instance", &endpoints::kGetInstance},
+      {"group", &endpoints::kGetGroup},
+      {"network", &endpoints::kGetNetwork}};
+  for (const auto& [kind, get] : kinds) {
+    const std::string path = PathOf(*get, {ref});
+    if (!endpoint.path.starts_with(get->path) || !looked_up_.insert(path).second) continue;
+    const auto owner =
+        ParseAnswer<Scope>(CallOnce({get, path}).value_or("")).value_or(Scope()).name_space;
+    if (owner && *owner != name_space())
+      listener_.hint(fmt::format("{} {} belongs to the namespace {}", kind, ref, *owner));
   }
 }
 
 void ApiClient::WarnOnce(const std::string& text) {
-  if (warned_.insert(text).second) Warn(text);
+  if (warned_.insert(text).second && listener_.warn) listener_.warn(text);
 }
 
-void ApiClient::PrintWarnings(std::string_view header) {
+void ApiClient::PassOnWarnings(std::string_view header) {
   constexpr std::string_view kBegin = "299 shakenfist \"";
   for (std::size_t at = 0; (at = header.find(kBegin)) != std::string_view::npos;) {
     header.remove_prefix(at + kBegin.size());
@@ -247,19 +263,18 @@ void ApiClient::NextNode() {
 }
 
 // Each node gets a second at first. If none has answered, the line may be slow, so some get more.
-Result<std::string> ApiClient::CallOnce(std::string_view method, std::string_view path,
-                                        const Content& content) {
+Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
   constexpr std::size_t kPatientAttempts = 3;
   const std::size_t nodes = settings_.others.size() + 1;
-  const std::string key = method == "POST" && path == "/instances" ? MakeUuid() : "";
-  const bool harmless = method.empty() || method == "GET" || path.ends_with("/lease") ||
-                        path.ends_with("/ticket") || path == "/dry-run" || path == "/apply-lock";
+  const std::string& key = call.idempotency_key;
+  const bool harmless = call.endpoint == nullptr || call.endpoint->method == endpoints::kGet ||
+                        call.endpoint->repeat == endpoints::Repeat::kSafe;
   bool arrived = false;
   std::size_t refusals = 0;
   for (std::size_t attempt = 1;; ++attempt) {
     hurried_ = nodes > 1 && attempt <= nodes;
-    auto answer = CallHere(method, path, content, key, arrived);
-    if (!answer && needs_newer_node_ && older_ && !token_.empty() && attempt < nodes) {
+    auto answer = CallHere(call, arrived);
+    if (!answer && call.needs_newer_node && older_ && !token_.empty() && attempt < nodes) {
       NextNode();
       continue;
     }
@@ -271,44 +286,40 @@ Result<std::string> ApiClient::CallOnce(std::string_view method, std::string_vie
   }
 }
 
-Result<std::string> ApiClient::CallHere(std::string_view method, std::string_view path,
-                                        const Content& content, const std::string& key,
-                                        bool& arrived) {
+Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
   const bool fresh = token_.empty();
   if (fresh) TRY(LogIn());
-  if (method.empty()) return "";
-  if (needs_newer_node_ && older_) {
-    return Because(
-        Reason::kUpgradeNeeded,
-        Fail(Code::kConflict, "{} has an older release, which cannot do this: upgrade it",
-             settings_.url));
-  }
-  if (arrived && !key.empty() && !idempotent_)
+  if (call.endpoint == nullptr) return "";
+  if (call.needs_newer_node && older_) return TooOld(settings_.url);
+  if (arrived && !call.idempotency_key.empty() && !idempotent_)
     return Fail(Code::kUnavailable,
                 "a node stopped answering, and may have created the instance; {} has an older "
                 "release, and cannot tell",
                 settings_.url);
-  auto response = Send(method, path, content, key);
+  auto response = Send(call);
   // A token expires after 15 minutes, and waiting may take longer. But the API also answers 401 for
   // other reasons, so a call is only repeated if its token was not new.
   if (response && response->head.status == 401 && !fresh) {
     TRY(LogIn());
-    response = Send(method, path, content, key);
+    response = Send(call);
   }
   arrived = arrived || http_.WasSent();
   if (!response) return tl::unexpected(response.error());
   if (response->head.status != 200) return Refusal(settings_.url, *response);
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
   // Of these, only a list of events has a warning of its own.
-  if (method == "POST" || method == "PUT" || path.ends_with("/events"))
-    PrintWarnings(response->head.Header("warning"));
+  const std::string_view method = call.endpoint->method;
+  if (method == endpoints::kPost || method == endpoints::kPut ||
+      call.endpoint->path.ends_with("/events"))
+    PassOnWarnings(response->head.Header("warning"));
   return std::move(response->body);
 }
 
 Result<void> ApiClient::LogIn() {
   token_.clear();
-  const HttpResponse response = TRY(Send(
-      "POST", "/auth", ToContent({{"namespace", settings_.name_space}, {"key", settings_.key}})));
+  const json login = ToApi(LoginRequest{settings_.name_space, settings_.key}, Spelling::kShortest);
+  const HttpResponse response =
+      TRY(Send({&endpoints::kLogIn, PathOf(endpoints::kLogIn, {}), JsonText(login)}));
   if (response.head.status == 401 &&
       !settings_.acting.empty()) {  // The key may be that of this one.
     settings_.name_space = std::exchange(settings_.acting, "");
@@ -316,31 +327,30 @@ Result<void> ApiClient::LogIn() {
   }
   if (response.head.status != 200) {
     auto refusal = Refusal(settings_.url, response);
+    if (refusal.value().reason == Reason::kUpgradeNeeded)
+      refusal.value().message =
+          fmt::format("{} is not the URL of the API: path not found", settings_.url);
     // For a login, an unknown namespace is the same as a wrong key.
     if (response.head.status == 404 || response.head.status == 400) {
       refusal.value().code = Code::kUnauthorized;
     }
     return refusal;
   }
-  const json answer = json::parse(response.body, nullptr, false);
-  token_ = TextAt(answer, "access_token");
+  const SessionView session = ParseAnswer<SessionView>(response.body).value_or(SessionView());
+  token_ = session.access_token;
   if (token_.empty()) {
     return Fail(Code::kUnavailable, "{} is not a Shaken Fist API: /auth gives no token",
                 settings_.url);
   }
-  idempotent_ = answer.value("idempotency_key", json()) == true;
-  older_ = answer.value("reasons", json()) != true;
-  nodes_.clear();
-  for (const json& url : answer.value("nodes", json::array())) {
-    if (url.is_string()) nodes_.push_back(url);
-  }
+  idempotent_ = session.idempotency_key;
+  older_ = !session.reasons;
+  nodes_ = session.nodes;
   return {};
 }
 
-Result<HttpResponse> ApiClient::Send(std::string_view method, std::string_view path,
-                                     const Content& content, const std::string& key) {
-  HttpRequest request{.method = std::string(method),
-                      .url = settings_.url + std::string(path),
+Result<HttpResponse> ApiClient::Send(const Outgoing& call) {
+  HttpRequest request{.method = std::string(call.endpoint->method),
+                      .url = settings_.url + call.path,
                       .headers = {{"Accept", "application/json"}},
                       .trust = {.authorities = settings_.authorities, .also_system = true},
                       .connect_timeout = 20s,  // with the TLS handshake of a busy node
@@ -350,14 +360,16 @@ Result<HttpResponse> ApiClient::Send(std::string_view method, std::string_view p
   if (hurried_) {
     request.connect_timeout = 800ms;
     request.dead_after = 3s;
-    if (path == "/auth")
+    if (call.endpoint == &endpoints::kLogIn)
       request.timeout = 3s;  // The kernel accepts connections for a frozen daemon.
   }
-  if (!key.empty()) request.headers["Idempotency-Key"] = key;
+  if (!call.idempotency_key.empty()) request.headers["Idempotency-Key"] = call.idempotency_key;
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
-  if (!content.type.empty()) {
-    request.headers["Content-Type"] = content.type;
-    request.body = content.bytes;
+  if (!call.body.empty()) {
+    request.headers["Content-Type"] = call.endpoint->form == endpoints::Form::kBytes
+                                          ? "application/octet-stream"
+                                          : "application/json";
+    request.body = call.body;
   }
   if (!settings_.local.empty()) return SendLocally(http_, std::move(request), settings_.local);
   Result<HttpResponse> response = http_.Request(request);
@@ -365,4 +377,4 @@ Result<HttpResponse> ApiClient::Send(std::string_view method, std::string_view p
   return response;
 }
 
-}  // namespace sf::cli
+}  // namespace sf::client

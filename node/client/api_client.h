@@ -2,22 +2,71 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <vector>
 
 #include "node/base/json_text.h"
 #include "node/client/settings.h"
 #include "node/protocols/byte_stream.h"
 #include "node/protocols/http_client.h"
+#include "node/types/codec.h"
+#include "node/types/endpoints/endpoint.h"
 
-namespace sf::cli {
+namespace sf::client {
+
+/// Holds the values for the {names} in a path, in order.
+using Names = std::vector<std::string>;
+
+/// Returns the path of `endpoint`, in which each name stays one segment.
+std::string PathOf(const endpoints::Operation& endpoint, const Names& names);
+
+/// Reads the text of an answer. Returns kUnavailable if it is not what the endpoint declares.
+template <class View>
+Result<View> ParseAnswer(const std::string& text) {
+  View view{};
+  const auto done = codec::Read(nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false),
+                                view, "answer", {}, codec::Source::kAnswer);
+  if (done) return view;
+  return Fail(Code::kUnavailable, "the node's answer is unexpected: {}", done.error().message);
+}
+
+/// Returns a request that only names a namespace.
+template <class Request>
+Request In(const std::string& name_space) {
+  Request request;
+  request.name_space = name_space;
+  return request;
+}
+
+struct CallOptions {
+  /// A node of release 0.2.0 would misread the call, so it goes to the first one that is newer.
+  bool needs_newer_node = false;
+  /// Tells of a "too early" whether the caller waits for that by itself.
+  bool (*caller_waits)(const Error&) = nullptr;
+  /// This gets the node's own answer, which may have fields that this release does not know.
+  std::string* text = nullptr;
+};
+
+inline constexpr CallOptions kAtNewerNode = {.needs_newer_node = true};
+
+/// Connects a client to its user. Each function may be unset.
+struct Listener {
+  std::function<void(const std::string&)> warn = {};
+  std::function<void(const std::string&)> hint = {};  ///< Set it only if a person reads it.
+  std::function<void(const std::string&)> waits_for = {};
+  std::function<Result<void>()> check = {};  ///< An error ends a wait.
+};
 
 /// One user's calls to the API. The token is only kept in memory. If it is refused, it is replaced
 /// once. Errors have the server's message, reason and field, and the code kNotFound, kUnauthorized,
 /// kNotReady (406), kUnavailable (no answer, or 502 to 504) or, for all others, kConflict.
+/// A node that lacks the endpoint gives Reason::kUpgradeNeeded.
 ///
 /// If a node does not answer, the next one is asked. A change that may have arrived is repeated
 /// only with an Idempotency-Key that both nodes obey.
@@ -25,35 +74,55 @@ namespace sf::cli {
 /// Thread: any one (blocks).
 class ApiClient {
  public:
-  explicit ApiClient(Settings settings)
-      : settings_(std::move(settings)), acting_(settings_.acting) {}
+  explicit ApiClient(Settings settings, Listener listener = {})
+      : settings_(std::move(settings)), listener_(std::move(listener)), acting_(settings_.acting) {}
 
-  /// The unchanged body of a 200. A null `body` sends none. Repeats the call while the server
-  /// answers "too early" (406), at most for patience().
-  Result<std::string> Call(std::string_view method, std::string_view path,
-                           const nlohmann::json& body = nullptr);
-  /// The same for answers in JSON.
-  Result<nlohmann::json> Ask(std::string_view method, std::string_view path,
-                             const nlohmann::json& body = nullptr);
+  /// Calls `endpoint`, and returns its typed answer, or a text for Bytes. It repeats the call while
+  /// the node answers "too early" (406), at most for patience().
+  template <class Request, class Answer>
+  auto Call(const endpoints::Endpoint<Request, Answer>& endpoint, const Names& names = {},
+            const std::type_identity_t<Request>& request = {}, const CallOptions& options = {}) {
+    // Defaults are left out, because an older node may not know their fields.
+    const nlohmann::json body = ToApi(request, Spelling::kShortest);
+    return CallWithJson(endpoint, names, body.empty() ? nlohmann::json() : body, options);
+  }
 
-  /// Says of a "too early" whether the caller waits for that by itself.
-  using CallerWaits = bool (*)(const Error&);
-  /// The same for a call that an older node would misread. It goes to the first node that is newer.
-  Result<nlohmann::json> AskNewerNode(std::string_view method, std::string_view path,
-                                      const nlohmann::json& body,
-                                      CallerWaits caller_waits = nullptr);
-  /// Whether the node is among those of older_nodes.h.
+  /// Does the same for a request that a user has written, and that only the node can judge.
+  template <class Request, class Answer>
+  auto CallWithJson(const endpoints::Endpoint<Request, Answer>& endpoint, const Names& names,
+                    const nlohmann::json& body, const CallOptions& options = {})
+      -> Result<std::conditional_t<std::is_same_v<Answer, endpoints::Bytes>, std::string, Answer>> {
+    Result<std::string> text = CallForText(endpoint, names, body, options);
+    if (!text) return tl::unexpected(std::move(text).error());
+    if constexpr (std::is_void_v<Answer>) {
+      return {};
+    } else if constexpr (std::is_same_v<Answer, endpoints::Bytes>) {
+      return text;
+    } else {
+      return ParseAnswer<Answer>(*text);
+    }
+  }
+
+  /// Does the same, but returns the answer unread. A null `body` sends none.
+  Result<std::string> CallForText(const endpoints::Operation& endpoint, Names names,
+                                  nlohmann::json body, const CallOptions& options = {});
+
+  /// Logs in, unless that is done. Each call does so by itself.
+  Result<void> Connect();
+
+  /// Returns whether the node has release 0.2.0 or an older one.
   Result<bool> NodeIsOlder();
 
-  /// POSTs `bytes` as the body.
-  Result<std::string> Give(std::string_view path, std::string bytes);
-  /// GETs a body of any length, in pieces. After a broken connection it asks for the rest.
-  Result<void> Fetch(std::string_view path, const HttpClient::Sink& sink);
+  /// Appends `bytes` to an upload that has `offset` bytes.
+  Result<void> Append(const std::string& upload, std::uint64_t offset, std::string bytes);
+
+  /// Reads a blob in pieces. After a broken connection it asks for the rest.
+  Result<void> Fetch(const std::string& blob, const HttpClient::Sink& sink);
 
   /// Opens the stream to which the `path` of a ticket leads.
   Result<std::unique_ptr<ByteStream>> Open(std::string_view path);
 
-  /// Prints a warning of the cluster, unless a dry run or another call has given it already.
+  /// Passes on a warning of the cluster, unless a dry run or another call has given it already.
   void WarnOnce(const std::string& text);
 
   /// From now on, names are those of this namespace, and lists have only its objects.
@@ -63,6 +132,7 @@ class ApiClient {
   /// The URLs of all nodes that were up at the last login.
   const std::vector<std::string>& nodes() const { return nodes_; }
   const Settings& settings() const { return settings_; }
+  const Listener& listener() const { return listener_; }
   std::chrono::seconds patience() const { return settings_.patience; }
 
  private:
@@ -72,28 +142,26 @@ class ApiClient {
     std::string tag;  ///< the ETag of the body; empty: it cannot be resumed
   };
   Result<void> FetchRest(std::string_view path, const HttpClient::Sink& sink, Fetched& fetched);
-  /// The body of a request. Without a type, none is sent.
-  struct Content {
-    std::string type;
-    std::string bytes;
+  struct Outgoing {
+    const endpoints::Operation* endpoint = nullptr;  ///< Without one, the client only logs in.
+    std::string path = {};
+    std::string body = {};
+    bool needs_newer_node = false;
+    std::string idempotency_key = {};
   };
-  static Content ToContent(const nlohmann::json& body);
 
-  Result<HttpResponse> Send(std::string_view method, std::string_view path, const Content& content,
-                            const std::string& key = "");
-  /// Without a method, it only logs in.
-  Result<std::string> CallOnce(std::string_view method, std::string_view path,
-                               const Content& content);
+  Result<HttpResponse> Send(const Outgoing& call);
+  Result<std::string> CallOnce(const Outgoing& call);
   /// One attempt, at the present node. `arrived`: an earlier one may have had its effect.
-  Result<std::string> CallHere(std::string_view method, std::string_view path,
-                               const Content& content, const std::string& key, bool& arrived);
-  /// An administrator's bare name also finds the objects of others. On a terminal, this says so.
-  void NameForeignOwner(std::string_view path);
-  void PrintWarnings(std::string_view header);
+  Result<std::string> CallHere(const Outgoing& call, bool& arrived);
+  /// An administrator's bare name also finds the objects of others. A hint says so.
+  void NameForeignOwner(const endpoints::Operation& endpoint, const Names& names);
+  void PassOnWarnings(std::string_view header);
   Result<void> LogIn();
   void NextNode();
 
   Settings settings_;  ///< its `url` is that of the present node
+  Listener listener_;
   std::string acting_;
   HttpClient http_;
   std::set<std::string> warned_;
@@ -101,13 +169,9 @@ class ApiClient {
   std::string token_;
   std::vector<std::string> nodes_;
   bool older_ = false;  ///< the present node has release 0.2.0 or before
-  bool needs_newer_node_ = false;
-  CallerWaits caller_waits_ = nullptr;
+
   bool idempotent_ = false;  ///< the present node obeys Idempotency-Key
   bool hurried_ = false;     ///< other nodes have not been tried yet
 };
 
-/// JSON for the API. Invalid UTF-8 is replaced.
-std::string ToText(const nlohmann::json& value);
-
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -12,7 +12,7 @@
 #include "node/base/text_encoding.h"
 #include "node/protocols/local_api.h"
 
-namespace sf::cli {
+namespace sf::client {
 
 Result<std::filesystem::path> FindStorage(const Environment& environment,
                                           const std::filesystem::path& config_file) {
@@ -73,4 +73,4 @@ Result<void> AimAtPublicPort(HttpRequest& request, std::string_view path,
   return {};
 }
 
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -10,7 +10,7 @@
 #include "node/protocols/http_client.h"
 
 // sf --local: calls to the node on this host, through its Unix socket.
-namespace sf::cli {
+namespace sf::client {
 
 /// The STORAGE_PATH of this host's node, as sf-node finds it: in the environment, in `config_file`,
 /// or by default. kUnauthorized: this user may not read the file.
@@ -32,4 +32,4 @@ Result<HttpResponse> SendLocally(HttpClient& http, HttpRequest request,
 Result<void> AimAtPublicPort(HttpRequest& request, std::string_view path,
                              const std::filesystem::path& storage);
 
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -12,7 +12,7 @@
 #include "node/base/json_text.h"
 #include "node/base/text_encoding.h"
 
-namespace sf::cli {
+namespace sf::client {
 namespace {
 
 namespace fs = std::filesystem;
@@ -40,10 +40,6 @@ Result<json> ReadObject(const fs::path& path) {
               path.string());
 }
 
-std::vector<std::string> UrlsOf(const json& login) {
-  return SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
-}
-
 bool ShareUrl(const json& one, const json& other) {
   const std::vector<std::string> urls = UrlsOf(one);
   return std::ranges::find_first_of(urls, UrlsOf(other)) != urls.end();
@@ -56,6 +52,10 @@ bool IsSameLogin(const json& one, const json& other) {
 }
 
 }  // namespace
+
+std::vector<std::string> UrlsOf(const json& login) {
+  return SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+}
 
 Result<LoginFile> LoginFile::Open(const Environment& environment) {
   const auto home = environment.find("HOME");
@@ -142,4 +142,4 @@ Result<void> LoginFile::Save() const {
   return WriteWhole(target_, file.dump(2) + "\n", Readable::kByOwner, Durability::kOrdinary);
 }
 
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -11,7 +11,10 @@
 #include "node/base/result.h"
 #include "node/client/settings.h"
 
-namespace sf::cli {
+namespace sf::client {
+
+/// Returns the URLs of all nodes that a stored login knows.
+std::vector<std::string> UrlsOf(const nlohmann::json& login);
 
 /// Reads and writes ~/.shakenfist. The present login has its fields at the top, where other clients
 /// read them. If there are others, all are in the field `logins`, by name.
@@ -55,4 +58,4 @@ class LoginFile {
   nlohmann::json logins_ = nlohmann::json::object();
 };
 
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -1,14 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/client/older_nodes.h"
 
-#include <utility>
-
-#include "node/client/api_client.h"
-#include "node/types/codec.h"
+#include "node/base/uuid.h"
+#include "node/client/wait.h"
 #include "node/types/console_signs.h"
-#include "node/types/network.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/namespaces.h"
+#include "node/types/endpoints/networks.h"
 
-namespace sf::cli {
+namespace sf::client {
+namespace {
+
+Result<void> AwaitVerdict(ApiClient& client, ArtifactView artifact, bool is_packed) {
+  TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact,
+            [&](Elapsed) { return NewestVersionOf(artifact).inspection != Inspection::kPending; }));
+  const VersionView version = NewestVersionOf(artifact);
+  if (version.virtual_size > 0) return {};
+  if (!version.inspection && is_packed) {
+    client.WarnOnce("the file is not checked, because the node has an older release");
+    return {};
+  }
+  return InField(
+      KeyOf(&ImageAdd::upload_uuid),
+      Fail(Code::kConflict, "the file is no disk image: {}",
+           version.inspection_error.value_or("it may be cut off, or refer to other files")));
+}
+
+/// The blob gets its metadata first, so a name never lacks its origin.
+Result<void> LabelBlob(ApiClient& client, const std::string& name, const std::string& blob,
+                       const nlohmann::json& metadata) {
+  for (const auto& entry : metadata.items())
+    TRY(client.Call(endpoints::kBlobMetadata.set, {blob, entry.key()}, {.value = entry.value()}));
+  TRY(client.Call(endpoints::kSetLabel, {name}, {.blob_uuid = blob}));
+  return {};
+}
+
+}  // namespace
 
 Reason ReasonOfOlderNode(int status, std::string_view message) {
   const Reason general = ReasonOfStatus(status);
@@ -20,17 +48,24 @@ Reason ReasonOfOlderNode(int status, std::string_view message) {
   return general;
 }
 
+bool LacksEndpoint(int status, std::string_view message) {
+  return status == 405 || (status == 404 && message == "path not found");
+}
+
+bool IsRefusalOfNames(const EventView& event) {
+  return event.extra.contains(KeyOf(&RefusalExtra::refused_names)) ||
+         event.message.starts_with("names refused");
+}
+
 Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string& name_space) {
   if (!TRY(client.NodeIsOlder())) return {};
   const auto is_there = [&]() -> Result<bool> {
-    auto found =
-        client.Ask("GET", std::string("/networks/") + kDefaultNetwork, {{"namespace", name_space}});
+    auto found = client.Call(endpoints::kGetNetwork, {kDefaultNetwork}, {name_space});
     if (!found && found.error().code == Code::kNotFound) return false;
-    return TRY(ReadAnswer<NetworkView>(TRY(std::move(found)))).state == NetworkState::kCreated;
+    return TRY(std::move(found)).state == NetworkState::kCreated;
   };
   if (TRY(is_there())) return {};
-  const auto made =
-      client.Call("POST", "/networks", ToApi(DefaultNetworkIn(name_space), Spelling::kShortest));
+  const auto made = client.Call(endpoints::kCreateNetwork, {}, DefaultNetworkIn(name_space));
   // Another job may have made it at the same time.
   if (made || is_there() == true) return {};
   return tl::unexpected(made.error());
@@ -38,8 +73,7 @@ Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string&
 
 LoginView LoginOnOlderNode(ApiClient& client, const std::string& instance) {
   ConsoleSigns signs;
-  signs.Read(
-      client.Call("GET", "/instances/" + instance + "/consoledata", {{"length", -1}}).value_or(""));
+  signs.Read(client.Call(endpoints::kGetConsoleLog, {instance}, {.length = -1}).value_or(""));
   LoginView login;
   if (!signs.user().empty()) login.user = signs.user();
   login.host_keys = signs.host_keys();
@@ -47,4 +81,43 @@ LoginView LoginOnOlderNode(ApiClient& client, const std::string& instance) {
   return login;
 }
 
-}  // namespace sf::cli
+Result<void> AddImageOnOlderNode(ApiClient& client, const std::string& name,
+                                 const ImageAdd& request, bool is_packed) {
+  if (request.blob_uuid) return LabelBlob(client, name, *request.blob_uuid, request.metadata);
+  UploadFinish finish;
+  finish.upload_uuid = request.upload_uuid;
+  const ArtifactView interim = TRY(client.Call(
+      endpoints::kFinishUpload, {fmt::format("{}-new-{}", name, RandomHex(4))}, finish));
+  auto named = AwaitVerdict(client, interim, is_packed);
+  if (named) named = LabelBlob(client, name, NewestVersionOf(interim).uuid, request.metadata);
+  if (const auto deleted = client.Call(endpoints::kDeleteArtifact, {interim.uuid}); !deleted)
+    client.WarnOnce(
+        fmt::format("the artifact {} is left: {}", interim.uuid, deleted.error().message));
+  return named;
+}
+
+Result<InvitationView> InviteOnOlderNode(ApiClient& client, const std::string& name,
+                                         const InvitationRequest& request) {
+  if (const auto space = client.Call(endpoints::kGetNamespace, {name});
+      !space || space->state != "created")
+    TRY(client.Call(endpoints::kCreateNamespace, {}, In<NamespaceCreate>(name)));
+  const NamedKeyRequest key = {{static_cast<const KeyRights&>(request), RandomHex(16)},
+                               request.key_name.value_or("invited-" + RandomHex(4))};
+  TRY(client.Call(endpoints::kAddKey, {name}, key));
+  // The key exists now, and must be shown even if its rights cannot be read.
+  const LesserKeyView rights = client.Call(endpoints::kGetNamespace, {name})
+                                   .value_or(NamespaceView())
+                                   .lesser_keys[key.key_name];
+  return InvitationView{name, key.key_name, key.key, rights.read_only, rights.expires_at};
+}
+
+Result<CleanView> CleanOnOlderNode(ApiClient& client, const DeleteAllRequest& request) {
+  CleanView cleaned;
+  cleaned.instances = TRY(client.Call(endpoints::kDeleteAllInstances, {}, request));
+  cleaned.networks =
+      TRY(client.Call(endpoints::kDeleteAllNetworks, {}, {request, /*clean_wait=*/true}));
+  cleaned.artifacts = TRY(client.Call(endpoints::kDeleteAllArtifacts, {}, request));
+  return cleaned;
+}
+
+}  // namespace sf::client

@@ -4,17 +4,24 @@
 #include <string>
 #include <string_view>
 
-#include "node/base/result.h"
+#include "node/client/api_client.h"
+#include "node/types/event.h"
+#include "node/types/image_request.h"
 #include "node/types/login.h"
+#include "node/types/namespace.h"
 
-// These functions make up for what nodes of release 0.2.0 or older lack.
-namespace sf::cli {
+namespace sf::client {
 
-class ApiClient;
+// These functions make up for what nodes of older releases lack. Only they read a node's English.
 
-/// Derives the reason for an error that has none. This is the only place where sf reads a node's
-/// English.
+/// Derives the reason for an error of release 0.2.0, which has none.
 Reason ReasonOfOlderNode(int status, std::string_view message);
+
+/// Returns whether a call has failed because the node does not have its endpoint.
+bool LacksEndpoint(int status, std::string_view message);
+
+/// Returns whether `event` lists names that a network may not reach.
+bool IsRefusalOfNames(const EventView& event);
 
 /// Makes the network kDefaultNetwork in `name_space` unless it is there, or the node will do it.
 Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string& name_space);
@@ -22,4 +29,15 @@ Result<void> MakeDefaultNetworkOnOlderNode(ApiClient& client, const std::string&
 /// Reads the login from the console, for an instance whose node reports none.
 LoginView LoginOnOlderNode(ApiClient& client, const std::string& instance);
 
-}  // namespace sf::cli
+/// Stands in for kAddImage. A node that inspects no files takes one that `is_packed` unchecked.
+Result<void> AddImageOnOlderNode(ApiClient& client, const std::string& name,
+                                 const ImageAdd& request, bool is_packed);
+
+/// Stands in for kInvite, without a quota.
+Result<InvitationView> InviteOnOlderNode(ApiClient& client, const std::string& name,
+                                         const InvitationRequest& request);
+
+/// Stands in for kCleanNamespace, and keeps the namespace.
+Result<CleanView> CleanOnOlderNode(ApiClient& client, const DeleteAllRequest& request);
+
+}  // namespace sf::client

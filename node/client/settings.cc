@@ -19,7 +19,7 @@
 #include "node/client/login_file.h"
 #include "node/protocols/local_api.h"
 
-namespace sf::cli {
+namespace sf::client {
 namespace {
 
 using nlohmann::json;
@@ -193,7 +193,7 @@ Result<Settings> ReadGivenOrStored(Flags flags, const Environment& environment,
   const json login = file ? file->Choose(name_space, SplitUrls(urls)) : json();
   if (login.is_null()) return given;
   // The key goes only to nodes that the login knows.
-  const auto known = SplitUrls(TextAt(login, "apiurl") + "," + TextAt(login, "nodes"));
+  const auto known = UrlsOf(login);
   auto chosen = urls.empty() ? known : SplitUrls(urls);
   std::erase_if(chosen,
                 [&known](const std::string& url) { return std::ranges::count(known, url) == 0; });
@@ -246,4 +246,4 @@ std::vector<std::string> SplitUrls(const std::string& list) {
   return urls;
 }
 
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -10,7 +10,7 @@
 
 #include "node/base/result.h"
 
-namespace sf::cli {
+namespace sf::client {
 
 /// The server, the namespace and its key, and how long to wait.
 struct Settings {
@@ -55,4 +55,4 @@ std::vector<std::filesystem::path> SettingsFiles(const Environment& environment)
 /// The URLs in a list with commas, without slashes at their ends.
 std::vector<std::string> SplitUrls(const std::string& list);
 
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "node/base/json_text.h"
 #include "node/types/field.h"
 #include "node/types/instance.h"
 #include "node/types/interface.h"
@@ -137,11 +136,6 @@ void ListApiFields(InstanceView& view, auto field) {
   field("waits_for_node", view.waits_for_node,
         {.about = "The node that has yet to stop the instance that this one replaces",
          .omitted_if_unset = true});
-}
-
-/// Reads only the state from an instance's answer. A state of a newer release counts as initial.
-inline InstanceState InstanceStateIn(const nlohmann::json& instance) {
-  return FromName<InstanceState>(TextAt(instance, "state")).value_or(InstanceState::kInitial);
 }
 
 }  // namespace sf

@@ -58,15 +58,14 @@ INCLUDES = (
                        "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
     ("node/api/api.h", (*API, "compute/usage_history.h", "images/")),
     ("node/api/forwarding/local.", (*API, "compute/", "images/")),
-    ("node/api/routes/artifacts.", (*API, "images/image_ref.h")),
     ("node/api/routes/blobs.", (*API, "images/growing_file.h", "images/blob_files.h", "images/image_cache.h")),
     ("node/api/routes/uploads.", (*API, "images/")),
-    ("node/api/routes/labels.", (*API, "images/image_ref.h")),
     ("node/api/routes/joins.", (*API, "node/options/sql_url.h")),
     ("node/api/routes/usage.", (*API, "compute/usage_history.h")),
     ("node/api/routes/dashboard.", (*API, "templates/")),
     ("node/api/", API),
-    ("node/cli/", ("node/cli/", "node/protocols/", "node/types/", "node/base/")),
+    ("node/client/", ("node/client/", "node/protocols/", "node/types/", "node/base/")),
+    ("node/cli/", ("node/cli/", "node/client/", "node/protocols/", "node/types/", "node/base/")),
 )
 
 # Each library is used in one place: beginning of an include -> files that may have it.

@@ -10,7 +10,7 @@
 namespace sf::cli {
 namespace {
 
-using NamesAt = std::function<std::vector<std::string>(std::string_view path)>;
+using NamesAt = std::function<std::vector<std::string>(std::string_view noun)>;
 
 constexpr std::string_view kBash = R"~(# sf completion for bash: eval "$(sf completion bash)"
 _sf() {
@@ -98,7 +98,7 @@ std::vector<std::string> PlainNames(std::vector<std::string> names) {
 /// Returns "INSTANCE:" for each instance, after the user that `last` may name.
 std::vector<std::string> GuestLocations(std::string_view last, const NamesAt& names_at) {
   if (last.find_first_of(":/") != std::string_view::npos) return {};
-  std::vector<std::string> names = PlainNames(names_at("/instances"));
+  std::vector<std::string> names = PlainNames(names_at("instance"));
   for (std::string& name : names)
     name = fmt::format("{}{}:", last.substr(0, last.find('@') + 1), name);
   return names;
@@ -109,8 +109,8 @@ std::vector<std::string> NamesOf(const Parameter& parameter, const NamesAt& name
   const std::string key = parameter.Key();
   const Noun* const noun = FindNoun(key == "floated" ? "network" : key == "from" ? "group" : key);
   const bool is_image = key == "image" || (key == "disk" && parameter.type == Type::kMany);
-  if (!is_image && (noun == nullptr || noun->list.empty())) return {};
-  return PlainNames(names_at(is_image ? "/images?all=true" : noun->list));
+  if (!is_image && (noun == nullptr || noun->names == nullptr)) return {};
+  return PlainNames(names_at(is_image ? "image" : noun->name));
 }
 
 std::vector<std::string> Candidates(const Given& given, std::string_view last,

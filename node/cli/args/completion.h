@@ -16,7 +16,7 @@ inline constexpr std::string_view kValueFlags[] = {"--apiurl", "--namespace", "-
 inline constexpr std::string_view kSwitches[] = {"--json", "--simple", "--pretty", "--uuid",
                                                  "--help"};
 
-/// Complete() asks for this in place of a path, to get the names of the stored logins.
+/// Complete() asks for this in place of a noun, to get the names of the stored logins.
 inline constexpr std::string_view kStoredLogins = "logins";
 
 struct Verb;
@@ -28,12 +28,12 @@ std::vector<std::string> FlagsOf(const Verb* verb);
 Result<std::string> CompletionScript(std::string_view shell);
 
 /// The completions of the last of `pieces`, which follow "sf". `names_at` lists the objects of a
-/// path; empty if the server does not answer in time.
+/// noun; empty if the server does not answer in time.
 ///
 /// Names that a shell would interpret are left out: they come from other users, and could contain a
 /// command in backquotes.
 std::vector<std::string> Complete(
     const std::vector<std::string>& pieces,
-    const std::function<std::vector<std::string>(std::string_view path)>& names_at);
+    const std::function<std::vector<std::string>(std::string_view noun)>& names_at);
 
 }  // namespace sf::cli

@@ -12,30 +12,13 @@
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/cli/output/terminal.h"
+#include "node/types/event.h"
+#include "node/types/scope.h"
 
 namespace sf::cli {
 namespace {
 
 using nlohmann::json;
-
-/// Escapes everything that is special in a path, also slashes (RFC 3986, section 2.3).
-std::string Escaped(const std::string& text) {
-  // These would be resolved as folders on the way.
-  if (text == ".") return "%2E";
-  if (text == "..") return "%2E%2E";
-  return PercentEncoded(text);
-}
-
-/// The value for "soft|hard" or "instance" in a path.
-std::string ValueOf(std::string_view capture, const Arguments& arguments) {
-  const std::size_t bar = capture.find('|');
-  if (capture == "port")
-    return Escaped(
-        Text(arguments, capture).substr(0, Text(arguments, capture).find('/')));  // 53/udp
-  if (bar == std::string_view::npos) return Escaped(Text(arguments, capture));
-  const std::string_view other = capture.substr(bar + 1);
-  return std::string(Has(arguments, other) ? other : capture.substr(0, bar));
-}
 
 }  // namespace
 
@@ -102,55 +85,60 @@ const Verb* FindVerb(const Noun& noun, std::string_view name) {
   return found == noun.verbs.end() ? nullptr : &*found;
 }
 
-Verb MakeVerb(std::string_view name, std::string_view method, std::string_view path,
-              std::string_view help, std::string_view example, View view,
-              std::vector<Parameter> parameters, Verb::BodyOf body) {
-  return {name, {{method, path}}, help, example, std::move(view), std::move(parameters), body};
+Verb MakeVerb(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,
+              std::string_view example, View view, std::vector<Parameter> parameters,
+              Verb::BodyOf body) {
+  return {name, {Call{endpoint}}, help, example, std::move(view), std::move(parameters), body};
 }
 
-Verb Waiting(Until until, Verb verb) {
-  verb.calls.front().until = until;
+Verb Waiting(Call::Wait wait, Verb verb) {
+  verb.calls.front().wait = wait;
   return verb;
 }
 
 Parameter NamespaceFlag() {
-  return {"--namespace", "use this namespace instead of your own; for administrators", "namespace"};
+  return {"--namespace", "use this namespace instead of your own; for administrators",
+          &Scope::name_space};
 }
 
 Parameter ConfirmFlag() {
-  return {"-y,--yes,--confirm", "delete all of them; required", "confirm", Type::kSwitch};
+  return {"-y,--yes,--confirm", "delete all of them; required", &DeleteAllRequest::confirm,
+          Type::kSwitch};
 }
 
 Parameter YesFlag() { return {"-y,--yes", "do not ask on a terminal", {}, Type::kSwitch}; }
 
 bool MayAsk(const Arguments& given) { return !Has(given, "yes") && ::isatty(STDIN_FILENO) == 1; }
 
-Verb EventsVerb(std::string_view noun, std::string_view path, std::string_view example) {
-  return MakeVerb("events", "GET", path,
-                  "List events, the newest first; --json prints more details.", example,
-                  Table({{"TIME", "/timestamp", Format::kTime},
-                         {"NODE", "/fqdn"},
-                         {"TYPE", "/type"},
-                         {"SECONDS", "/duration"},
-                         {"MESSAGE", "/message"}}),
-                  {{noun, "its name or UUID"},
-                   {"-t,--type", "only this type: audit, mutate, status, usage, ...", "event_type"},
-                   {"-l,--limit", "maximum number (default 100)", "limit", Type::kNumber}});
+Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint,
+                std::string_view example) {
+  return MakeVerb(
+      "events", endpoint, "List events, the newest first; --json prints more details.", example,
+      Table({{"TIME", &EventView::timestamp, Format::kTime},
+             {"NODE", &EventView::fqdn},
+             {"TYPE", &EventView::type},
+             {"SECONDS", &EventView::duration},
+             {"MESSAGE", &EventView::message}}),
+      {{noun, "its name or UUID"},
+       {"-t,--type", "only this type: audit, mutate, status, usage, ...", &EventQuery::event_type},
+       {"-l,--limit", "maximum number (default 100)", &EventQuery::limit, Type::kNumber}});
 }
 
-Verb SetMetadataVerb(std::string_view noun, std::string_view path, std::string_view example) {
-  return MakeVerb("set-metadata", "PUT", path,
+Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
+                     std::string_view example) {
+  return MakeVerb("set-metadata", metadata.set,
                   "Set an entry of the metadata. The values of tags and affinity are JSON.",
                   example, Nothing(),
                   {{noun, "its name or UUID"}, {"key", "of the entry"}, {"value", "of the entry"}},
                   [](const Arguments& given) -> Result<json> {
                     json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
-                    return json{{"value", std::move(value)}};
+                    return ToApi(MetadataValueRequest{std::move(value)});
                   });
 }
 
-Verb DeleteMetadataVerb(std::string_view noun, std::string_view path, std::string_view example) {
-  return MakeVerb("delete-metadata", "DELETE", path, "Delete an entry of the metadata.", example,
+Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
+                        std::string_view example) {
+  return MakeVerb("delete-metadata", metadata.remove, "Delete an entry of the metadata.", example,
                   Nothing(), {{noun, "its name or UUID"}, {"key", "of the entry"}});
 }
 
@@ -211,8 +199,8 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   for (const Parameter& parameter : verb.parameters) {
     const std::string key = parameter.Key();
     const bool off = Has(arguments, Negated(key));
-    if (parameter.field.empty() || !(off || Has(arguments, key))) continue;
-    json& field = body[std::string(parameter.field)];
+    if (parameter.field.text().empty() || !(off || Has(arguments, key))) continue;
+    json& field = body[parameter.field.text()];
     switch (parameter.type) {
       case Type::kText:
       case Type::kSecret: field = Text(arguments, key); break;
@@ -230,16 +218,17 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   return body;
 }
 
-std::string PathOf(const Call& call, const Arguments& arguments) {
-  std::string path;
-  std::string_view rest = call.path;
-  for (std::size_t open = rest.find('{'); open != std::string_view::npos; open = rest.find('{')) {
-    const std::size_t close = rest.find('}', open);
-    path += rest.substr(0, open);
-    path += ValueOf(rest.substr(open + 1, close - open - 1), arguments);
-    rest.remove_prefix(close + 1);
+client::Names NamesFor(const endpoints::Operation& endpoint, const Verb& verb,
+                       const Arguments& arguments) {
+  client::Names names;
+  for (const Parameter& parameter : verb.parameters) {
+    if (!parameter.IsRequired() || std::ssize(names) == std::ranges::count(endpoint.path, '{'))
+      continue;
+    const std::string& word = Text(arguments, parameter.Key());
+    // A port may be typed as 53/udp.
+    names.push_back(parameter.name == "port" ? word.substr(0, word.find('/')) : word);
   }
-  return path.append(rest);
+  return names;
 }
 
 }  // namespace sf::cli

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "node/base/result.h"
+#include "node/cli/client.h"
 #include "node/cli/output/output.h"
+#include "node/types/endpoints/any_object.h"
 
 namespace sf::cli {
-
-class ApiClient;
 
 inline constexpr std::uint64_t kMegabyte = 1 << 20;
 
@@ -35,7 +35,7 @@ enum class Type {
 struct Parameter {
   std::string_view name;
   std::string_view help;
-  std::string_view field = {};  ///< of the request's body, if it is copied there
+  FieldPath field = {};  ///< of the request's body, if it is copied there
   Type type = Type::kText;
 
   bool IsFlag() const { return name.starts_with('-'); }
@@ -56,16 +56,13 @@ inline std::string Negated(const std::string& key) { return "no-" + key; }
 const std::string& Text(const Arguments& arguments, std::string_view key);
 const std::vector<std::string>& All(const Arguments& arguments, std::string_view key);
 
-/// kSnapshots: until the snapshots in the answer are finished, as a GET of the same path shows.
-enum class Until { kNow, kCreated, kDeleted, kSnapshots };
-
-/// One request. In `path`, "{instance}" stands for that argument, "{soft|hard}" for "hard" if that
-/// switch was given, otherwise for "soft", and "{answer}" for the answer of the previous call.
+/// Describes one request. The verb's first words are the names in its path.
 struct Call {
-  std::string_view method;
-  std::string_view path;
-  Until until = Until::kNow;  ///< for the object whose uuid is in the answer
-  std::string_view of = {};   ///< where that object is; empty: where `path` begins
+  /// Waits for what the call has started, and may replace `answer` by a newer one.
+  using Wait = Result<void> (*)(ApiClient&, std::string& answer);
+
+  endpoints::Operation endpoint;
+  Wait wait = nullptr;
 };
 
 /// The output and the exit status of a verb with a `run` function.
@@ -81,7 +78,6 @@ struct Verb {
   using Prepare = Result<void> (*)(ApiClient&, const Arguments&, nlohmann::json& body);
   using Run = Result<Outcome> (*)(ApiClient&, const Arguments&, Style);
   using Follow = Result<void> (*)(ApiClient&, const Arguments&, const std::string& answer);
-  using Annotate = void (*)(ApiClient&, nlohmann::json& answer);
 
   std::string_view name;
   std::vector<Call> calls;
@@ -89,13 +85,16 @@ struct Verb {
   std::string_view example;  ///< after "sf <noun> "
   View view;
   std::vector<Parameter> parameters = {};
-  BodyOf body = nullptr;        ///< adds to the fields from parameters
-  Prepare prepare = nullptr;    ///< runs before the calls, and can change the body
-  Run run = nullptr;            ///< runs instead of the calls, which are only shown in the help
-  Follow follow = nullptr;      ///< runs after the first call and its wait
-  Annotate annotate = nullptr;  ///< looks up further fields for the view on a terminal
+  BodyOf body = nullptr;      ///< adds to the fields from parameters
+  Prepare prepare = nullptr;  ///< runs before the calls, and can change the body
+  Run run = nullptr;          ///< runs instead of the calls, which are only shown in the help
+  Follow follow = nullptr;    ///< runs after the first call and its wait
 
-  int failure = 0;  ///< the exit status of all failures; 0: by their kind
+  /// Changes a copy of the verb before it runs, if flags choose other calls.
+  Result<void> (*adapt)(Verb&, const Arguments&) = nullptr;
+
+  bool is_saved = false;  ///< The settings of `sf ssh-config` call it, from any shell.
+  int failure = 0;        ///< the exit status of all failures; 0: by their kind
 
   /// Whether it accepts several objects, one after the other. It does if it needs only an object,
   /// and shows nothing.
@@ -106,10 +105,20 @@ struct Verb {
 struct Noun {
   std::string_view name;
   std::string_view help;
-  std::string_view list;  ///< the path that lists its objects, for completion; empty: none
+  std::vector<std::string> (*names)(ApiClient&);  ///< Lists its objects for completion, if set.
   std::vector<Verb> verbs;
   bool is_rare = false;  ///< The help lists it at the end.
 };
+
+/// Returns the `kName` of each object that `kEndpoint` lists, or nothing if the call fails.
+template <const auto& kEndpoint, auto kName>
+std::vector<std::string> ListNames(ApiClient& client) {
+  std::vector<std::string> names;
+  if (const auto objects = client.Call(kEndpoint)) {
+    for (const auto& object : *objects) names.push_back(object.*kName);
+  }
+  return names;
+}
 
 Noun InstanceNoun();
 Noun GroupNoun();
@@ -143,16 +152,19 @@ const Verb* FindCommand(std::string_view name);
 const Verb* FindVerb(const Noun& noun, std::string_view name);
 
 /// A verb of one call.
-Verb MakeVerb(std::string_view name, std::string_view method, std::string_view path,
-              std::string_view help, std::string_view example, View view,
-              std::vector<Parameter> parameters = {}, Verb::BodyOf body = nullptr);
+Verb MakeVerb(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,
+              std::string_view example, View view, std::vector<Parameter> parameters = {},
+              Verb::BodyOf body = nullptr);
 /// Makes `verb` wait until the work that its first call has started is done.
-Verb Waiting(Until until, Verb verb);
+Verb Waiting(Call::Wait wait, Verb verb);
 
-/// Verbs that several nouns have. `path` is that of the events or of one metadata entry.
-Verb EventsVerb(std::string_view noun, std::string_view path, std::string_view example);
-Verb SetMetadataVerb(std::string_view noun, std::string_view path, std::string_view example);
-Verb DeleteMetadataVerb(std::string_view noun, std::string_view path, std::string_view example);
+/// Verbs that several nouns have.
+Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint,
+                std::string_view example);
+Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
+                     std::string_view example);
+Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
+                        std::string_view example);
 inline constexpr std::string_view kReachHelp =
     "names and netblocks that guests may reach outside, with commas; or all, or none";
 Parameter NamespaceFlag();
@@ -166,7 +178,8 @@ Result<nlohmann::json> MetadataValue(const std::string& key, const std::string& 
 
 /// kInvalid: wrong arguments.
 Result<nlohmann::json> BodyOf(const Verb& verb, const Arguments& arguments);
-std::string PathOf(const Call& call, const Arguments& arguments);
+client::Names NamesFor(const endpoints::Operation& endpoint, const Verb& verb,
+                       const Arguments& arguments);
 Result<std::int64_t> WholeNumber(std::string_view what, const std::string& text);
 /// A size in units of `unit` bytes. `text` may have a unit of its own.
 Result<std::int64_t> Size(std::string_view what, const std::string& text, std::uint64_t unit);

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <string>
 
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
+#include "node/types/artifact.h"
 
 namespace sf::cli {
 
@@ -14,8 +16,11 @@ namespace sf::cli {
 Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::string& path,
                        std::uint64_t total = 0);
 
-/// The same for the blob in `answer`, or for the newest one if that is an artifact. The argument
-/// "destination" names the file. Also writes the files that a thin snapshot needs, beside it.
-Result<void> DownloadBlob(ApiClient& client, const Arguments& given, const std::string& answer);
+/// Does the same for a file or a folder. Also writes the files that a thin snapshot needs, beside
+/// it.
+Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::path path);
+
+Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
+                            const std::filesystem::path& path);
 
 }  // namespace sf::cli

@@ -8,14 +8,12 @@
 #include <fstream>
 #include <thread>
 
-#include "node/cli/args/verb.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/types/endpoints/images.h"
 
 namespace sf::cli {
 namespace {
-
-using nlohmann::json;
 
 constexpr std::size_t kPieceBytes = 2 << 20;
 constexpr int kAttempts = 5;
@@ -24,18 +22,17 @@ constexpr auto kPause = std::chrono::milliseconds(200);
 /// Appends `piece` to an upload that has `sent` bytes. Waits for a node that restarts.
 Result<void> SendPiece(ApiClient& client, const std::string& upload, std::uint64_t sent,
                        const std::string& piece) {
-  const auto append = [&] { return client.Give(fmt::format("{}?offset={}", upload, sent), piece); };
+  const auto append = [&] { return client.Append(upload, sent, piece); };
   auto answer = append();
   for (int attempt = 1; !answer && answer.error().code == Code::kUnavailable; ++attempt) {
     TRY(HeldInterruption::Check());
     if (attempt == kAttempts) break;
     std::this_thread::sleep_for(kPause * (2 << attempt));
     // It is unknown how much of the piece has arrived.
-    answer = client.Call("POST", fmt::format("{}/truncate/{}", upload, sent));
+    answer = client.Call(endpoints::kTruncateUpload, {upload, std::to_string(sent)});
     if (answer) answer = append();
   }
-  if (!answer) return tl::unexpected(answer.error());
-  return {};
+  return answer;
 }
 
 Result<void> SendFile(ApiClient& client, const std::string& upload, std::ifstream& file,
@@ -56,7 +53,7 @@ Result<void> SendFile(ApiClient& client, const std::string& upload, std::ifstrea
 /// Best effort: the server would delete it after a day.
 void DeleteUpload(ApiClient& client, const std::string& upload) {
   for (int attempt = 1; attempt <= kAttempts; ++attempt) {
-    const auto deleted = client.Call("DELETE", upload);
+    const auto deleted = client.Call(endpoints::kDeleteUpload, {upload});
     // The server may still be reading a piece whose connection has broken.
     if (deleted || deleted.error().code != Code::kConflict) return;
     std::this_thread::sleep_for(kPause);
@@ -65,8 +62,9 @@ void DeleteUpload(ApiClient& client, const std::string& upload) {
 
 }  // namespace
 
-Result<std::string> UploadFile(ApiClient& client, const std::string& path, const std::string& name,
-                               json request) {
+Result<void> WithUpload(ApiClient& client, const std::string& path, const std::string& name,
+                        const UploadTarget& target,
+                        const std::function<Result<void>(const std::string&)>& use) {
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored))
     return Fail(Code::kInvalid, "{} is a folder: pack it into one file first, as with tar", path);
@@ -74,28 +72,28 @@ Result<std::string> UploadFile(ApiClient& client, const std::string& path, const
   if (!file) return Fail(Code::kInvalid, "cannot read {}: {}", path, std::strerror(errno));
   const auto total = static_cast<std::uint64_t>(file.tellg());
   file.seekg(0);
-  Progress progress(client);
+  Progress progress;
   const HeldInterruption held("deleting what was uploaded");
-  // The server checks the request before any bytes are sent.
-  request.update({{"name", name}, {"size", total}});
-  const std::string uuid = TextAt(TRY(client.Ask("POST", "/upload", request)), "uuid");
-  const std::string upload = "/upload/" + uuid;
-  Result<std::string> made;
-  if (const auto sent = SendFile(client, upload, file, path, total, progress); !sent) {
-    made = tl::unexpected(sent.error());
-  } else {
-    request.erase("name");
-    request.erase("size");
-    request["upload_uuid"] = uuid;
-    const std::string publish = PathOf({"POST", "/artifacts/upload/{name}"}, {{"name", {name}}});
-    made = client.Call("POST", publish, request);
-    for (int attempt = 1; !made && made.error().code == Code::kUnavailable && attempt < kAttempts;
-         ++attempt) {
+  const UploadCreate request = {target, static_cast<std::int64_t>(total), name};
+  const std::string upload = TRY(client.Call(endpoints::kCreateUpload, {}, request)).uuid;
+  auto done = SendFile(client, upload, file, path, total, progress);
+  if (done) done = use(upload);
+  if (!done) DeleteUpload(client, upload);
+  return done;
+}
+
+Result<ArtifactView> UploadFile(ApiClient& client, const std::string& path, const std::string& name,
+                                const UploadTarget& target, std::string* text) {
+  Result<ArtifactView> made;
+  TRY(WithUpload(client, path, name, target, [&](const std::string& upload) -> Result<void> {
+    for (int attempt = 1;; ++attempt) {
+      made = client.Call(endpoints::kFinishUpload, {name}, {target, upload}, {.text = text});
+      if (made) return {};
+      if (made.error().code != Code::kUnavailable || attempt == kAttempts)
+        return tl::unexpected(made.error());
       std::this_thread::sleep_for(kPause * (2 << attempt));
-      made = client.Call("POST", publish, request);
     }
-  }
-  if (!made) DeleteUpload(client, upload);
+  }));
   return made;
 }
 

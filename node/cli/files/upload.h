@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include <functional>
 #include <string>
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
+#include "node/types/artifact.h"
+#include "node/types/upload.h"
 
 namespace sf::cli {
 
-/// Uploads the file at `path` in pieces, shows the progress, and makes the upload the artifact
-/// `name`. `request` contains the other fields for POST /artifacts/upload/{name}, whose answer is
-/// returned. Lost pieces are sent again. An upload that does not become an artifact is deleted,
-/// also after Ctrl-C.
-Result<std::string> UploadFile(ApiClient& client, const std::string& path, const std::string& name,
-                               nlohmann::json request);
+/// Uploads the file at `path` in pieces, shows the progress, and gives the upload's UUID to `use`.
+/// The node first checks that it could become the artifact `name` of `target`. Lost pieces are sent
+/// again. If anything fails, the upload is deleted, also after Ctrl-C.
+Result<void> WithUpload(ApiClient& client, const std::string& path, const std::string& name,
+                        const UploadTarget& target,
+                        const std::function<Result<void>(const std::string& upload)>& use);
+
+/// Makes such an upload that artifact. `text` gets the node's own answer.
+Result<ArtifactView> UploadFile(ApiClient& client, const std::string& path, const std::string& name,
+                                const UploadTarget& target, std::string* text = nullptr);
 
 }  // namespace sf::cli

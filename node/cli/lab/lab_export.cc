@@ -9,6 +9,11 @@
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/types/codec.h"
+#include "node/types/group.h"
+#include "node/types/instance.h"
+#include "node/types/instance_view.h"
+#include "node/types/interface.h"
+#include "node/types/network.h"
 
 namespace sf::cli {
 namespace {

@@ -7,7 +7,8 @@
 
 #include "node/base/result.h"
 #include "node/base/uuid.h"
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
+#include "node/types/apply_lock.h"
 
 namespace sf::cli {
 
@@ -32,7 +33,7 @@ class LabLock {
   /// The system's clock also counts the time for which a laptop sleeps.
   using Clock = std::chrono::system_clock;
 
-  Result<void> Ask(std::string_view method);
+  Result<void> Ask(const endpoints::Endpoint<ApplyLockRequest, void>& endpoint);
 
   ApiClient& client_;
   const std::string holder_ = MakeUuid();

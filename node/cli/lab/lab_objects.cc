@@ -3,16 +3,19 @@
 
 #include <utility>
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/groups.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/networks.h"
 
 namespace sf::cli {
 namespace {
 
-template <class View>
-Result<std::vector<View>> ListInNamespace(ApiClient& client, const char* path) {
-  auto all = TRY(ReadAnswer<std::vector<View>>(
-      TRY(client.Ask("GET", path, {{"namespace", client.name_space()}}))));
+template <class Query, class View>
+Result<std::vector<View>> ListInNamespace(
+    ApiClient& client, const endpoints::Endpoint<Query, std::vector<View>>& list) {
+  auto all = TRY(client.Call(list, {}, In<Query>(client.name_space())));
   std::erase_if(all,
                 [&client](const View& view) { return view.name_space != client.name_space(); });
   return all;
@@ -27,13 +30,13 @@ std::string LabObjects::NameOfNetwork(const std::string& ref) const {
 
 Result<LabObjects> ReadNamespace(ApiClient& client) {
   LabObjects present;
-  for (NetworkView& network : TRY(ListInNamespace<NetworkView>(client, "/networks"))) {
+  for (NetworkView& network : TRY(ListInNamespace(client, endpoints::kListNetworks))) {
     present.network_names[network.uuid] = network.name;
     if (network.state == NetworkState::kCreated) present.networks.push_back(std::move(network));
   }
   // Groups come first, so that the instances include all members that a group has lost.
-  present.groups = TRY(ListInNamespace<GroupView>(client, "/groups"));
-  for (InstanceView& instance : TRY(ListInNamespace<InstanceView>(client, "/instances"))) {
+  present.groups = TRY(ListInNamespace(client, endpoints::kListGroups));
+  for (InstanceView& instance : TRY(ListInNamespace(client, endpoints::kListInstances))) {
     (IsEnding(instance.state) ? present.leaving : present.instances).push_back(std::move(instance));
   }
   return present;
@@ -41,7 +44,7 @@ Result<LabObjects> ReadNamespace(ApiClient& client) {
 
 std::string DescribeOwner(const nlohmann::json& owner) {
   if (owner.is_null()) return "was not made by a file";
-  return "belongs to the file " + (owner.is_string() ? owner.get<std::string>() : ToText(owner));
+  return "belongs to the file " + (owner.is_string() ? owner.get<std::string>() : JsonText(owner));
 }
 
 std::string ShortMemory(std::int64_t megabytes) {

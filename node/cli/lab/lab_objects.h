@@ -7,13 +7,12 @@
 #include <vector>
 
 #include "node/base/result.h"
+#include "node/cli/client.h"
 #include "node/types/group.h"
 #include "node/types/instance_view.h"
 #include "node/types/network.h"
 
 namespace sf::cli {
-
-class ApiClient;
 
 /// This key of an object's metadata holds the name of the file that owns the object.
 inline constexpr const char* kOwner = "sf-apply";

@@ -10,7 +10,10 @@
 
 #include "node/base/json_text.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/networks.h"
 #include "node/types/error.h"
+#include "node/types/group.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {

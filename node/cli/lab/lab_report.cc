@@ -10,7 +10,10 @@
 #include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
+#include "node/types/group.h"
+#include "node/types/instance_view.h"
+#include "node/types/interface.h"
 
 namespace sf::cli {
 namespace {
@@ -25,7 +28,7 @@ std::string Joined(const std::vector<std::string>& words, std::string_view separ
 
 std::string ShowAny(const json& value) {
   if (value.is_null()) return "none";
-  return value.is_string() ? value.get<std::string>() : ToText(value);
+  return value.is_string() ? value.get<std::string>() : JsonText(value);
 }
 
 /// Returns the values of `fields` that `object` has, with blanks between them.
@@ -105,7 +108,7 @@ class StepDetails {
                                    ? "belongs to the file"
                                    : difference.field + "." + entry.key();
       // The text "12" is not the number 12.
-      const auto show = ShowAny(from) == ShowAny(to) ? ToText : ShowAny;
+      const auto show = ShowAny(from) == ShowAny(to) ? JsonText : ShowAny;
       lines.push_back(fmt::format("{}: {} -> {}", what, show(from), show(to)));
     }
   }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/cli/lab/lab_plan.h"
+#include "node/types/instance_view.h"
 
 // These functions write the plan and the outcome that `sf apply` prints. They make no call.
 namespace sf::cli {

@@ -8,6 +8,10 @@
 
 #include "node/base/json_text.h"
 #include "node/cli/output/progress.h"
+#include "node/types/endpoints/groups.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/interfaces.h"
+#include "node/types/endpoints/networks.h"
 
 namespace sf::cli {
 namespace {
@@ -86,8 +90,9 @@ class Runner {
     for (const LabStep& step : plan.steps) {
       for (const int port : step.change.unpublish_first) {
         TRY(lock_.Keep());
-        TRY(client_.Ask("DELETE", fmt::format("/{}s/{}/ports/{}", ToString(step.step.kind),
-                                              step.change.uuid, port)));
+        TRY(client_.Call(step.step.kind == ObjectKind::kGroup ? endpoints::kUnpublishGroupPort
+                                                              : endpoints::kUnpublishInstancePort,
+                         {step.change.uuid, std::to_string(port)}));
       }
     }
     return {};
@@ -101,54 +106,74 @@ class Runner {
     if (!awaited.empty()) TRY(Await(TRY(ReadNamespace(client_)), awaited, /*between_steps=*/true));
 
     TRY(lock_.Keep());
-    const auto answer = Take(step);
-    if (!answer) return InFile(file_, step, answer.error());
+    const auto concerned = Take(step);
+    if (!concerned) return InFile(file_, step, concerned.error());
     if (step.is_network()) return {};
-    if (step.deletes()) {
-      freeing_.insert(step.change.uuid);
-      for (const json& member : answer->is_array() ? *answer : json()) freeing_.insert(member);
-    } else if (loses_disks || !step.step.uuid || FieldsOf(step.change).contains("keep")) {
-      starting_.insert(TextAt(*answer, "uuid"));
-      if (loses_disks) freeing_.insert(TextAt(*answer, "uuid"));
-    }
+    if (step.deletes() || loses_disks) freeing_.insert(concerned->begin(), concerned->end());
+    if (!step.deletes() &&
+        (loses_disks || !step.step.uuid || FieldsOf(step.change).contains(KeyOf(&GroupView::keep))))
+      starting_.insert(concerned->begin(), concerned->end());
     return {};
   }
 
-  Result<json> Take(const LabStep& lab_step) {
-    const DryRunStep& step = lab_step.step;
-    const std::string list = fmt::format("/{}s", ToString(step.kind));
-    if (!step.uuid) return client_.AskNewerNode("POST", list, step.request);
-    const std::string path = list + "/" + *step.uuid;
-    if (lab_step.deletes()) {
-      // The object may have expired since the plan was made.
-      auto deleted = client_.Ask("DELETE", path);
-      return deleted || deleted.error().code != Code::kNotFound ? deleted : json();
+  /// Returns the object that the step has made, changed or deleted, with a deleted group's members.
+  Result<Uuids> Take(const LabStep& step) {
+    using namespace endpoints;
+    switch (step.step.kind) {
+      case ObjectKind::kNetwork:
+        return TakeBy(step, kCreateNetwork, kUpdateNetwork, kDeleteNetwork);
+      case ObjectKind::kGroup: return TakeBy(step, kCreateGroup, kUpdateGroup, kDeleteGroup);
+      case ObjectKind::kInstance: break;
     }
+    return TakeBy(step, kCreateInstance, kUpdateInstance, kDeleteInstance);
+  }
+
+  Result<Uuids> TakeBy(const LabStep& lab_step, const auto& create, const auto& update,
+                       const endpoints::Operation& remove) {
+    const DryRunStep& step = lab_step.step;
+    if (!step.uuid)
+      return Uuids{TRY(client_.CallWithJson(create, {}, step.request, kAtNewerNode)).uuid};
+    if (lab_step.deletes()) return Delete(remove, step.kind, *step.uuid);
     // If the object has changed since the plan, the node destroys no more than the plan has shown.
     json request = step.request;
-    request["replace"] =
+    request[KeyOf(&InstanceUpdate::replace)] =
         lab_step.change.loses_disks || lab_step.change.verdict == ChangeVerdict::kReplace;
-    return client_.AskNewerNode("PUT", path, request);
+    return Uuids{TRY(client_.CallWithJson(update, {*step.uuid}, request, kAtNewerNode)).uuid};
+  }
+
+  Result<Uuids> Delete(const endpoints::Operation& endpoint, ObjectKind kind,
+                       const std::string& uuid) {
+    const auto answer = client_.CallForText(endpoint, {uuid}, nullptr);
+    // The object may have expired since the plan was made.
+    if (!answer && answer.error().code != Code::kNotFound) return tl::unexpected(answer.error());
+    Uuids deleted = {uuid};
+    if (!answer || kind != ObjectKind::kGroup) return deleted;
+    for (const std::string& member : TRY(ParseAnswer<std::vector<std::string>>(*answer)))
+      deleted.insert(member);
+    return deleted;
   }
 
   /// Gives up when nothing has become ready for too long.
   Result<LabObjects> Await(LabObjects present, const Uuids& uuids, bool between_steps) {
     const auto patience = std::max(client_.patience(), between_steps ? kPatienceBetweenSteps : 0s);
-    const Backoff waiting;
-    Progress progress(client_);
-    auto moved = waiting.elapsed();
-    for (std::size_t before = 0;; present = TRY(ReadNamespace(client_))) {
+    Progress progress;
+    Elapsed moved{};
+    std::size_t before = 0;
+    const auto are_done = [&](Elapsed waited) -> Result<bool> {
+      if (before > 0) present = TRY(ReadNamespace(client_));
       const auto names = TRY(UnderWay(present, uuids));
-      if (names.empty()) return present;
-      if (std::exchange(before, names.size()) != names.size()) moved = waiting.elapsed();
-      if (waiting.elapsed() - moved >= patience)
+      if (names.empty()) return true;
+      if (std::exchange(before, names.size()) != names.size()) moved = waited;
+      if (waited - moved >= patience)
         return Fail(Code::kNotReady, "{} is not ready yet; run sf apply again to go on",
                     names.front());
       const std::string others = before > 1 ? fmt::format(" and {} more", before - 1) : "";
-      progress.Show({{"name", file_.path}, {"state", "waiting for " + names.front() + others}});
+      progress.Show(file_.path, "waiting for " + names.front() + others);
       if (between_steps) TRY(lock_.Keep());
-      TRY(waiting.Pause());
-    }
+      return false;
+    };
+    TRY(WaitUntil(client_, are_done));
+    return present;
   }
 
   ApiClient& client_;

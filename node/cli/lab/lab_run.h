@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/lab/lab_lock.h"
 #include "node/cli/lab/lab_plan.h"
 

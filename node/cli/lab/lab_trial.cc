@@ -10,12 +10,11 @@
 #include "node/base/number.h"
 #include "node/cli/output/progress.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
-
-using nlohmann::json;
 
 bool IsAboutImage(const Error& error) {
   return error.field.ends_with(".base") || error.field.ends_with(".image");
@@ -26,27 +25,28 @@ bool WaitsForImage(const Error& error) {
 }
 
 /// The node ends a download that makes no progress, so this wait has an end.
-Result<json> AskForDryRun(ApiClient& client, const Document& file, const json& body) {
-  const Backoff waiting;
-  Progress progress(client);
+Result<std::vector<StepOutcome>> AskForDryRun(ApiClient& client, const Document& file,
+                                              const DryRunRequest& request) {
+  Progress progress;
   // A node reports the failure of an earlier download, which may be old, and then tries again. So a
   // refusal for an image counts only when it comes for the second time.
   std::set<std::string> refused;
-  while (true) {
-    auto answer = client.AskNewerNode("POST", "/dry-run", body, WaitsForImage);
-    if (answer || !IsAboutImage(answer.error())) return answer;
-    if (!WaitsForImage(answer.error()) && !refused.insert(answer.error().field).second)
-      return answer;
-    progress.Show({{"name", file.path}, {"state", "an image is being fetched"}});
-    TRY(waiting.Pause());
-  }
+  Result<std::vector<StepOutcome>> answer;
+  TRY(WaitUntil(client, [&](Elapsed) {
+    answer = client.Call(endpoints::kTrySteps, {}, request,
+                         {.needs_newer_node = true, .caller_waits = WaitsForImage});
+    if (answer || !IsAboutImage(answer.error())) return true;
+    progress.Show(file.path, "an image is being fetched");
+    return !WaitsForImage(answer.error()) && !refused.insert(answer.error().field).second;
+  }));
+  return answer;
 }
 
 Result<std::vector<LabStep>> TryTogether(ApiClient& client, const Document& file,
                                          const std::vector<LabStep>& steps) {
-  json sent = json::array();
-  for (const LabStep& step : steps) sent.push_back(ToApi(step.step));
-  auto answer = AskForDryRun(client, file, {{"steps", std::move(sent)}});
+  DryRunRequest request;
+  for (const LabStep& step : steps) request.steps.push_back(step.step);
+  const auto answer = AskForDryRun(client, file, request);
   if (!answer) {
     constexpr std::string_view kSteps = "steps[", kRequest = "].request";
     Error error = answer.error();
@@ -59,7 +59,7 @@ Result<std::vector<LabStep>> TryTogether(ApiClient& client, const Document& file
                                             : tl::unexpected(error);
   }
   std::vector<LabStep> tried;
-  for (const StepOutcome& outcome : TRY(ReadAnswer<std::vector<StepOutcome>>(*answer))) {
+  for (const StepOutcome& outcome : *answer) {
     if (outcome.step < 0 || outcome.step >= std::ssize(steps))
       return Fail(Code::kUnavailable, "the node's plan has a step that was not asked for");
     tried.push_back(steps[static_cast<std::size_t>(outcome.step)]);

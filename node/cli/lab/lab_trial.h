@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/lab/lab_plan.h"
 
 namespace sf::cli {

@@ -12,6 +12,10 @@
 #include "node/base/json_text.h"
 #include "node/base/terminal_text.h"
 #include "node/base/text_encoding.h"
+#include "node/types/event.h"
+#include "node/types/interface.h"
+#include "node/types/network_request.h"
+#include "node/types/node.h"
 
 namespace sf::cli {
 namespace {
@@ -34,15 +38,18 @@ std::string Plain(const json& value) {
   return joined;
 }
 
-std::string Addresses(const json& interfaces) {
+/// An unexpected value shows as an empty one.
+template <class T>
+T OrEmpty(const json& value) {
+  return ReadAnswer<T>(value).value_or(T());
+}
+
+std::string Addresses(const std::vector<InterfaceView>& interfaces) {
   std::string text;
-  for (const json& interface : interfaces) {
-    if (!interface.is_object()) continue;
+  for (const InterfaceView& interface : interfaces) {
     if (!text.empty()) text += ", ";
-    text += Plain(interface.value("ipv4", json()));
-    if (const json floating = interface.value("floating", json()); !floating.is_null()) {
-      text += fmt::format(" ({})", Plain(floating));
-    }
+    text += interface.ipv4.value_or("-");
+    if (interface.floating) text += fmt::format(" ({})", *interface.floating);
   }
   return text.empty() ? "-" : text;
 }
@@ -67,24 +74,19 @@ std::string InWords(const json& object) {
   return text.empty() ? "-" : text;
 }
 
-std::string NodeState(const json& node) {
-  const std::string state = TextAt(node, "state");
-  return (state == "created" ? "up" : state) +
-         (node.value("is_network_node", json()) == true ? ", serves networks" : "") +
-         (node.value("drained", json()) == true ? ", drained" : "");
+std::string NodeState(const NodeView& node) {
+  return (node.state == "created" ? "up" : node.state) +
+         (node.is_network_node ? ", serves networks" : "") + (node.drained ? ", drained" : "");
 }
 
-std::string ActorOf(const json& by) {
-  if (by.contains("key"))
-    return fmt::format("{}/{} from {}", TextAt(by, "namespace"), TextAt(by, "key"),
-                       TextAt(by, "address"));
-  return Plain(TextAt(by, "part") + TextAt(by, "namespace"));
+std::string ActorOf(const ActorView& by) {
+  if (by.key.empty()) return Plain(by.part + by.name_space);
+  return fmt::format("{}/{} from {}", by.name_space, by.key, by.address);
 }
 
-std::string Cell(const json& object, const Column& column, Style style) {
-  const json::json_pointer pointer{std::string(column.pointer)};
-  const json value = object.contains(pointer) ? object.at(pointer) : json();
-  switch (column.format) {
+std::string TextOf(const Cell& cell, Style style) {
+  const json& value = cell.value;
+  switch (cell.format) {
     case Format::kBytes:
       if (!value.is_number() || style == Style::kSimple) break;
       return BytesInWords(value.get<double>());
@@ -94,11 +96,11 @@ std::string Cell(const json& object, const Column& column, Style style) {
     case Format::kTime:
       if (!value.is_number()) break;
       return Time(static_cast<std::time_t>(value.get<double>()), style.columns > 0);
-    case Format::kAddresses: return Printable(Addresses(value));
-    case Format::kActor: return Printable(ActorOf(value));
+    case Format::kAddresses:
+      return Printable(Addresses(OrEmpty<std::vector<InterfaceView>>(value)));
+    case Format::kActor: return Printable(ActorOf(OrEmpty<ActorView>(value)));
     case Format::kNodeState:
-      if (style.columns > 0) return NodeState(object);
-      break;
+
     case Format::kPlain: break;
   }
   return Printable(style.columns > 0 && value.is_object() ? InWords(value) : Plain(value));
@@ -178,60 +180,83 @@ std::string Separated(const std::vector<Row>& rows) {
 /// For scripts, columns have the names of the API's fields.
 std::string TitleOf(const Column& column, Style style) {
   if (style.columns > 0 && !column.on_terminal.empty()) return std::string(column.on_terminal);
-  return std::string(style == Style::kSimple ? column.pointer.substr(1) : column.title);
+  return style == Style::kSimple ? column.field.text() : std::string(column.title);
 }
 
-/// Whether `column` can replace the UUID.
-bool IsName(const Column& column) { return column.title == "NAME" || column.title == "SOURCE"; }
+json ValueAt(const json& object, const FieldPath& field) {
+  const json::json_pointer pointer("/" + field.text());
+  return object.contains(pointer) ? object.at(pointer) : json();
+}
+
+/// The values come from the node's own answer, so a state of a newer release shows as it is.
+Cells CellsOf(const std::vector<Column>& columns, const json& object, Style style) {
+  Cells cells;
+  for (const Column& column : columns) {
+    Cell& cell =
+        cells.emplace_back(TitleOf(column, style), ValueAt(object, column.field), column.format);
+    if (column.format == Format::kNodeState && style.columns > 0)
+      cell.value = NodeState(OrEmpty<NodeView>(object));
+  }
+  return cells;
+}
 
 /// On a terminal, UUIDs are hidden if there are names, or follow them if requested.
-std::vector<Column> ColumnsFor(std::vector<Column> columns, Style style) {
-  if (style.columns == 0 || std::ranges::none_of(columns, &IsName)) return columns;
-  const auto first = std::ranges::find(columns, "UUID", &Column::title);
-  if (first == columns.end()) return columns;
-  if (!style.uuids) {
-    columns.erase(first);
-  } else {
-    std::rotate(first, first + 1, columns.end());
-  }
-  return columns;
+Cells WithUuidInPlace(Cells cells, Style style) {
+  const auto is_name = [](const Cell& cell) {
+    return cell.title == "NAME" || cell.title == "SOURCE";
+  };
+  const auto uuid = std::ranges::find(cells, "UUID", &Cell::title);
+  if (style.columns == 0 || uuid == cells.end() || std::ranges::none_of(cells, is_name))
+    return cells;
+  std::rotate(uuid, uuid + 1, cells.end());
+  if (!style.uuids) cells.pop_back();
+  return cells;
 }
 
 /// The first row has the titles.
-std::vector<Row> RowsOf(const std::vector<Column>& columns, const json& objects, Style style) {
+std::vector<Row> RowsOf(const Cells& heading, const std::vector<Cells>& objects, Style style) {
   std::vector<Row> rows(1);
-  for (const Column& column : columns) rows.front().push_back(TitleOf(column, style));
-  for (const json& object : objects) {
+  for (const Cell& cell : WithUuidInPlace(heading, style)) rows.front().push_back(cell.title);
+  for (const Cells& cells : objects) {
     Row& row = rows.emplace_back();
-    for (const Column& column : columns) row.push_back(Cell(object, column, style));
+    for (const Cell& cell : WithUuidInPlace(cells, style)) row.push_back(TextOf(cell, style));
   }
   return rows;
 }
 
-std::string RenderTable(const std::vector<Column>& all, const json& objects, Style style) {
-  const std::vector<Row> rows = RowsOf(ColumnsFor(all, style), objects, style);
+std::vector<Row> RowsOf(const std::vector<Column>& columns, const json& objects, Style style) {
+  std::vector<Cells> cells;
+  for (const json& object : objects) cells.push_back(CellsOf(columns, object, style));
+  return RowsOf(CellsOf(columns, json(), style), cells, style);
+}
+
+std::string RenderRows(const std::vector<Row>& rows, Style style) {
   return style == Style::kSimple ? Separated(rows) : Aligned(rows, style.columns);
 }
 
-std::string RenderRecord(const View& view, const json& object, Style style) {
+std::string RenderCells(const Cells& cells, Style style) {
   std::vector<Row> rows;
-  std::string text;
-  for (const Column& column : view.columns) {
-    rows.push_back({TitleOf(column, style) + ":", Cell(object, column, style)});
-    if (style == Style::kSimple) text += rows.back()[0] + rows.back()[1] + "\n";
+  std::string simple;
+  for (const Cell& cell : cells) {
+    rows.push_back({cell.title + ":", TextOf(cell, style)});
+    simple += rows.back()[0] + rows.back()[1] + "\n";
   }
-  if (style != Style::kSimple) text = Aligned(rows);
+  return style == Style::kSimple || rows.empty() ? simple : Aligned(rows);
+}
+
+std::string RenderRecord(const View& view, const json& object, Style style) {
+  std::string text = RenderCells(CellsOf(view.columns, object, style), style);
   for (const Part& part : view.parts) {
-    const json objects = object.value(json::json_pointer(std::string(part.pointer)), json());
+    const json objects = ValueAt(object, part.field);
     if (!objects.is_array() || objects.empty()) continue;
     text += style == Style::kSimple ? "\n" : fmt::format("\n{}\n", part.title);
-    text += RenderTable(part.columns, objects, style);
+    text += RenderRows(RowsOf(part.columns, objects, style), style);
   }
   return text;
 }
 
 std::string RenderLines(const json& answer) {
-  const json lines = answer.is_object() ? answer.value("stdout", json()) : answer;
+  const json lines = answer.is_object() ? ValueAt(answer, &PingView::output) : answer;
   if (lines.is_string()) return Printable(Plain(lines)) + "\n";
   std::string text;
   if (!lines.is_array()) return text;
@@ -250,26 +275,16 @@ std::string WithControlsEscaped(std::string text) {
   return text;
 }
 
-/// Renders a table or a record in its form for a terminal.
-std::string RenderForPeople(const TerminalView& view, json answer, Style style) {
-  if (answer.is_array()) {
-    for (json& object : answer) {
-      if (object.is_object()) view.describe(object);
-    }
-    return RenderTable(view.columns, answer, style);
-  }
-  if (!answer.is_object()) return "";
-  view.describe(answer);
-  View record = Record(view.columns, view.parts);
-  std::erase_if(record.columns,
-                [&](const Column& column) { return Cell(answer, column, style) == "-"; });
-  if (record.columns.empty()) return "";
-  std::string text = RenderRecord(record, answer, style);
-  if (answer.contains(kFooterLines)) text += "\n" + RenderLines(answer[kFooterLines]);
-  return text;
+}  // namespace
+
+std::string RenderTable(const Cells& heading, const std::vector<Cells>& rows, Style style) {
+  return RenderRows(RowsOf(heading, rows, style), style);
 }
 
-}  // namespace
+std::string RenderFilled(Cells cells, Style style) {
+  std::erase_if(cells, [style](const Cell& cell) { return TextOf(cell, style) == "-"; });
+  return RenderCells(cells, style);
+}
 
 std::string GrowingTable::Render(Style style, const json& objects) {
   std::vector<Row> rows = RowsOf(columns_, objects, style);
@@ -279,8 +294,7 @@ std::string GrowingTable::Render(Style style, const json& objects) {
     for (Row& row : rows) row[i] = Padded(row[i], widths_[i]);
   }
   if (!has_titles) rows.erase(rows.begin());
-  if (rows.empty()) return "";
-  return style == Style::kSimple ? Separated(rows) : Aligned(rows, style.columns);
+  return rows.empty() ? "" : RenderRows(rows, style);
 }
 
 std::string BytesInWords(double bytes) {
@@ -320,15 +334,15 @@ std::string Render(const View& view, Style style, const std::string& answer) {
     }
     return answer.ends_with('\n') ? answer : answer + "\n";
   }
-  if (view.on_terminal && style.columns > 0 && style == Style::kPretty)
-    return RenderForPeople(*view.on_terminal, parsed, style);
+
   switch (view.kind) {
     case View::Kind::kNothing:
     case View::Kind::kJson: return "";
     case View::Kind::kText: return style.columns > 0 ? WithoutTerminalQueries(answer) : answer;
     case View::Kind::kLines: return RenderLines(parsed);
     case View::Kind::kTable:
-      return RenderTable(view.columns, parsed.is_array() ? parsed : json::array(), style);
+      return RenderRows(RowsOf(view.columns, parsed.is_array() ? parsed : json::array(), style),
+                        style);
     case View::Kind::kRecord: return parsed.is_object() ? RenderRecord(view, parsed, style) : "";
   }
   return "";

@@ -3,11 +3,12 @@
 
 #include <cstddef>
 #include <nlohmann/json.hpp>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+#include "node/cli/args/field_path.h"
+#include "node/cli/client.h"
 
 namespace sf::cli {
 
@@ -21,10 +22,10 @@ enum class Format {
   kActor,      ///< who caused an event
 };
 
-/// A field of an object: its title, and where it is in the answer (a JSON pointer).
+/// A field of an object: its title, and where it is in the answer.
 struct Column {
   std::string_view title;
-  std::string_view pointer;
+  FieldPath field;
   Format format = Format::kPlain;
   std::string_view on_terminal = {};  ///< a better title, which scripts do not see
 };
@@ -32,21 +33,15 @@ struct Column {
 /// A list inside an object, shown as a table below it.
 struct Part {
   std::string_view title;
-  std::string_view pointer;
+  FieldPath field;
   std::vector<Column> columns;
 };
 
-/// The form of a table or a record on a terminal. Unlike that for a pipe, it may change between
-/// releases. A record leaves out its empty fields.
-struct TerminalView {
-  /// Adds fields with words for people to an object of the answer, before it is shown.
-  void (*describe)(nlohmann::json& object);
-  std::vector<Column> columns;
-  std::vector<Part> parts = {};
-};
+struct Style;
 
-/// TerminalView::describe() may add this field to a record: a list of lines to print below it.
-inline constexpr const char* kFooterLines = "footer_lines";
+/// Shows an answer on a terminal, and may look up more for that. Unlike the form for a pipe, this
+/// one may change between releases.
+using TerminalView = Result<std::string> (*)(ApiClient&, const std::string& answer, Style);
 
 /// How an answer is shown to people.
 struct View {
@@ -54,11 +49,11 @@ struct View {
   Kind kind = Kind::kNothing;
   std::vector<Column> columns = {};
   std::vector<Part> parts = {};
-  std::optional<TerminalView> on_terminal = {};
+  TerminalView on_terminal = nullptr;
 };
 
 inline View OnTerminal(TerminalView for_people, View otherwise) {
-  otherwise.on_terminal = std::move(for_people);
+  otherwise.on_terminal = for_people;
   return otherwise;
 }
 
@@ -90,6 +85,24 @@ struct Style {
 /// The output for `answer`. With kJson, it is exactly the server's text; on a terminal, indented.
 /// Control characters are replaced, except in raw text.
 std::string Render(const View& view, Style style, const std::string& answer);
+
+/// Holds a value to show, with its title.
+struct Cell {
+  template <class T>
+  Cell(std::string_view its_title, const T& its_value, Format its_format = Format::kPlain)
+      : title(its_title), value(ToApi(its_value)), format(its_format) {}
+
+  std::string title;
+  nlohmann::json value;
+  Format format;
+};
+using Cells = std::vector<Cell>;
+
+/// Only the titles of `heading` are shown.
+std::string RenderTable(const Cells& heading, const std::vector<Cells>& rows, Style style);
+
+/// Shows each cell that is not empty in a line.
+std::string RenderFilled(Cells cells, Style style);
 
 /// A table whose rows come in several parts. Its columns keep their places, unless a cell is wider
 /// than all before it.

@@ -6,18 +6,14 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
-#include <set>
 #include <string_view>
-#include <thread>
 
 #include "node/cli/output/output.h"
 #include "node/cli/output/terminal.h"
+#include "node/types/endpoints/images.h"
 
 namespace sf::cli {
 namespace {
-
-using nlohmann::json;
-using namespace nlohmann::literals;
 
 constexpr std::string_view kClearLine = "\r\033[K";
 constexpr std::int64_t kMiB = 1 << 20;
@@ -28,11 +24,6 @@ void OnInterrupt(int signal) {
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
   std::signal(signal, SIG_DFL);
   ::raise(signal);
-}
-
-std::int64_t NumberAt(const json& object, const json::json_pointer& pointer) {
-  if (!object.contains(pointer) || !object.at(pointer).is_number()) return 0;
-  return object.at(pointer).get<std::int64_t>();
 }
 
 std::string Done(std::string_view of_what, std::int64_t bytes, std::int64_t total) {
@@ -47,7 +38,7 @@ void Write(std::string_view text) {
 
 }  // namespace
 
-Progress::Progress(ApiClient& client) : client_(client), visible_(::isatty(STDERR_FILENO) == 1) {
+Progress::Progress() : visible_(::isatty(STDERR_FILENO) == 1) {
   if (!visible_) return;
   on_interrupt_ = std::signal(SIGINT, &OnInterrupt);
   if (on_interrupt_ != SIG_DFL) std::signal(SIGINT, on_interrupt_);
@@ -59,13 +50,20 @@ Progress::~Progress() {
   Write(kClearLine);
 }
 
-void Progress::Show(const json& object) {
+void Progress::Show(const std::string& name, std::string_view state, const ByteProgress& bytes) {
   if (!visible_) return;
   const auto passed =
       std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - began_);
-  Write(fmt::format("{}{}: {}{}  {} s", kClearLine, Printable(TextAt(object, "name")),
-                    TextAt(object, TextAt(object, "status") == "starting" ? "status" : "state"),
-                    Bytes(object), passed.count()));
+  Write(fmt::format("{}{}: {}{}  {} s", kClearLine, Printable(name), Printable(std::string(state)),
+                    Done("", bytes.bytes, bytes.total_bytes), passed.count()));
+}
+
+void Progress::Show(ApiClient& client, const InstanceView& instance) {
+  if (!visible_) return;
+  const auto artifacts = client.Call(endpoints::kListArtifacts);
+  const std::string state(IsUnderConstruction(instance.state) ? ToString(InstanceStatus::kStarting)
+                                                              : ToString(instance.state));
+  Show(instance.name, state + (artifacts ? DescribeImages(instance, *artifacts) : ""));
 }
 
 void Progress::ShowBytes(const std::string& what, std::uint64_t done, std::uint64_t total) {
@@ -74,34 +72,20 @@ void Progress::ShowBytes(const std::string& what, std::uint64_t done, std::uint6
                     total / kMiB, total == 0 ? 100 : done * 100 / total));
 }
 
-std::string Progress::Bytes(const json& object) {
-  if (object.contains("progress")) {
-    return Done("", NumberAt(object, "/progress/bytes"_json_pointer),
-                NumberAt(object, "/progress/total_bytes"_json_pointer));
+std::string DescribeImages(const InstanceView& instance,
+                           const std::vector<ArtifactView>& artifacts) {
+  ByteProgress all;
+  for (const ArtifactView& artifact : artifacts) {
+    const auto is_from_it = [&artifact](const DiskSpec& disk) {
+      return disk.base == artifact.source_url;
+    };
+    if (artifact.state != ArtifactState::kInitial ||
+        std::ranges::none_of(instance.disk_spec, is_from_it))
+      continue;
+    all.bytes += artifact.progress.bytes;
+    all.total_bytes += artifact.progress.total_bytes;
   }
-  if (!object.contains("disk_spec")) return "";
-  const auto artifacts = client_.Ask("GET", "/artifacts");
-  return artifacts ? DescribeImages(object, *artifacts) : "";
-}
-
-Result<void> Backoff::Pause() const {
-  using namespace std::chrono_literals;
-  std::this_thread::sleep_for(std::clamp<std::chrono::nanoseconds>(elapsed() / 8, 20ms, 250ms));
-  return HeldInterruption::Check();
-}
-
-std::string DescribeImages(const json& instance, const json& artifacts) {
-  std::set<std::string> bases;
-  for (const json& disk : instance.at("disk_spec")) bases.insert(TextAt(disk, "base"));
-  std::int64_t bytes = 0;
-  std::int64_t total = 0;
-  for (const json& artifact : artifacts) {
-    if (TextAt(artifact, "state") != "initial") continue;
-    if (!bases.contains(TextAt(artifact, "source_url"))) continue;
-    bytes += NumberAt(artifact, "/progress/bytes"_json_pointer);
-    total += NumberAt(artifact, "/progress/total_bytes"_json_pointer);
-  }
-  return Done("image ", bytes, total);
+  return Done("image ", all.bytes, all.total_bytes);
 }
 
 }  // namespace sf::cli

@@ -3,35 +3,24 @@
 
 #include <fmt/chrono.h>
 #include <fmt/ranges.h>
-
+#include <algorithm>
 #include <cctype>
-#include <cstdint>
-#include <ctime>
-#include <string>
-#include <vector>
 
-#include "node/base/json_text.h"
 #include "node/base/text.h"
-#include "node/types/instance_view.h"
+#include "node/base/text_encoding.h"
+#include "node/types/artifact.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/interfaces.h"
+#include "node/types/group.h"
+#include "node/types/login.h"
+#include "node/types/namespace.h"
 #include "node/types/network.h"
 
 namespace sf::cli {
 namespace {
 
-using nlohmann::json;
-
-// Older and newer nodes may lack a field, so each is read with a default.
-
-json FieldAt(const json& object, const char* key) {
-  return object.is_object() ? object.value(key, json()) : json();
-}
-
-std::int64_t CountAt(const json& object, const char* key) {
-  const json value = FieldAt(object, key);
-  return value.is_number() ? value.get<std::int64_t>() : 0;
-}
-
-std::string Capitalised(std::string word) {
+std::string Capitalised(std::string_view text) {
+  std::string word(text);
   if (!word.empty()) word[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(word[0])));
   return word;
 }
@@ -42,328 +31,344 @@ std::string WithCommas(const std::vector<std::string>& words) {
 
 std::string MemoryInWords(std::int64_t megabytes) {
   constexpr std::int64_t kStep = 1024;
-  if (megabytes == 0 || megabytes % (kStep / 2) != 0 || megabytes < kStep)
-    return fmt::format("{} MiB", megabytes);
+  if (megabytes % (kStep / 2) != 0 || megabytes < kStep) return fmt::format("{} MiB", megabytes);
   return fmt::format("{} GiB", static_cast<double>(megabytes) / kStep);
 }
 
 /// Null instead of a list allows everything.
-std::string ReachInWords(const json& list) {
-  if (!list.is_array()) return "everything";
-  if (list.empty()) return "nothing";
-  std::vector<std::string> names;
-  for (const json& name : list) names.push_back(name.is_string() ? name.get<std::string>() : "");
-  return WithCommas(names);
+std::string ReachInWords(const nlohmann::json& list) {
+  const auto names = ReadAnswer<std::vector<std::string>>(list);
+  if (!names) return "everything";
+  return names->empty() ? "nothing" : WithCommas(*names);
 }
 
-/// `request` is an instance, or what a group asks of its members. `disks` names its list of disks.
-void DescribeMachine(json& request, const char* disks) {
-  if (!request.is_object()) return;
-  request["memory_in_words"] = MemoryInWords(CountAt(request, "memory"));
-  std::int64_t spare = CountAt(request, "spare_disk");
-  if (!request[disks].is_array()) return;
-  for (json& disk : request[disks]) {
-    if (!disk.is_object()) continue;
-    const std::int64_t size = CountAt(disk, "size");
-    disk["size_in_words"] = size > 0    ? fmt::format("{} GB", size)
-                            : spare > 0 ? fmt::format("its image + {} GB", spare)
-                                        : "that of its image";
-    disk["image"] = TextAt(disk, "base").empty() ? "blank" : WithoutQueries(TextAt(disk, "base"));
-    if (!request.contains("image")) request["image"] = disk["image"];
-    if (TextAt(disk, "bus").empty()) disk["bus"] = "default";
-    spare = 0;
+template <class Object, class Describe>
+std::string TableOf(const std::vector<Object>& objects, Style style, Describe describe) {
+  std::vector<Cells> rows;
+  rows.reserve(objects.size());
+  for (const Object& object : objects) rows.push_back(describe(object));
+  return RenderTable(describe(Object()), rows, style);
+}
+
+/// Returns a table to show below a record, unless it is empty.
+std::string Section(std::string_view title, const std::vector<Cells>& rows, Style style) {
+  return rows.empty() ? "" : fmt::format("\n{}\n{}", title, RenderTable(rows.front(), rows, style));
+}
+
+std::string ImageInWords(const DiskSpec& disk) {
+  const std::string base = disk.base.value_or("");
+  return base.empty() ? "blank" : WithoutQueries(base);
+}
+
+std::string DisksSection(const std::vector<DiskSpec>& disks, std::int64_t spare_gb, Style style) {
+  std::vector<Cells> rows;
+  for (const DiskSpec& disk : disks) {
+    std::string size = "that of its image";
+    if (rows.empty() && spare_gb > 0) size = fmt::format("its image + {} GB", spare_gb);
+    if (const std::int64_t own = disk.size_gb.value_or(0); own > 0)
+      size = fmt::format("{} GB", own);
+    const std::string bus = disk.bus.value_or("");
+    rows.push_back({{"SIZE", size},
+                    {"BUS", bus.empty() ? "default" : bus},
+                    {"TYPE", disk.type},
+                    {"IMAGE", ImageInWords(disk)}});
   }
+  return Section("Disks", rows, style);
 }
 
-std::string PortsInWords(const json& ports) {
-  std::vector<std::string> words;
-  for (const json& port : ports)
-    words.push_back(fmt::format("{}:{} to {}", TextAt(port, "address"), CountAt(port, "port"),
-                                CountAt(port, "to")));
-  return WithCommas(words);
+/// Older nodes report no status.
+std::string StatusInWords(const InstanceView& instance) {
+  return Capitalised(
+      ToString(StatusOf(instance.state, instance.power_state, instance.error_message.has_value())));
 }
 
-void DescribeUsage(json& usage) {
-  if (usage["busy_cpus"].is_number())
-    usage["cpus_in_words"] =
-        fmt::format("{:.2f} of {}", usage["busy_cpus"].get<double>(), CountAt(usage, "cpus"));
-  if (usage["guest_memory"].is_number())
-    usage["memory_in_words"] =
-        fmt::format("{} of {}", BytesInWords(usage["guest_memory"].get<double>()),
-                    MemoryInWords(CountAt(usage, "memory")));
+Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePortView>& ports) {
+  std::vector<std::string> published;
+  published.reserve(ports.size());
+  for (const InstancePortView& port : ports)
+    published.push_back(fmt::format("{}:{} to {}", port.address, port.port, port.to));
+  return {{"Name", instance.name},
+          {"State", StatusInWords(instance)},
+          {"Error", instance.error_message},
+          {"Addresses", instance.interfaces, Format::kAddresses},
+          {"Published ports", WithCommas(published)},
+          {"Image", instance.disk_spec.empty() ? "" : ImageInWords(instance.disk_spec.front())},
+          {"CPUs", instance.cpus},
+          {"Memory", MemoryInWords(instance.memory_mb)},
+          {"Disk", instance.disk_total_gb > 0 ? fmt::format("{} GB", instance.disk_total_gb) : ""},
+          {"PCI devices", instance.devices},
+          {"Will be deleted", instance.delete_at, Format::kTime},
+          {"UUID", instance.uuid}};
 }
 
-void DescribeInstance(json& instance) {
-  const auto power = FromName<PowerState>(TextAt(instance, "power_state"));
-  const InstanceStatus status =
-      StatusOf(InstanceStateIn(instance), power.value_or(PowerState::kOff),
-               !TextAt(instance, "error_message").empty());
-  instance["status"] = Capitalised(std::string(ToString(status)));
-  DescribeMachine(instance, "disk_spec");
-  instance["ports_in_words"] = PortsInWords(instance["ports"]);
-  if (const std::int64_t total = CountAt(instance, "disk_total"); total > 0)
-    instance["disk_in_words"] = fmt::format("{} GB", total);
-  if (instance["uefi"] == true || instance["machine_type"] == "virt")
-    instance["firmware"] = instance["secure_boot"] == true ? "UEFI with secure boot" : "UEFI";
-  if (instance["windows"] == true) instance["tpm"] = "2.0";
-  if (const auto text = DecodeBase64(TextAt(instance, "user_data")); text && !text->empty())
-    instance["user_data_size"] = text->size();
-  if (TextAt(instance, "agent_state") == "not ready (no contact)") instance.erase("agent_state");
-  if (TextAt(instance["login"], "boot") == ToString(BootState::kUnknown))
-    instance["login"].erase("boot");
+Cells InstanceDetails(const InstanceView& instance) {
+  const LoginView login = instance.login.value_or(LoginView());
+  const char* const uefi = instance.secure_boot ? "UEFI with secure boot" : "UEFI";
+  const std::size_t user_data = DecodeBase64(instance.user_data.value_or("")).value_or("").size();
+  return {{"Namespace", instance.name_space},
+          {"Node", instance.node},
+          {"Firmware", instance.uefi || instance.machine_type == "virt" ? uefi : ""},
+          {"TPM", instance.windows ? "2.0" : ""},
+          {"Boot", login.boot == BootState::kUnknown ? "" : ToString(login.boot)},
+          {"Agent", instance.agent_state == kAgentNoContact ? "" : instance.agent_state},
+          {"Login user", login.user},
+          {"SSH key", instance.ssh_key},
+          {"User data", user_data == 0 ? "" : BytesInWords(static_cast<double>(user_data))},
+          {"Metadata", instance.metadata}};
 }
 
-void DescribeNewInstance(json& instance) {
-  DescribeInstance(instance);
-  if (InstanceStateIn(instance) == InstanceState::kError) return;
-  const std::string name = TextAt(instance, instance["shares_name"] == true ? "uuid" : "name");
-  const std::string password = TextAt(instance, "password");
-  json& lines = instance[kFooterLines];
-  if (!password.empty()) lines.push_back("Its password is shown only now: " + password);
-  const bool has_ssh = !TextAt(instance, "ssh_key").empty() && !instance["interfaces"].empty();
-  lines.push_back(
-      fmt::format("To log in: {} {}", has_ssh ? "sf ssh" : "sf instance console", name));
+bool SharesName(ApiClient& client, const InstanceView& instance) {
+  const auto all = client.Call(endpoints::kListInstances);
+  return all && std::ranges::any_of(*all, [&instance](const InstanceView& other) {
+           return other.name == instance.name && other.uuid != instance.uuid &&
+                  other.uuid != instance.replaces;
+         });
 }
 
-void DescribeGroup(json& group) {
-  const std::int64_t ready = CountAt(group, "members_ready");
-  std::string count = fmt::format("{} of {}", ready, CountAt(group, "keep"));
-  if (const std::int64_t outdated = CountAt(group, "members_serving") - ready; outdated > 0)
-    count += fmt::format(", and {} outdated", outdated);
-  group["ready_in_words"] = count;
-  const std::string check = TextAt(group, "ready");
-  group["check_in_words"] = check == "agent"            ? "its agent answers"
-                            : check.starts_with("tcp/") ? "it answers on port " + check.substr(4)
-                                                        : "it runs";
-  if (group["surge"] == true)
-    group["surge_in_words"] = "an instance is added before one is replaced";
+Cells GroupSummary(const GroupView& group, const MemberCreate& member) {
+  std::string ready = fmt::format("{} of {}", group.members_ready, group.keep);
+  if (const std::int64_t outdated = group.members_serving - group.members_ready; outdated > 0)
+    ready += fmt::format(", and {} outdated", outdated);
+  const std::string check = group.ready == "agent" ? "its agent answers"
+                            : group.ready.starts_with("tcp/")
+                                ? "it answers on port " + group.ready.substr(4)
+                                : "it runs";
   std::vector<std::string> ports;
-  for (const json& port : group["published"]) {
-    const std::string place = FieldAt(port, "public") == true    ? "public port "
-                              : TextAt(group, "address").empty() ? "port "
-                                                                 : TextAt(group, "address") + ":";
-    ports.push_back(fmt::format("{}{} to {}", place, CountAt(port, "port"), CountAt(port, "to")));
+  for (const PublishedPort& port : group.published) {
+    const std::string place = port.is_public  ? "public port "
+                              : group.address ? *group.address + ":"
+                                              : "port ";
+    ports.push_back(fmt::format("{}{} to {}", place, port.port, port.to));
   }
-  group["ports_in_words"] = WithCommas(ports);
-  DescribeMachine(group["instance"], "disk");
-  for (json& member : group["members"]) member["status"] = Capitalised(TextAt(member, "state"));
+  return {{"Name", group.name},
+          {"Ready", ready},
+          {"Problem", group.problem},
+          {"Address", group.address},
+          {"Published ports", WithCommas(ports)},
+          {"A member is ready when", check},
+          {"In a change", group.surge ? "an instance is added before one is replaced" : ""},
+          {"CPUs", member.cpus},
+          {"Memory", MemoryInWords(member.memory_mb)},
+          {"PCI devices", member.devices},
+          {"Namespace", group.name_space},
+          {"UUID", group.uuid},
+          {"Metadata", group.metadata}};
 }
 
-void DescribeNetwork(json& network) {
-  const auto state = FromName<NetworkState>(TextAt(network, "state"));
-  network["status"] = state == NetworkState::kCreated      ? "Ready"
-                      : state == NetworkState::kDeleteWait ? "Deleting"
-                                                           : Capitalised(TextAt(network, "state"));
+std::string StatusInWords(const NetworkView& network) {
+  if (network.state == NetworkState::kCreated) return "Ready";
+  return network.state == NetworkState::kDeleteWait ? "Deleting" : "Deleted";
+}
+
+std::string ServicesInWords(const NetworkView& network) {
   std::vector<std::string> services;
-  for (const char* const service : {"DHCP", "NAT", "DNS"}) {
-    if (network["provide_" + Lowered(service)] == true) services.emplace_back(service);
-  }
-  network["services"] = services.empty() ? "none" : WithCommas(services);
-  network["reach_in_words"] =
-      network["provide_nat"] == true ? ReachInWords(network["reachable"]) : "nothing";
-  if (network["any_address"] == true) network["addresses_in_words"] = "guests may use any";
+  if (network.provide_dhcp) services.emplace_back("DHCP");
+  if (network.provide_nat) services.emplace_back("NAT");
+  if (network.provide_dns) services.emplace_back("DNS");
+  return services.empty() ? "none" : WithCommas(services);
 }
 
-std::string KeyInWords(const std::string& name, const json& rights) {
+std::string KeyInWords(const std::string& name, const LesserKeyView& rights) {
   std::vector<std::string> limits;
-  if (FieldAt(rights, "read_only") == true) limits.emplace_back("read-only");
-  if (const std::time_t end = CountAt(rights, "expires_at"); end > 0)
+  if (rights.read_only) limits.emplace_back("read-only");
+  if (const std::time_t end = rights.expires_at.value_or(0); end > 0)
     limits.push_back(fmt::format("until {:%Y-%m-%d %H:%M} UTC", fmt::gmtime(end)));
   return limits.empty() ? name : fmt::format("{} ({})", name, WithCommas(limits));
 }
 
-void DescribeNamespace(json& space) {
-  std::vector<std::string> keys;
-  for (const json& key : space["keys"]) {
-    const std::string name = key.is_string() ? key.get<std::string>() : "";
-    keys.push_back(KeyInWords(name, FieldAt(space["lesser_keys"], name.c_str())));
+/// Returns an empty text if `amounts` lacks the resource.
+std::string AmountInWords(const Limits& amounts, std::string_view resource) {
+  const auto found = amounts.find(resource);
+  if (found == amounts.end()) return "";
+  if (resource == "memory") return MemoryInWords(found->second);
+  return fmt::format("{}{}", found->second, resource == "disk" ? " GB" : "");
+}
+
+std::string QuotaSection(const NamespaceView& space, Style style) {
+  constexpr std::pair<std::string_view, const char*> kTitles[] = {
+      {"cpus", "CPUs"},
+      {"memory", "Memory"},
+      {"disk", "Disk"},
+      {"instances", "Instances"},
+      {"addresses", "Floating addresses"},
+      {"networks", "Networks"},
+      {"devices", "PCI devices"}};
+  std::vector<Cells> rows;
+  for (const auto& [resource, title] : kTitles) {
+    const std::string used = AmountInWords(space.used.value_or(Limits()), resource);
+    const std::string limit = AmountInWords(space.limits, resource);
+    const bool needs_limit = resource == "devices" && space.name != "system";
+    if (limit.empty() && (used.empty() || needs_limit)) continue;
+    rows.push_back(
+        {{"RESOURCE", title}, {"USED", used}, {"LIMIT", limit.empty() ? "no limit" : limit}});
   }
-  space["keys_in_words"] = keys.empty() ? "none" : WithCommas(keys);
-  space["reach_in_words"] = ReachInWords(space["reach"]);
-  if (space["state"] == "deleted") space["status"] = "Deleted";
-  constexpr std::pair<const char*, const char*> kResources[] = {{"cpus", "CPUs"},
-                                                                {"memory", "Memory"},
-                                                                {"disk", "Disk"},
-                                                                {"instances", "Instances"},
-                                                                {"addresses", "Floating addresses"},
-                                                                {"networks", "Networks"},
-                                                                {"devices", "PCI devices"}};
-  for (const auto& [resource, title] : kResources) {
-    const auto in_words = [name = std::string(resource)](const json& amounts) -> json {
-      if (FieldAt(amounts, name.c_str()).is_null()) return nullptr;
-      const std::int64_t amount = CountAt(amounts, name.c_str());
-      if (name == "memory") return MemoryInWords(amount);
-      return fmt::format("{}{}", amount, name == "disk" ? " GB" : "");
-    };
-    const json used = in_words(space["used"]);
-    const json limit = in_words(space["limits"]);
-    const bool needs_limit = std::string_view(resource) == "devices" && space["name"] != "system";
-    if (limit.is_null() && (used.is_null() || needs_limit)) continue;
-    space["quota"].push_back(
-        {{"title", title}, {"used", used}, {"limit", limit.is_null() ? json("no limit") : limit}});
+  return Section("Quota", rows, style);
+}
+
+std::string StatusInWords(const ArtifactView& artifact) {
+  switch (artifact.state) {
+    case ArtifactState::kCreated: return "Ready";
+    case ArtifactState::kInitial: return "Fetching";
+    case ArtifactState::kError: return "Failed";
+    case ArtifactState::kDeleted: break;
   }
-}
-
-void DescribeArtifact(json& artifact) {
-  const std::string state = TextAt(artifact, "state");
-  artifact["status"] = state == "created"   ? "Ready"
-                       : state == "initial" ? "Fetching"
-                       : state == "error"   ? "Failed"
-                                            : Capitalised(state);
-  const std::string newest = std::to_string(CountAt(artifact, "index"));
-  artifact["size"] = FieldAt(FieldAt(artifact["blobs"], newest.c_str()), "size");
-  if (state == "initial") artifact["fetched"] = FieldAt(artifact["progress"], "bytes");
-  if (artifact["shared"] == true) artifact["shared_in_words"] = "with all namespaces";
-}
-
-Part DisksPart(std::string_view pointer) {
-  return {"Disks",
-          pointer,
-          {{"SIZE", "/size_in_words"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"IMAGE", "/image"}}};
-}
-
-std::vector<Column> InstanceSummary() {
-  return {{"Name", "/name"},
-          {"State", "/status"},
-          {"Error", "/error_message"},
-          {"Addresses", "/interfaces", Format::kAddresses},
-          {"Published ports", "/ports_in_words"},
-          {"Image", "/image"},
-          {"CPUs", "/cpus"},
-          {"Memory", "/memory_in_words"},
-          {"Disk", "/disk_in_words"},
-          {"PCI devices", "/devices"},
-          {"Will be deleted", "/delete_at", Format::kTime},
-          {"UUID", "/uuid"}};
+  return "Deleted";
 }
 
 }  // namespace
 
-TerminalView InstancesOnTerminal() {
-  return {&DescribeInstance,
-          {{"UUID", "/uuid"},
-           {"NAME", "/name"},
-           {"STATE", "/status"},
-           {"NAMESPACE", "/namespace"},
-           {"CPUS", "/cpus"},
-           {"MEMORY", "/memory_in_words"},
-           {"NODE", "/node"},
-           {"ADDRESSES", "/interfaces", Format::kAddresses}}};
+Result<std::string> InstancesOnTerminal(ApiClient& /*client*/, const std::string& answer,
+                                        Style style) {
+  const auto instances = TRY(ParseAnswer<std::vector<InstanceView>>(answer));
+  return TableOf(instances, style, [](const InstanceView& instance) -> Cells {
+    return {{"UUID", instance.uuid},
+            {"NAME", instance.name},
+            {"STATE", StatusInWords(instance)},
+            {"NAMESPACE", instance.name_space},
+            {"CPUS", instance.cpus},
+            {"MEMORY", MemoryInWords(instance.memory_mb)},
+            {"NODE", instance.node},
+            {"ADDRESSES", instance.interfaces, Format::kAddresses}};
+  });
 }
 
-TerminalView InstanceOnTerminal() {
-  std::vector<Column> columns = InstanceSummary();
-  columns.insert(columns.end(), {{"Namespace", "/namespace"},
-                                 {"Node", "/node"},
-                                 {"Firmware", "/firmware"},
-                                 {"TPM", "/tpm"},
-                                 {"Boot", "/login/boot"},
-                                 {"Agent", "/agent_state"},
-                                 {"Login user", "/login/user"},
-                                 {"SSH key", "/ssh_key"},
-                                 {"User data", "/user_data_size", Format::kBytes},
-                                 {"Metadata", "/metadata"}});
-  return {&DescribeInstance,
-          columns,
-          {DisksPart("/disk_spec"),
-           {"Interfaces",
-            "/interfaces",
-            {{"NETWORK", "/network_uuid"},
-             {"ADDRESS", "/ipv4"},
-             {"FLOATING", "/floating"},
-             {"MAC", "/macaddr"},
-             {"UUID", "/uuid"}}}}};
+Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& answer, Style style) {
+  const auto instance = TRY(ParseAnswer<InstanceView>(answer));
+  const auto ports = client.Call(endpoints::kListInstancePorts, {instance.uuid});
+  Cells cells = InstanceSummary(instance, ports.value_or(std::vector<InstancePortView>()));
+  std::ranges::move(InstanceDetails(instance), std::back_inserter(cells));
+  std::vector<Cells> interfaces;
+  interfaces.reserve(instance.interfaces.size());
+  for (const InterfaceView& nic : instance.interfaces) {
+    interfaces.push_back({{"NETWORK", nic.network_uuid},
+                          {"ADDRESS", nic.ipv4},
+                          {"FLOATING", nic.floating},
+                          {"MAC", nic.mac},
+                          {"UUID", nic.uuid}});
+  }
+  return RenderFilled(cells, style) +
+         DisksSection(instance.disk_spec, instance.spare_disk_gb, style) +
+         Section("Interfaces", interfaces, style);
 }
 
-TerminalView NewInstanceOnTerminal() { return {&DescribeNewInstance, InstanceSummary()}; }
-
-TerminalView UsageOnTerminal() {
-  return {&DescribeUsage,
-          {{"UUID", "/uuid"},
-           {"NAME", "/name"},
-           {"NAMESPACE", "/namespace"},
-           {"BUSY CPUS", "/cpus_in_words"},
-           {"USED MEMORY", "/memory_in_words"}}};
+Result<std::string> NewInstanceOnTerminal(ApiClient& client, const std::string& answer,
+                                          Style style) {
+  const auto instance = TRY(ParseAnswer<InstanceView>(answer));
+  std::string text = RenderFilled(InstanceSummary(instance, {}), style);
+  if (instance.state == InstanceState::kError) return text;
+  text += "\n";
+  if (instance.password)
+    text += "Its password is shown only now: " + Printable(*instance.password) + "\n";
+  const bool has_ssh = instance.ssh_key && !instance.interfaces.empty();
+  return text +
+         fmt::format("To log in: {} {}\n", has_ssh ? "sf ssh" : "sf instance console",
+                     Printable(SharesName(client, instance) ? instance.uuid : instance.name));
 }
 
-TerminalView GroupOnTerminal() {
-  return {&DescribeGroup,
-          {{"Name", "/name"},
-           {"Ready", "/ready_in_words"},
-           {"Problem", "/problem"},
-           {"Address", "/address"},
-           {"Published ports", "/ports_in_words"},
-           {"A member is ready when", "/check_in_words"},
-           {"In a change", "/surge_in_words"},
-           {"CPUs", "/instance/cpus"},
-           {"Memory", "/instance/memory_in_words"},
-           {"PCI devices", "/instance/devices"},
-           {"Namespace", "/namespace"},
-           {"UUID", "/uuid"},
-           {"Metadata", "/metadata"}},
-          {{"Public at", "/public_addresses", {{"NODE", "/node"}, {"ADDRESS", "/address"}}},
-           {"Members",
-            "/members",
-            {{"UUID", "/uuid"},
-             {"NAME", "/name"},
-             {"STATE", "/status"},
-             {"ADDRESSES", "/addresses"},
-             {"NODE", "/node"},
-             {"REASON", "/reason"}}},
-           DisksPart("/instance/disk")}};
+Result<std::string> UsageOnTerminal(ApiClient& /*client*/, const std::string& answer, Style style) {
+  const auto all = TRY(ParseAnswer<std::vector<PresentUsageView>>(answer));
+  return TableOf(all, style, [](const PresentUsageView& usage) -> Cells {
+    std::string cpus;
+    std::string memory;
+    if (usage.busy_cpus) cpus = fmt::format("{:.2f} of {}", *usage.busy_cpus, usage.cpus);
+    if (usage.guest_memory)
+      memory = fmt::format("{} of {}", BytesInWords(static_cast<double>(*usage.guest_memory)),
+                           MemoryInWords(usage.memory));
+    return {{"UUID", usage.uuid},
+            {"NAME", usage.name},
+            {"NAMESPACE", usage.name_space},
+            {"BUSY CPUS", cpus},
+            {"USED MEMORY", memory}};
+  });
 }
 
-TerminalView NetworksOnTerminal() {
-  return {&DescribeNetwork,
-          {{"UUID", "/uuid"},
-           {"NAME", "/name"},
-           {"STATE", "/status"},
-           {"NAMESPACE", "/namespace"},
-           {"NETBLOCK", "/netblock"},
-           {"SERVICES", "/services"}}};
+Result<std::string> GroupOnTerminal(ApiClient& /*client*/, const std::string& answer, Style style) {
+  const auto group = TRY(ParseAnswer<GroupView>(answer));
+  const auto wanted = ReadAnswer<MemberCreate>(group.instance).value_or(MemberCreate());
+  std::vector<Cells> addresses;
+  addresses.reserve(group.public_addresses.size());
+  for (const PublicAddress& where : group.public_addresses)
+    addresses.push_back({{"NODE", where.node}, {"ADDRESS", where.address}});
+  std::vector<Cells> members;
+  members.reserve(group.members.size());
+  for (const GroupMemberView& member : group.members) {
+    members.push_back({{"UUID", member.uuid},
+                       {"NAME", member.name},
+                       {"STATE", Capitalised(ToString(member.state))},
+                       {"ADDRESSES", member.addresses},
+                       {"NODE", member.node},
+                       {"REASON", member.reason}});
+  }
+  return RenderFilled(GroupSummary(group, wanted), style) + Section("Public at", addresses, style) +
+         Section("Members", members, style) +
+         DisksSection(wanted.disks, wanted.spare_disk_gb, style);
 }
 
-TerminalView NetworkOnTerminal() {
-  return {&DescribeNetwork,
-          {{"Name", "/name"},
-           {"State", "/status"},
-           {"Netblock", "/netblock"},
-           {"Services", "/services"},
-           {"May reach outside", "/reach_in_words"},
-           {"Outside address", "/floating_gateway"},
-           {"Addresses", "/addresses_in_words"},
-           {"Namespace", "/namespace"},
-           {"VXLAN", "/vxid"},
-           {"UUID", "/uuid"},
-           {"Metadata", "/metadata"}}};
+Result<std::string> NetworksOnTerminal(ApiClient& /*client*/, const std::string& answer,
+                                       Style style) {
+  const auto networks = TRY(ParseAnswer<std::vector<NetworkView>>(answer));
+  return TableOf(networks, style, [](const NetworkView& network) -> Cells {
+    return {{"UUID", network.uuid},
+            {"NAME", network.name},
+            {"STATE", StatusInWords(network)},
+            {"NAMESPACE", network.name_space},
+            {"NETBLOCK", network.netblock},
+            {"SERVICES", ServicesInWords(network)}};
+  });
 }
 
-TerminalView NamespaceOnTerminal() {
-  return {&DescribeNamespace,
-          {{"Name", "/name"},
-           {"State", "/status"},
-           {"Keys", "/keys_in_words"},
-           {"Trusts", "/trust/full"},
-           {"May reach outside", "/reach_in_words"},
-           {"Public ports", "/public_ports"},
-           {"Metadata", "/metadata"}},
-          {{"Quota", "/quota", {{"RESOURCE", "/title"}, {"USED", "/used"}, {"LIMIT", "/limit"}}}}};
+Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& answer,
+                                      Style style) {
+  const auto network = TRY(ParseAnswer<NetworkView>(answer));
+  return RenderFilled(
+      {{"Name", network.name},
+       {"State", StatusInWords(network)},
+       {"Netblock", network.netblock},
+       {"Services", ServicesInWords(network)},
+       {"May reach outside", network.provide_nat ? ReachInWords(network.reachable) : "nothing"},
+       {"Outside address", network.floating_gateway},
+       {"Addresses", network.any_address ? "guests may use any" : ""},
+       {"Namespace", network.name_space},
+       {"VXLAN", network.vxid},
+       {"UUID", network.uuid},
+       {"Metadata", network.metadata}},
+      style);
 }
 
-TerminalView ArtifactOnTerminal() {
-  return {&DescribeArtifact,
-          {{"Source", "/source_url"},
-           {"State", "/status"},
-           {"Error", "/error_message"},
-           {"Size", "/size", Format::kBytes},
-           {"Fetched so far", "/fetched", Format::kBytes},
-           {"Type", "/artifact_type"},
-           {"Version", "/index"},
-           {"Shared", "/shared_in_words"},
-           {"Namespace", "/namespace"},
-           {"UUID", "/uuid"},
-           {"Blob", "/blob_uuid"},
-           {"Metadata", "/metadata"}}};
+Result<std::string> NamespaceOnTerminal(ApiClient& /*client*/, const std::string& answer,
+                                        Style style) {
+  auto space = TRY(ParseAnswer<NamespaceView>(answer));
+  for (std::string& key : space.keys) key = KeyInWords(key, space.lesser_keys[key]);
+  const Cells cells = {{"Name", space.name},
+                       {"State", space.state == "deleted" ? "Deleted" : ""},
+                       {"Keys", space.keys.empty() ? "none" : WithCommas(space.keys)},
+                       {"Trusts", space.trust.full},
+                       {"May reach outside", ReachInWords(space.reach)},
+                       {"Public ports", space.public_ports},
+                       {"Metadata", space.metadata}};
+  return RenderFilled(cells, style) + QuotaSection(space, style);
+}
+
+Result<std::string> ArtifactOnTerminal(ApiClient& /*client*/, const std::string& answer,
+                                       Style style) {
+  const auto artifact = TRY(ParseAnswer<ArtifactView>(answer));
+  std::optional<std::int64_t> size;
+  std::optional<std::int64_t> fetched;
+  if (artifact.blob_uuid) size = NewestVersionOf(artifact).size;
+  if (artifact.state == ArtifactState::kInitial) fetched = artifact.progress.bytes;
+  return RenderFilled({{"Source", artifact.source_url},
+                       {"State", StatusInWords(artifact)},
+                       {"Error", artifact.error_message},
+                       {"Size", size, Format::kBytes},
+                       {"Fetched so far", fetched, Format::kBytes},
+                       {"Type", artifact.artifact_type},
+                       {"Version", artifact.index},
+                       {"Shared", artifact.shared ? "with all namespaces" : ""},
+                       {"Namespace", artifact.name_space},
+                       {"UUID", artifact.uuid},
+                       {"Blob", artifact.blob_uuid},
+                       {"Metadata", artifact.metadata}},
+                      style);
 }
 
 }  // namespace sf::cli

@@ -1,20 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <string>
+
 #include "node/cli/output/output.h"
 
-// These views show objects on a terminal, with the words of the web page and with units.
 namespace sf::cli {
 
-TerminalView InstancesOnTerminal();
-TerminalView InstanceOnTerminal();
+// These views show objects on a terminal, with the words of the web page and with units.
+
+Result<std::string> InstancesOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+Result<std::string> InstanceOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
 /// It is short, and ends with how to log in.
-TerminalView NewInstanceOnTerminal();
-TerminalView UsageOnTerminal();
-TerminalView GroupOnTerminal();
-TerminalView NetworksOnTerminal();
-TerminalView NetworkOnTerminal();
-TerminalView NamespaceOnTerminal();
-TerminalView ArtifactOnTerminal();
+Result<std::string> NewInstanceOnTerminal(ApiClient& client, const std::string& answer,
+                                          Style style);
+
+Result<std::string> UsageOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+Result<std::string> GroupOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+Result<std::string> NetworksOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+Result<std::string> NetworkOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+Result<std::string> NamespaceOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
+Result<std::string> ArtifactOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 }  // namespace sf::cli

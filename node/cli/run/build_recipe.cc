@@ -64,14 +64,13 @@ Result<std::string> PresentBlobOf(ApiClient& client, const std::string& base) {
     // The creation of the machine reports a name that is really unknown.
     if (!image && image.error().code == Code::kNotFound) return "";
     if (!image) return tl::unexpected(image.error());
-    if (FromName<ImageKind>(TextAt(*image, "kind")) != ImageKind::kShortName)
-      return TextAt(*image, "blob_uuid");
+    if (image->kind != ImageKind::kShortName) return image->blob_uuid.value_or("");
   }
-  return TextAt(TRY(FetchImage(client, base)), "blob_uuid");
+  return TRY(FetchImage(client, base)).blob_uuid.value_or("");
 }
 
 Result<json> RequestOf(ApiClient& client, const Job& job) {
-  if (Has(job.given, "from")) return TRY(FindGroupOf(client, job)).at("instance");
+  if (Has(job.given, "from")) return TRY(FindGroupOf(client, job)).instance;
   json request = TRY(MachineRequest(job));
   TRY(UploadLocalImages(client, request));
   return request;
@@ -102,9 +101,9 @@ Result<BuildRecipe> BuildRecipe::Read(ApiClient& client, const Job& job) {
   return recipe;
 }
 
-void BuildRecipe::UseBasesOf(const json& instance) {
+void BuildRecipe::UseBasesOf(const InstanceView& instance) {
   bases_.clear();
-  for (const json& disk : instance.at("disks")) bases_.push_back(TextAt(disk, "blob_uuid"));
+  for (const DiskView& disk : instance.disks) bases_.push_back(disk.blob_uuid.value_or(""));
 }
 
 void BuildRecipe::UseFiles(const FileTree& sent) { parts_["files"] = DigestOfTree(sent); }
@@ -116,7 +115,7 @@ void BuildRecipe::UseInput(const std::optional<std::string>& digest) {
 }
 
 std::string BuildRecipe::Digest() const {
-  return HexDigest(ToText(json::array({parts_, bases_})), crypto_generichash_BYTES);
+  return HexDigest(JsonText(json::array({parts_, bases_})), crypto_generichash_BYTES);
 }
 
 }  // namespace sf::cli

@@ -6,8 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/run/job.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 
@@ -20,7 +21,7 @@ class BuildRecipe {
 
   /// Records the images that `instance` really got, which may be newer than those that Read()
   /// found.
-  void UseBasesOf(const nlohmann::json& instance);
+  void UseBasesOf(const InstanceView& instance);
   /// Records the files of --in that the guest really got.
   void UseFiles(const FileTree& sent);
   /// Records the digest of standard input. Without one, no other build is a repeat of this one.

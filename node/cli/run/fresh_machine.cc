@@ -8,12 +8,15 @@
 
 #include "node/base/terminal_text.h"
 #include "node/base/text.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/run/take_member.h"
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/stored_images.h"
+#include "node/client/older_nodes.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/networks.h"
 #include "node/types/error.h"
+#include "node/types/event.h"
 
 namespace sf::cli {
 namespace {
@@ -23,23 +26,25 @@ using namespace std::chrono_literals;
 
 void TellRefusedNames(ApiClient& client, const std::string& network) {
   std::this_thread::sleep_for(1s);  // The node records the last refusals within this time.
-  for (const json& event :
-       client.Ask("GET", "/networks/" + network + "/events").value_or(json::array())) {
-    if (TextAt(event, "message").starts_with("names refused"))
-      Warn("--reach: " + TextAt(event, "message"));
+  for (const EventView& event :
+       client.Call(endpoints::kListNetworkEvents, {network}).value_or(std::vector<EventView>())) {
+    if (client::IsRefusalOfNames(event)) Warn("--reach: " + event.message);
   }
 }
 
 /// Creates the instance. If its device is busy, it waits for the device without a time limit.
-Result<json> CreateWhenFree(ApiClient& client, const json& request) {
-  constexpr int kPausesBetweenAttempts = 4;
-  const Backoff waiting;
-  for (bool is_first = true;; is_first = false) {
-    auto made = client.Ask("POST", "/instances", request);
-    if (made || made.error().reason != Reason::kDeviceBusy) return made;
-    if (is_first) fmt::print(stderr, "sf: {}; waiting for it\n", Printable(made.error().message));
-    for (int pauses = 0; pauses < kPausesBetweenAttempts; ++pauses) TRY(waiting.Pause());
-  }
+Result<InstanceView> CreateWhenFree(ApiClient& client, const json& request) {
+  constexpr int kLooksPerAttempt = 4;
+  Result<InstanceView> made;
+  int looks = 0;
+  TRY(WaitUntil(client, [&](Elapsed) {
+    if (looks++ % kLooksPerAttempt != 0) return false;
+    made = client.CallWithJson(endpoints::kCreateInstance, {}, request);
+    if (made || made.error().reason != Reason::kDeviceBusy) return true;
+    if (looks == 1) fmt::print(stderr, "sf: {}; waiting for it\n", Printable(made.error().message));
+    return false;
+  }));
+  return made;
 }
 
 void ShowConsole(ApiClient& client, const Guest& guest) {
@@ -73,15 +78,15 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
   if (is_taken) member = TRY(TakeMember(client, own, machine->keys_));
   if (!is_taken) member.instance = TRY(machine->Create());
   machine->guest_.instance = member.instance;
-  const LeasedMachine& lease = machine->lease_.emplace(client, member.instance, own.keep);
-  if (!own.keep && !member.instance.value("lease", false))
+  machine->lease_.emplace(client, member.instance, own.keep);
+  if (!own.keep && !member.instance.lease)
     return Fail(Code::kConflict,
                 "this node has an older release, which knows no leases; upgrade it, or use --keep");
   if (is_taken && Has(own.given, "delete-after")) {
     const std::int64_t seconds = TRY(Seconds("--delete-after", Text(own.given, "delete-after")));
-    TRY(client.Call("POST", lease.path() + "/deleteafter", {{"delete_after", seconds}}));
+    TRY(client.Call(endpoints::kSetDeleteAfter, {member.instance.uuid}, {seconds}));
   }
-  if (is_taken && !member.own_key) TRY(AwaitKey(client, {{"sshkey", {}}}, ToText(member.instance)));
+  if (is_taken && !member.own_key) TRY(AwaitKey(client, member.instance.uuid));
   TRY(machine->AwaitBoot());
   TRY(machine->Connect(member.own_key));
   return machine;
@@ -100,7 +105,7 @@ Result<void> FreshMachine::AddOwnKey() {
   return {};
 }
 
-Result<json> FreshMachine::Create() {
+Result<InstanceView> FreshMachine::Create() {
   json body = TRY(MachineRequest(job_));
   if (body["ssh_key"].is_string()) keys_ += "\n" + TextAt(body, "ssh_key");
   body["ssh_key"] = keys_;
@@ -114,14 +119,14 @@ Result<json> FreshMachine::Create() {
   json own = TRY(BodyOf(*FindVerb(*FindNoun("network"), "create"),
                         {{"name", {job_.name}}, {"reach", All(job_.given, "reach")}}));
   if (body.contains("namespace")) own["namespace"] = body["namespace"];
-  const json network = TRY(client_.Ask("POST", "/networks", own));
-  network_ = TextAt(network, "uuid");
+  std::string answer;
+  network_ = TRY(client_.CallWithJson(endpoints::kCreateNetwork, {}, own, {.text = &answer})).uuid;
   body["network"].push_back({{"network_uuid", network_}});
-  auto made = network.contains("reach")
+  auto made = json::parse(answer).contains(KeyOf(&NetworkView::reach))
                   ? CreateWhenFree(client_, body)
                   : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
   // The cluster deletes the network once the machine is gone.
-  if (const auto deleted = client_.Call("DELETE", "/networks/" + network_); !deleted)
+  if (const auto deleted = client_.Call(endpoints::kDeleteNetwork, {network_}); !deleted)
     Warn(deleted.error().message);
   return made;
 }
@@ -159,7 +164,7 @@ Result<void> FreshMachine::AddKeysByAgent() {
   const std::string command =
       fmt::format("SF_LOGIN_USER={}; grep -q \"^$SF_LOGIN_USER:\" /etc/passwd || exit\n{}",
                   ShellQuoted(ssh_->user()), CommandToAddKeys({keys_}));
-  TRY(ExecuteByAgent(client_, TextAt(guest_.instance, "uuid"), command));
+  TRY(ExecuteByAgent(client_, guest_.instance.uuid, command));
   ssh_->UseIdentity(identity_.path());
   return {};
 }

@@ -10,6 +10,7 @@
 #include "node/cli/run/leased_machine.h"
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 
@@ -36,7 +37,7 @@ class FreshMachine {
   FreshMachine(ApiClient& client, Job job, const KeyPair& key, SecretFile identity);
 
   Result<void> AddOwnKey();
-  Result<nlohmann::json> Create();
+  Result<InstanceView> Create();
   Result<void> AwaitBoot();
   Result<void> Connect(const std::optional<SshKey>& own_key);
   Result<void> AddKeysByAgent();

@@ -6,18 +6,17 @@
 #include <utility>
 
 #include "node/cli/output/terminal.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 
 namespace sf::cli {
 
-using nlohmann::json;
 using namespace std::chrono_literals;
 
-LeasedMachine::LeasedMachine(ApiClient& client, const json& instance, bool keep)
-    : client_(client), uuid_(TextAt(instance, "uuid")), path_("/instances/" + uuid_), keep_(keep) {
+LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bool keep)
+    : client_(client), uuid_(instance.uuid), keep_(keep) {
   if (keep) {
-    fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n",
-               TextAt(instance, "name"));
+    fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n", instance.name);
     return;
   }
   renewer_ = std::jthread(
@@ -27,7 +26,7 @@ LeasedMachine::LeasedMachine(ApiClient& client, const json& instance, bool keep)
 LeasedMachine::~LeasedMachine() {
   if (keep_) return;
   renewer_.request_stop();
-  const auto deleted = client_.Call("DELETE", path_);
+  const auto deleted = client_.Call(endpoints::kDeleteInstance, {uuid_});
   if (!deleted && deleted.error().code != Code::kNotFound)
     Warn("the machine ends with its lease, because it cannot be deleted now: " +
          deleted.error().message);
@@ -46,10 +45,11 @@ void LeasedMachine::Renew(const std::stop_token& stop, Settings settings) {
   std::unique_lock lock(mutex);
   std::condition_variable_any sleeper;
   while (!gone_ && !sleeper.wait_for(lock, stop, 10s, [&] { return stop.stop_requested(); })) {
-    if (const auto renewed = client.Call("POST", path_ + "/lease");
+    if (const auto renewed = client.Call(endpoints::kRenewLease, {uuid_});
         renewed || renewed.error().code == Code::kUnavailable)
       continue;
-    gone_ = IsEnding(InstanceStateIn(client.Ask("GET", path_).value_or(json())));
+    const auto instance = client.Call(endpoints::kGetInstance, {uuid_});
+    gone_ = instance && IsEnding(instance->state);
   }
 }
 

@@ -12,13 +12,14 @@
 #include "node/cli/output/progress.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/groups.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/instance.h"
 #include "node/types/side_channels.h"
 
 namespace sf::cli {
 namespace {
 
-using nlohmann::json;
 using namespace std::chrono_literals;
 
 /// If an agent has not answered this long after the boot, the guest has none.
@@ -35,10 +36,10 @@ Result<void> CheckFlags(const Job& job) {
   return {};
 }
 
-/// Returns a key of the user that the members of `group` have, if possible one without a
+/// Returns a key of the user that `member` has, if possible one without a
 /// passphrase.
-Result<std::optional<SshKey>> FindGroupKey(const json& group, const Job& job) {
-  const std::string known = TextAt(group.at("instance"), "ssh_key");
+Result<std::optional<SshKey>> FindGroupKey(const MemberCreate& member, const Job& job) {
+  const std::string known = member.ssh_key.value_or("");
   if (Has(job.given, "sshkey")) {
     SshKey named = TRY(ReadSshKey(Text(job.given, "sshkey")));
     return named.IsIn(known) ? std::optional(std::move(named)) : std::nullopt;
@@ -50,11 +51,11 @@ Result<std::optional<SshKey>> FindGroupKey(const json& group, const Job& job) {
 }
 
 /// Returns whether a member has booted although its agent has never answered.
-bool LacksAgent(ApiClient& client, const json& group) {
-  if (group.at("ready") == "agent") return false;
-  return std::ranges::any_of(group.at("members"), [&](const json& member) {
-    const auto shown = client.Ask("GET", "/instances/" + TextAt(member, "uuid"));
-    return shown && TextAt(*shown, "agent_state") == "not ready (no contact)" &&
+bool LacksAgent(ApiClient& client, const GroupView& group) {
+  if (group.ready == "agent") return false;
+  return std::ranges::any_of(group.members, [&](const GroupMemberView& member) {
+    const auto shown = client.Call(endpoints::kGetInstance, {member.uuid});
+    return shown && shown->agent_state == kAgentNoContact &&
            LoginOf(client, *shown).boot == BootState::kComplete;
   });
 }
@@ -81,44 +82,48 @@ Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& gro
 
 }  // namespace
 
-Result<json> FindGroupOf(ApiClient& client, const Job& job) {
+Result<GroupView> FindGroupOf(ApiClient& client, const Job& job) {
   const std::string& ref = Text(job.given, "from");
   const bool is_bare = !IsUuid(ref) && ref.find('/') == std::string::npos;
-  return client.Ask("GET", PathOf({"GET", "/groups/{from}"}, job.given),
-                    is_bare ? json{{"namespace", client.name_space()}} : json());
+  return client.Call(endpoints::kGetGroup, {ref}, is_bare ? Scope{client.name_space()} : Scope());
 }
 
 Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::string& keys) {
   TRY(CheckFlags(job));
-  json group = TRY(FindGroupOf(client, job));
-  const std::string path = "/groups/" + TextAt(group, "uuid");
-  const std::string name = TextAt(group, "name");
-  const Backoff waiting;
-  auto agent_was_possible = waiting.elapsed();
-  for (Progress progress(client);; group = TRY(client.Ask("GET", path))) {
-    std::optional<SshKey> key = TRY(FindGroupKey(group, job));
+  GroupView group = TRY(FindGroupOf(client, job));
+  TakenMember member;
+  Elapsed agent_was_possible{};
+  Progress progress;
+  const auto take = [&](Elapsed waited) -> Result<bool> {
+    const auto wanted = TRY(ReadAnswer<MemberCreate>(group.instance));
+    std::optional<SshKey> key = TRY(FindGroupKey(wanted, job));
     const bool may_have_agent =
-        HasAgentChannel(TRY(ReadAnswer<MemberCreate>(group.at("instance"))).side_channels) &&
-        waiting.elapsed() - agent_was_possible <= kAgentDelay;
-    if (!may_have_agent) TRY(CheckOpens(key, name));
+        HasAgentChannel(wanted.side_channels) && waited - agent_was_possible <= kAgentDelay;
+    if (!may_have_agent) TRY(CheckOpens(key, group.name));
     if (may_have_agent && key && !key->IsUnprotected()) key.reset();
-    auto taken = client.Ask(
-        "POST", path + "/take",
-        {{"name", job.name}, {"lease", !job.keep}, {"ssh_key", key ? json() : json(keys)}});
-    if (taken) return TakenMember{*std::move(taken), std::move(key)};
+    const auto taken = client.Call(endpoints::kTakeMember, {group.uuid},
+                                   {.name = job.name,
+                                    .ssh_key = key ? std::nullopt : std::optional(keys),
+                                    .lease = !job.keep});
+    if (taken) {
+      member = {*taken, key};
+      return true;
+    }
     if (taken.error().reason != Reason::kNoMemberReady) return tl::unexpected(taken.error());
 
-    const bool is_empty = group.at("keep") == 0;
-    const std::string problem = is_empty ? "it keeps no members" : TextAt(group, "problem");
+    const bool is_empty = group.keep == 0;
+    const std::string problem = is_empty ? "it keeps no members" : group.problem.value_or("");
     const std::chrono::seconds patience = is_empty ? 0s : problem.empty() ? 1h : job.silence;
-    if (waiting.elapsed() > patience) {
+    if (waited > patience) {
       return Fail(Code::kNotReady, "{}{}{}", taken.error().message, problem.empty() ? "" : ": ",
                   problem);
     }
-    if (!key && !LacksAgent(client, group)) agent_was_possible = waiting.elapsed();
-    progress.Show({{"name", name}, {"state", "waiting for a member"}});
-    TRY(waiting.Pause());
-  }
+    if (!key && !LacksAgent(client, group)) agent_was_possible = waited;
+    progress.Show(group.name, "waiting for a member");
+    return false;
+  };
+  TRY(Watch(client, endpoints::kGetGroup, {group.uuid}, group, take));
+  return member;
 }
 
 }  // namespace sf::cli

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 
 #include "node/cli/run/job.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/types/group.h"
+#include "node/types/instance_view.h"
 
 namespace sf::cli {
 
 /// Holds a member that a job has taken out of its group.
 struct TakenMember {
-  nlohmann::json instance;
+  InstanceView instance;
   /// The member has this key of the user. If it is unset, the member's agent adds the keys.
   std::optional<SshKey> own_key;
 };
@@ -23,6 +24,6 @@ Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::str
 
 /// Returns the group of --from. A bare name means only one's own, also for an administrator,
 /// because the group's owner can read all that the job has.
-Result<nlohmann::json> FindGroupOf(ApiClient& client, const Job& job);
+Result<GroupView> FindGroupOf(ApiClient& client, const Job& job);
 
 }  // namespace sf::cli

@@ -3,32 +3,29 @@
 
 #include <utility>
 
-#include "node/client/older_nodes.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
 
-using nlohmann::json;
 using namespace std::chrono_literals;
 
 constexpr auto kLongestBoot = 1h;
 constexpr auto kConsolePeriod = 1s;
 constexpr int kComparedBytes = 1024;
 
-Result<void> CheckRuns(const json& instance) {
-  const InstanceState state = InstanceStateIn(instance);
-  const std::string power = TextAt(instance, "power_state");
-  const bool is_built = state == InstanceState::kCreated;
-  if (is_built && FromName<PowerState>(power) == PowerState::kOn) return {};
-  const std::string why = TextAt(instance, "error_message");
-  return Fail(Code::kConflict, "{} is {}{}{}", TextAt(instance, "name"),
-              is_built ? power : fmt::format("in state {}", ToString(state)),
-              why.empty() ? "" : ": ", why);
+Result<void> CheckRuns(const InstanceView& instance) {
+  const bool is_built = instance.state == InstanceState::kCreated;
+  if (is_built && instance.power_state == PowerState::kOn) return {};
+  return Fail(Code::kConflict, "{} is {}{}{}", instance.name, is_built ? "" : "in state ",
+              is_built ? ToString(instance.power_state) : ToString(instance.state),
+              instance.error_message ? ": " + *instance.error_message : "");
 }
 
 /// Waits for an SSH server, and for the end of a boot that is known to be under way.
@@ -53,7 +50,7 @@ class ServerWatch {
   Clock::duration Age() const { return Clock::now() - greeted_; }
 
   Result<bool> Greet(ApiClient& client, Guest& guest) {
-    auto server = GreetSshServer(client, TextAt(guest.instance, "uuid"));
+    auto server = GreetSshServer(client, guest.instance.uuid);
     if (!server) {
       const Code code = server.error().code;
       if (code != Code::kNotReady && code != Code::kUnavailable)
@@ -82,21 +79,19 @@ std::string StateInWords(const Guest& guest) {
 std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
   constexpr int kSearchedBytes = 32 << 10;
   if (guest.login.boot != BootState::kComplete) return "";
-  const std::string name = TextAt(guest.instance, "name");
+  const std::string name = guest.instance.name;
   if (guest.login.host_keys.empty() &&
       ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
     return fmt::format("the boot of {} has failed, because its disk is full", name);
-  if (guest.login.from_agent && TextAt(guest.instance, "agent_state") == "ready (degraded)")
+  if (guest.login.from_agent && guest.instance.agent_state == kAgentDegraded)
     return fmt::format("cloud-init has failed in {0}; see sf instance consoledata {0}", name);
   return "";
 }
 
 }  // namespace
 
-LoginView LoginOf(ApiClient& client, const json& instance) {
-  const json login = instance.value("login", json());
-  if (login.is_null()) return LoginOnOlderNode(client, TextAt(instance, "uuid"));
-  return ReadAnswer<LoginView>(login).value_or(LoginView());
+LoginView LoginOf(ApiClient& client, const InstanceView& instance) {
+  return instance.login ? *instance.login : LoginOnOlderNode(client, instance.uuid);
 }
 
 std::string KnownHosts(const std::string& alias, const LoginView& login) {
@@ -106,21 +101,21 @@ std::string KnownHosts(const std::string& alias, const LoginView& login) {
 }
 
 std::string ConsoleEnd(ApiClient& client, const Guest& guest, int bytes) {
-  const std::string path = fmt::format("/instances/{}/consoledata", TextAt(guest.instance, "uuid"));
-  return client.Call("GET", path, {{"length", bytes}}).value_or("");
+  return client.Call(endpoints::kGetConsoleLog, {guest.instance.uuid}, {.length = bytes})
+      .value_or("");
 }
 
 Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
                         std::chrono::seconds silence) {
-  const std::string name = TextAt(guest.instance, "name");
-  const Backoff waiting;
-  Progress progress(client);
+  const std::string name = guest.instance.name;
+
+  Progress progress;
   ServerWatch server;
   std::string console;
-  auto changed = waiting.elapsed();
-  auto looked = changed;
-  for (;;) {
-    const bool is_built = !IsUnderConstruction(InstanceStateIn(guest.instance));
+  Elapsed changed{};
+  Elapsed looked{};
+  const auto has_come_up = [&](Elapsed waited) -> Result<bool> {
+    const bool is_built = !IsUnderConstruction(guest.instance.state);
     if (is_built) {
       TRY(CheckRuns(guest.instance));
       guest.login = LoginOf(client, guest.instance);
@@ -129,31 +124,29 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
       const std::string failure = WhyBootFailed(client, guest);
       if (awaited == Awaited::kHostKeys ? has_keys : TRY(server.IsReady(client, guest))) {
         if (!failure.empty()) Hint(failure);
-        return {};
+        return true;
       }
       if (!failure.empty() && !has_keys) return Fail(Code::kNotReady, "{}", failure);
     } else {
-      changed = waiting.elapsed();
+      changed = waited;
     }
-    if (is_built && waiting.elapsed() - looked >= kConsolePeriod) {
-      looked = waiting.elapsed();
+    if (is_built && waited - looked >= kConsolePeriod) {
+      looked = waited;
       std::string text = ConsoleEnd(client, guest, kComparedBytes);
       if (text != console) changed = looked;
       console = std::move(text);
     }
-    if (waiting.elapsed() - changed >= silence) {
+    if (waited - changed >= silence) {
       return Fail(Code::kNotReady, "{} has not come up, and its console has been silent for {} s",
                   name, silence.count());
     }
-    if (waiting.elapsed() > kLongestBoot)
+    if (waited > kLongestBoot)
       return Fail(Code::kNotReady, "{} has not come up within an hour; see its console", name);
-    progress.Show(is_built ? json{{"name", name}, {"state", StateInWords(guest)}} : guest.instance);
-    TRY(waiting.Pause());
-    // The node may be restarting.
-    auto shown = client.Ask("GET", "/instances/" + TextAt(guest.instance, "uuid"));
-    if (!shown && shown.error().code != Code::kUnavailable) return tl::unexpected(shown.error());
-    if (shown) guest.instance = *std::move(shown);
-  }
+    if (is_built) progress.Show(name, StateInWords(guest));
+    if (!is_built) progress.Show(client, guest.instance);
+    return false;
+  };
+  return Watch(client, endpoints::kGetInstance, {guest.instance.uuid}, guest.instance, has_come_up);
 }
 
 UserAt SplitUser(const std::string& text) {
@@ -162,14 +155,14 @@ UserAt SplitUser(const std::string& text) {
   return {text.substr(0, at), text.substr(at + 1)};
 }
 
-Result<Guest> ReachGuest(ApiClient& client, const json& instance) {
+Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance) {
   Guest guest{instance};
   const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
   if (!arrived && arrived.error().code != Code::kNotReady) return tl::unexpected(arrived.error());
   if (!arrived) Warn(arrived.error().message + "; trying to log in anyway (see --async)");
   if (guest.login.host_keys.empty()) {
     Hint(fmt::format("{} has not reported its host keys, so the first one is trusted",
-                     TextAt(instance, "name")));
+                     instance.name));
   }
   return guest;
 }
@@ -177,7 +170,7 @@ Result<Guest> ReachGuest(ApiClient& client, const json& instance) {
 // User data may add keys that the instance does not show.
 std::vector<std::string> IdentitiesFor(const Guest& guest) {
   constexpr std::size_t kMostGuesses = 3;  // A server ends the connection after six wrong keys.
-  auto keys = OwnKeysIn(TextAt(guest.instance, "ssh_key"));
+  auto keys = OwnKeysIn(guest.instance.ssh_key.value_or(""));
   if (keys.empty()) keys = OwnKeys();
   std::vector<std::string> identities;
   for (const SshKey& key : keys) {
@@ -187,13 +180,13 @@ std::vector<std::string> IdentitiesFor(const Guest& guest) {
 }
 
 bool HasLiveAgent(const Guest& guest) {
-  const std::string state = TextAt(guest.instance, "agent_state");
-  return !state.empty() && state != "not ready (no contact)";
+  const std::string state = guest.instance.agent_state;
+  return !state.empty() && state != kAgentNoContact;
 }
 
 std::string WhyNoKeyFits(const Guest& guest) {
-  const std::string keys = TextAt(guest.instance, "ssh_key");
-  const std::string name = TextAt(guest.instance, "name");
+  const std::string keys = guest.instance.ssh_key.value_or("");
+  const std::string name = guest.instance.name;
   if (!OwnKeysIn(keys).empty()) return "";
   const std::string remedy = HasLiveAgent(guest) ? "add yours with sf instance add-key " + name
                                                  : "use sf instance console " + name;

@@ -3,25 +3,25 @@
 
 #include <chrono>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/verbs/streams.h"
+#include "node/types/instance_view.h"
 #include "node/types/login.h"
 
 namespace sf::cli {
 
-/// Returns the login of `instance`, which is an answer of the API.
-LoginView LoginOf(ApiClient& client, const nlohmann::json& instance);
+/// Returns the login of `instance`.
+LoginView LoginOf(ApiClient& client, const InstanceView& instance);
 
 /// Returns the lines for a known_hosts file.
 std::string KnownHosts(const std::string& alias, const LoginView& login);
 
 /// Holds the state of an instance while sf waits to log in.
 struct Guest {
-  nlohmann::json instance;  ///< This is the last answer of the API.
+  InstanceView instance;  ///< This is the last answer of the API.
   LoginView login = {};
   GreetedStream server = {};  ///< This is an unused connection to its SSH server, if one was made.
 };
@@ -46,9 +46,9 @@ struct UserAt {
 };
 UserAt SplitUser(const std::string& text);
 
-/// Waits for the SSH server of `instance`, which is an answer of the API. A guest that is silent
+/// Waits for the SSH server of `instance`. A guest that is silent
 /// for too long is still returned, because a login may work.
-Result<Guest> ReachGuest(ApiClient& client, const nlohmann::json& instance);
+Result<Guest> ReachGuest(ApiClient& client, const InstanceView& instance);
 
 /// Returns the files of the user's keys that a login to `guest` offers.
 std::vector<std::string> IdentitiesFor(const Guest& guest);

@@ -13,8 +13,8 @@
 
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
 
 namespace sf::cli {

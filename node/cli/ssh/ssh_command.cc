@@ -13,11 +13,10 @@
 #include "node/cli/ssh/ssh_keys.h"
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/ssh.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
-
-using nlohmann::json;
 
 /// These options come before the user's settings, which are meant for hosts and not for a tunnel.
 std::vector<std::string> TunnelOptions(const LocalPort& port, const std::string& uuid) {
@@ -60,7 +59,7 @@ Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& h
 /// the `words`, too.
 Result<void> OfferKey(const ApiClient& client, const Guest& guest,
                       std::vector<std::string>& words) {
-  const std::string name = TextAt(guest.instance, "name");
+  const std::string name = guest.instance.name;
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1 || !HasLiveAgent(guest) ||
       WhyNoKeyFits(guest).empty() || !TRY(RefusesAllKeys(words, name)))
     return {};
@@ -70,20 +69,20 @@ Result<void> OfferKey(const ApiClient& client, const Guest& guest,
   const SshKey key = TRY(EnsureOwnKey());
   words.push_back(TRY(IdentityOption(key.identity)));
   // The local port uses `client` in its own thread.
-  ApiClient own(client.settings());
-  return AddKeyByAgent(own, TextAt(guest.instance, "uuid"), key.text);
+  ApiClient own(client.settings(), client.listener());
+  return AddKeyByAgent(own, guest.instance.uuid, key.text);
 }
 
-Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instance) {
+Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView& instance) {
   const bool has_identity = Has(given, "identity");
   // The wait for a guest can be long. The login is tried all the same, because the image or the
   // user data may know the user.
-  if (!has_identity && !HasLiveAgent(Guest{instance}) && TextAt(instance, "user_data").empty()) {
+  if (!has_identity && !HasLiveAgent(Guest{instance}) && !instance.user_data) {
     if (const std::string why = WhyNoKeyFits(Guest{instance}); !why.empty())
       Hint("the login may fail: " + why);
   }
   Guest guest = TRY(ReachGuest(client, instance));
-  const std::string uuid = TextAt(instance, "uuid");
+  const std::string uuid = instance.uuid;
   const bool has_server = guest.server.stream != nullptr;
   const auto known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
   const auto port = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0, {}, std::move(guest.server)));
@@ -105,7 +104,7 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
   for (const std::string& forward : All(given, "forward")) words.push_back("-L" + forward);
   if (Has(given, "no-command")) words.emplace_back("-N");
   if (Has(given, "tty")) words.emplace_back("-tt");
-  words.insert(words.end(), {"--", TextAt(instance, "name")});
+  words.insert(words.end(), {"--", instance.name});
   for (const std::string& word : All(given, "command")) words.push_back(word);
 
   const int status = TRY(RunSsh(words));
@@ -116,8 +115,8 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const json& instanc
 }
 
 Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const Arguments named = {{"instance", {SplitUser(Text(given, "instance")).instance}}};
-  const json instance = TRY(client.Ask("GET", PathOf({"GET", "/instances/{instance}"}, named)));
+  const InstanceView instance =
+      TRY(client.Call(endpoints::kGetInstance, {SplitUser(Text(given, "instance")).instance}));
   const auto status = LogIn(client, given, instance);
   if (!status) fmt::print(stderr, "sf: {}\n", Printable(status.error().message));
   return Outcome{.text = {}, .status = status.value_or(kSshFailed)};
@@ -127,7 +126,7 @@ Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) 
 
 Verb SshCommand() {
   Verb verb = MakeVerb(
-      "ssh", "POST", "/instances/{instance}/ticket",
+      "ssh", endpoints::kCreateTicket,
       "Log in to an instance with ssh, without an address or route. It waits for a guest that "
       "boots, and knows its user and its host keys. A command after the instance runs instead of a "
       "shell, and gets all words that follow it.",

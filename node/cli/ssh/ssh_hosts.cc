@@ -6,47 +6,47 @@
 #include <vector>
 
 #include "node/base/text.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
 
-using nlohmann::json;
-
-bool IsListed(const json& instance) {
-  const InstanceState state = InstanceStateIn(instance);
-  return !IsEnding(state) && state != InstanceState::kError && !instance["interfaces"].empty();
+bool IsListed(const InstanceView& instance) {
+  const InstanceState state = instance.state;
+  return !IsEnding(state) && state != InstanceState::kError && !instance.interfaces.empty();
 }
 
 /// Returns how long sf waits for `guest`. One without a sign may never give any.
 std::chrono::seconds PatienceWith(const ApiClient& client, const Guest& guest) {
   constexpr std::chrono::seconds kForFirstSign{10};
-  const json& instance = guest.instance;
-  const bool has_login = !instance["ssh_key"].is_null() || !instance["user_data"].is_null();
+  const InstanceView& instance = guest.instance;
+  const bool has_login = instance.ssh_key || instance.user_data;
   if (!has_login || !guest.login.host_keys.empty() || guest.login.boot == BootState::kComplete)
     return {};
-  if (IsUnderConstruction(InstanceStateIn(instance))) return client.patience();
-  if (FromName<PowerState>(TextAt(instance, "power_state")) != PowerState::kOn) return {};
+  if (IsUnderConstruction(instance.state)) return client.patience();
+  if (instance.power_state != PowerState::kOn) return {};
   return guest.login.boot == BootState::kUnknown ? std::min(kForFirstSign, client.patience())
                                                  : client.patience();
 }
 
 /// Returns the instances of the namespace. All that boot are awaited together.
 Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
-  for (const Backoff waiting;;) {
-    std::vector<Guest> guests;
-    for (const json& instance :
-         TRY(client.Ask("GET", "/instances", {{"namespace", client.name_space()}}))) {
+  std::vector<Guest> guests;
+  const auto have_booted = [&](Elapsed waited) -> Result<bool> {
+    guests.clear();
+    for (const InstanceView& instance :
+         TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(client.name_space())))) {
       if (IsListed(instance)) guests.push_back({instance, LoginOf(client, instance)});
     }
     const auto is_awaited = [&](const Guest& guest) {
-      return waiting.elapsed() < PatienceWith(client, guest);
+      return waited < PatienceWith(client, guest);
     };
-    if (std::ranges::none_of(guests, is_awaited)) return guests;
-    TRY(waiting.Pause());
-  }
+    return std::ranges::none_of(guests, is_awaited);
+  };
+  TRY(WaitUntil(client, have_booted));
+  return guests;
 }
 
 }  // namespace
@@ -54,8 +54,8 @@ Result<std::vector<Guest>> AwaitAll(ApiClient& client) {
 Result<std::map<std::string, Guest>> ListSshHosts(ApiClient& client) {
   std::map<std::string, Guest> hosts;
   for (Guest& guest : TRY(AwaitAll(client))) {
-    std::string name = TextAt(guest.instance, "name");
-    if (hosts.contains(name)) name += "-" + TextAt(guest.instance, "uuid").substr(0, 8);
+    std::string name = guest.instance.name;
+    if (hosts.contains(name)) name += "-" + guest.instance.uuid.substr(0, 8);
     if (guest.login.host_keys.empty()) Warn(name + " shows no SSH host keys");
     hosts.emplace(std::move(name), std::move(guest));
   }

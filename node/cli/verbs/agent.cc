@@ -8,16 +8,17 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
-#include <thread>
 
 #include "node/base/text.h"
 #include "node/base/uuid.h"
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/upload.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
+#include "node/types/endpoints/agent.h"
+#include "node/types/endpoints/images.h"
 #include "node/types/login.h"
 
 namespace sf::cli {
@@ -25,65 +26,60 @@ namespace {
 
 using nlohmann::json;
 
-constexpr auto kAgentInterval = std::chrono::milliseconds(30);
 const Parameter kAgentOf = {"instance", "its name or UUID"};
 
-/// The operation when it is complete. The node limits its time (AGENT_DEADLINE), so patience counts
-/// only while the server does not answer.
-Result<json> Await(ApiClient& client, json operation) {
-  auto deadline = std::chrono::steady_clock::now() + client.patience();
-  const std::string uuid = TextAt(operation, "uuid");
-  Progress progress(client);
-  for (;;) {
-    const std::string state = TextAt(operation, "state");
-    if (state == "complete") return operation;
-    if (state == "error" || state == "deleted") {
-      return Fail(Code::kConflict, "agent operation {}: {}", uuid,
-                  state == "error" ? TextAt(operation, "error_message") : state);
+/// Describes an operation that is complete.
+struct Completed {
+  CommandResult result;  ///< This is that of its first command.
+  std::string answer;
+};
+
+/// The node limits the time of an operation (AGENT_DEADLINE), so patience counts only while no node
+/// answers.
+Result<Completed> Await(ApiClient& client, AgentOperationView operation) {
+  using enum AgentOperationState;
+  Completed completed;
+  Elapsed answered{};
+  Progress progress;
+  const auto is_complete = [&](Elapsed waited) -> Result<bool> {
+    const std::string state(ToString(operation.state));
+    if (operation.state == kComplete) return true;
+    if (operation.state == kError || operation.state == kDeleted) {
+      return Fail(Code::kConflict, "agent operation {}: {}", operation.uuid,
+                  operation.state == kError ? operation.error_message.value_or("") : state);
     }
-    if (std::chrono::steady_clock::now() >= deadline) {
-      return Fail(Code::kNotReady, "agent operation {} is still {} after {} s; it continues", uuid,
-                  state, client.patience().count());
+    if (!std::exchange(completed.answer, "").empty()) answered = waited;
+    if (waited - answered >= client.patience()) {
+      return Fail(Code::kNotReady, "agent operation {} is still {} after {} s; it continues",
+                  operation.uuid, state, client.patience().count());
     }
-    operation["name"] = "agent operation";
-    progress.Show(operation);
-    std::this_thread::sleep_for(kAgentInterval);
-    auto next = client.Ask("GET", "/agentoperations/" + uuid);
-    if (next) deadline = std::chrono::steady_clock::now() + client.patience();
-    if (next) operation = *std::move(next);
-    if (!next && next.error().code != Code::kUnavailable) return tl::unexpected(next.error());
-  }
+    progress.Show("agent operation", state);
+    return false;
+  };
+  TRY(Watch(client, endpoints::kGetAgentOperation, {operation.uuid}, operation, is_complete,
+            &completed.answer));
+  if (completed.answer.empty()) completed.answer = JsonText(ToApi(operation));
+  completed.result = ReadAnswer<CommandResult>(operation.results["0"]).value_or(CommandResult());
+  return completed;
 }
 
-Result<json> Do(ApiClient& client, const Arguments& given, const char* what, const json& body) {
-  const std::string path = PathOf({"POST", "/instances/{instance}/agent/"}, given) + what;
-  return Await(client, TRY(client.Ask("POST", path, body)));
+Result<Completed> RunInGuest(ApiClient& client, const std::string& instance,
+                             const std::string& command) {
+  return Await(client, TRY(client.Call(endpoints::kExecuteInGuest, {instance}, {command})));
 }
 
-/// The result of its first command; an empty object if there is none.
-json FirstResult(const json& operation) {
-  const json::json_pointer place("/results/0");
-  return operation.contains(place) ? operation[place] : json::object();
-}
-
-/// The output `stream` of a command, which may be in the result or in a blob.
-Result<std::string> Output(ApiClient& client, const json& result, const std::string& stream) {
-  const std::string blob = TextAt(result, (stream + "_blob").c_str());
-  if (blob.empty()) return TextAt(result, stream.c_str());
-  return client.Call("GET", fmt::format("/blobs/{}/data", blob));
-}
-
-/// The operation for --json, otherwise nothing.
-Outcome AsJson(const json& operation, Style style) {
-  return style == Style::kJson ? Outcome{Render(Nothing(), style, ToText(operation))} : Outcome{};
+/// Long output is in a blob, and not in the result.
+Result<std::string> Output(ApiClient& client, const std::string& text, const std::string& blob) {
+  if (blob.empty()) return text;
+  return client.Call(endpoints::kDownloadBlob, {blob});
 }
 
 /// Whether `test FLAG PATH` succeeds in the guest.
 Result<bool> TestPath(ApiClient& client, const Arguments& given, const char* flag,
                       const std::string& path) {
   if (client.patience().count() == 0) return false;
-  const json body = {{"command_line", fmt::format("test {} {}", flag, ShellQuoted(path))}};
-  return FirstResult(TRY(Do(client, given, "execute", body))).value("return-code", json()) == 0;
+  const std::string command = fmt::format("test {} {}", flag, ShellQuoted(path));
+  return TRY(RunInGuest(client, Text(given, "instance"), command)).result.return_code == 0;
 }
 
 /// That of the file, unless --mode names another one. The API would read 755 as a decimal number.
@@ -98,25 +94,25 @@ json ModeOf(const Arguments& given) {
 
 /// Prints the password only when the guest has taken it.
 Result<Outcome> SetPassword(ApiClient& client, const Arguments& given, Style style) {
-  json made = TRY(client.AskNewerNode(
-      "POST", PathOf({"POST", "/instances/{instance}/password"}, given), json::object()));
-  const json operation =
-      TRY(client.Ask("GET", "/agentoperations/" + TextAt(made, "operation_uuid")));
-  const json result = FirstResult(TRY(Await(client, operation)));
-  if (result.value("return-code", json(0)) != 0)
-    return Fail(Code::kConflict, "the guest has not taken the password: {}",
-                TextAt(result, "stderr"));
+  std::string answer;
+  const PasswordView made = TRY(client.Call(endpoints::kSetPassword, {Text(given, "instance")}, {},
+                                            {.needs_newer_node = true, .text = &answer}));
+  const auto operation = TRY(client.Call(endpoints::kGetAgentOperation, {made.operation_uuid}));
+  const CommandResult result = TRY(Await(client, operation)).result;
+  if (result.return_code.value_or(0) != 0)
+    return Fail(Code::kConflict, "the guest has not taken the password: {}", result.errors);
+  json shown = json::parse(answer);
   // The command of an older node does not name the user.
-  if (const std::string user(Trimmed(TextAt(result, "stdout"))); IsLoginUser(user)) {
+  if (const std::string user(Trimmed(result.output)); IsLoginUser(user)) {
     Hint("this is the password of the user " + user);
-    made["user"] = user;
+    shown["user"] = user;
   }
   return Outcome{
-      Render(Lines(), style, ToText(style == Style::kJson ? made : made.at("password")))};
+      Render(Lines(), style, JsonText(style == Style::kJson ? shown : json(made.password)))};
 }
 
 Verb PasswordVerb() {
-  Verb verb = MakeVerb("password", "POST", "/instances/{instance}/password",
+  Verb verb = MakeVerb("password", endpoints::kSetPassword,
                        "Give the login user a new password for the console, and print it once.",
                        "password web1", Lines(), {{"instance", "its name or UUID"}});
   verb.run = &SetPassword;
@@ -135,7 +131,7 @@ Result<Outcome> AddLoginKey(ApiClient& client, const Arguments& given, Style /*s
 
 Verb AddLoginKeyVerb() {
   Verb verb = MakeVerb(
-      "add-key", "POST", "/instances/{instance}/agent/execute",
+      "add-key", endpoints::kExecuteInGuest,
       "Let an SSH key log in, by the agent. The key is on the disk, so a rebuild removes it.",
       "add-key web1", Nothing(), {kAgentOf, {"[file]", "with a public key (default: yours)"}});
   verb.run = &AddLoginKey;
@@ -144,36 +140,36 @@ Verb AddLoginKeyVerb() {
 
 /// Copies both streams, and returns the exit status of the command.
 Result<Outcome> Execute(ApiClient& client, const Arguments& given, Style style) {
-  const json done = TRY(Do(client, given, "execute", {{"command_line", Text(given, "command")}}));
+  const Completed done = TRY(RunInGuest(client, Text(given, "instance"), Text(given, "command")));
   if (int waiting = 0; ::isatty(STDIN_FILENO) == 0 &&
                        ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0) {
     Warn("the agent passes no standard input to its command; sf ssh does");
   }
-  if (style == Style::kJson) return AsJson(done, style);
-  const json result = FirstResult(done);
-  const std::string errors = TRY(Output(client, result, "stderr"));
+  if (style == Style::kJson) return Outcome{Render(Nothing(), style, done.answer)};
+  const CommandResult& result = done.result;
+  const std::string errors = TRY(Output(client, result.errors, result.errors_blob));
   std::fwrite(errors.data(), 1, errors.size(), stderr);
   Outcome outcome;
-  outcome.text = TRY(Output(client, result, "stdout"));
+  outcome.text = TRY(Output(client, result.output, result.output_blob));
   if (outcome.text.find("\uFFFD") != std::string::npos)
     Warn("the agent passes only text, and has replaced other bytes; sf ssh passes all");
-  const json status = result.value("return-code", json(0));
-  if (status.is_number_integer()) outcome.status = status.get<int>() & 0xff;
+  outcome.status = static_cast<int>(result.return_code.value_or(0) & 0xff);
   return outcome;
 }
 
 Result<Outcome> Download(ApiClient& client, const Arguments& given, Style style) {
-  const json done = TRY(Do(client, given, "get", {{"path", Text(given, "source")}}));
-  const std::string blob = TextAt(FirstResult(done), "content_blob");
+  const auto asked = TRY(
+      client.Call(endpoints::kGetGuestFile, {Text(given, "instance")}, {Text(given, "source")}));
+  const Completed done = TRY(Await(client, asked));
   namespace fs = std::filesystem;
   std::error_code ignored;
   fs::path path = Text(given, "destination");
   if (fs::is_directory(path, ignored)) path /= fs::path(Text(given, "source")).filename();
-  TRY(WriteBlob(client, blob, path));
+  TRY(WriteBlob(client, done.result.content_blob, path));
   if (path == "-") return Outcome{};
   if (TRY(TestPath(client, given, "-x", Text(given, "source"))))
     fs::permissions(path, fs::perms::owner_exec, fs::perm_options::add, ignored);
-  return AsJson(done, style);
+  return Outcome{Render(Nothing(), style, done.answer)};
 }
 
 // Uploads the file as a temporary artifact with a unique name. The operation keeps the data that it
@@ -183,39 +179,34 @@ Result<Outcome> PutFile(ApiClient& client, const Arguments& given, Style style) 
   const auto file = std::filesystem::path(Text(given, "file")).filename();
   if (!path.has_filename() || TRY(TestPath(client, given, "-d", path))) path /= file;
   const std::string name = "for-instance-" + RandomHex(8);
-  const json artifact = json::parse(
-      TRY(UploadFile(client, Text(given, "file"), name, {{"artifact_type", "other"}})), nullptr,
-      /*allow_exceptions=*/false);
-  json ask = {{"blob_uuid", TextAt(artifact, "blob_uuid")}, {"path", path.string()}};
-  ask["mode"] = ModeOf(given);
-  auto asked = client.Ask("POST", PathOf({"POST", "/instances/{instance}/agent/put"}, given), ask);
-  const auto deleted = client.Call("DELETE", "/artifacts/" + TextAt(artifact, "uuid"));
+  const ArtifactView artifact =
+      TRY(UploadFile(client, Text(given, "file"), name, {.artifact_type = "other"}));
+  auto asked = client.Call(endpoints::kPutGuestFile, {Text(given, "instance")},
+                           {artifact.blob_uuid.value_or(""), path.string(), ModeOf(given)});
+  const auto deleted = client.Call(endpoints::kDeleteArtifact, {artifact.uuid});
   if (!asked) return tl::unexpected(asked.error());
   if (!deleted) return tl::unexpected(deleted.error());
-  const json done = TRY(Await(client, *std::move(asked)));
-  return AsJson(done, style);
+  const Completed done = TRY(Await(client, *std::move(asked)));
+  return Outcome{Render(Nothing(), style, done.answer)};
 }
 
 }  // namespace
 
-Result<void> AwaitKey(ApiClient& client, const Arguments& given, const std::string& answer) {
-  if (!Has(given, "sshkey") && !Has(given, "sshkeydata")) return {};
-  const std::string uuid = TextAt(json::parse(answer, nullptr, false), "uuid");
-  const json operations =
-      TRY(client.Ask("GET", fmt::format("/instances/{}/agentoperations?all=true", uuid)));
-  if (!operations.is_array() || operations.empty()) return {};
-  const json result = FirstResult(TRY(Await(client, operations.back())));
-  if (result.value("return-code", json(0)) == 0) return {};
-  return Fail(Code::kConflict, "the instance {} is yours, but has not taken the key: {}", uuid,
-              TextAt(result, "stderr"));
+Result<void> AwaitKey(ApiClient& client, const std::string& instance) {
+  const auto operations =
+      TRY(client.Call(endpoints::kListAgentOperations, {instance}, {.all = true}));
+  if (operations.empty()) return {};
+  const CommandResult result = TRY(Await(client, operations.back())).result;
+  if (result.return_code.value_or(0) == 0) return {};
+  return Fail(Code::kConflict, "the instance {} is yours, but has not taken the key: {}", instance,
+              result.errors);
 }
 
 Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
                             const std::string& command) {
-  const json result = FirstResult(
-      TRY(Do(client, {{"instance", {instance}}}, "execute", {{"command_line", command}})));
-  if (result.value("return-code", json()) == 0) return {};
-  return Fail(Code::kConflict, "{}", TextAt(result, "stderr"));
+  const CommandResult result = TRY(RunInGuest(client, instance, command)).result;
+  if (result.return_code == 0) return {};
+  return Fail(Code::kConflict, "{}", result.errors);
 }
 
 Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const std::string& key) {
@@ -226,20 +217,20 @@ Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const
 
 std::vector<Verb> AgentVerbs() {
   Verb execute =
-      MakeVerb("execute", "POST", "/instances/{instance}/agent/execute",
+      MakeVerb("execute", endpoints::kExecuteInGuest,
                "Run a command in an instance by its agent. sf exits with the status of the "
                "command, as ssh does.",
                "execute web1 uname -a", RawText(), {kAgentOf, {"command", "for its shell"}});
   execute.run = &Execute;
   Verb upload = MakeVerb(
-      "upload", "POST", "/instances/{instance}/agent/put",
-      "Copy a file into an instance, by its agent.", "upload web1 motd /etc/motd", Nothing(),
+      "upload", endpoints::kPutGuestFile, "Copy a file into an instance, by its agent.",
+      "upload web1 motd /etc/motd", Nothing(),
       {kAgentOf,
        {"file", "local file to read"},
        {"destination", "file or folder in the instance"},
-       {"--mode", "file mode, as for chmod (default: that of the file)", "mode"}});
+       {"--mode", "file mode, as for chmod (default: that of the file)", &PutFileRequest::mode}});
   upload.run = &PutFile;
-  Verb download = MakeVerb("download", "POST", "/instances/{instance}/agent/get",
+  Verb download = MakeVerb("download", endpoints::kGetGuestFile,
                            "Copy a file out of an instance, by its agent.",
                            "download web1 /etc/motd motd", Nothing(),
                            {kAgentOf,
@@ -251,15 +242,15 @@ std::vector<Verb> AgentVerbs() {
           execute,
           upload,
           download,
-          MakeVerb("operations", "GET", "/instances/{instance}/agentoperations",
+          MakeVerb("operations", endpoints::kListAgentOperations,
                    "List the operations of the agent.", "operations web1 --all",
-                   Table({{"UUID", "/uuid"},
-                          {"STATE", "/state"},
-                          {"COMMAND", "/commands/0/command"},
-                          {"ERROR", "/error_message"}}),
+                   Table({{"UUID", &AgentOperationView::uuid},
+                          {"STATE", &AgentOperationView::state},
+                          {"COMMAND", {&AgentOperationView::commands, 0, &AgentCommand::command}},
+                          {"ERROR", &AgentOperationView::error_message}}),
                    {kAgentOf,
-                    {"-a,--all", "with operations that ended within the last day", "all",
-                     Type::kSwitch}})};
+                    {"-a,--all", "with operations that ended within the last day",
+                     &AgentOperationQuery::all, Type::kSwitch}})};
 }
 
 }  // namespace sf::cli

@@ -7,8 +7,8 @@
 
 namespace sf::cli {
 
-/// Waits until the agent has added the key that `given` has, to the instance in `answer`.
-Result<void> AwaitKey(ApiClient& client, const Arguments& given, const std::string& answer);
+/// Waits until the agent has added the key with which `instance` was taken out of its group.
+Result<void> AwaitKey(ApiClient& client, const std::string& instance);
 
 /// Has the agent of an instance run `command` as root. An error unless its status is 0.
 Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,

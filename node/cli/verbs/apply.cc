@@ -15,8 +15,10 @@
 #include "node/cli/lab/lab_run.h"
 #include "node/cli/lab/lab_trial.h"
 #include "node/cli/lab/yaml_reader.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/interfaces.h"
+#include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
 namespace sf::cli {
@@ -28,7 +30,7 @@ Result<Document> ReadLab(ApiClient& client, const std::string& path) {
   const auto bytes = ReadWhole(path == "-" ? "/dev/stdin" : path, kLargestDocument);
   if (!bytes) return Fail(Code::kInvalid, "{}", bytes.error().message);
   Document file = TRY(ParseYaml(path, *bytes));
-  TRY(CheckLab(file, TRY(client.AskNewerNode("GET", "/openapi.json", nullptr))));
+  TRY(CheckLab(file, TRY(client.Call(endpoints::kGetApiDescription, {}, {}, kAtNewerNode))));
   return file;
 }
 
@@ -68,10 +70,9 @@ Result<Prepared> Prepare(ApiClient& client, const Document& file, const LabWish&
   const bool may_free_room = !present.leaving.empty();
   auto prepared = PrepareFor(client, file, wish, std::move(present));
   if (prepared || !may_free_room || prepared.error().code != Code::kConflict) return prepared;
-  for (const Backoff waiting; waiting.elapsed() < kLongestDeletion;) {
-    TRY(waiting.Pause());
-    if (TRY(ReadNamespace(client)).leaving.empty()) break;
-  }
+  TRY(WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+    return waited >= kLongestDeletion || TRY(ReadNamespace(client)).leaving.empty();
+  }));
   return PrepareFor(client, file, wish, TRY(ReadNamespace(client)));
 }
 
@@ -98,7 +99,7 @@ void PrintPlan(ApiClient& client, const Prepared& prepared, Style style) {
     if (style == Style::kSimple) continue;
     for (const std::string& detail : entry.details) text += "    " + Printable(detail) + "\n";
   }
-  fmt::print("{}", style == Style::kJson ? ToText(lines) + "\n" : text);
+  fmt::print("{}", style == Style::kJson ? JsonText(lines) + "\n" : text);
   std::fflush(stdout);
   for (const std::string& warning : prepared.warnings) client.WarnOnce(warning);
 }
@@ -109,9 +110,9 @@ std::string OutcomeOf(ApiClient& client, const Plan& plan, const LabObjects& pre
   const auto has_ports = [](const InterfaceView& nic) { return !nic.published.empty(); };
   for (const InstanceView* instance : InstancesToName(plan, present)) {
     if (std::ranges::none_of(instance->interfaces, has_ports)) continue;
-    const auto ports = client.Ask("GET", "/instances/" + instance->uuid + "/ports");
-    for (const json& port : ports.value_or(json()))
-      port_addresses[TextAt(port, "interface_uuid")] = TextAt(port, "address");
+    const auto ports = client.Call(endpoints::kListInstancePorts, {instance->uuid});
+    if (!ports) continue;
+    for (const InstancePortView& port : *ports) port_addresses[port.interface_uuid] = port.address;
   }
   const bool acts_for_others = client.name_space() != client.settings().name_space;
   const std::string sf = acts_for_others ? "sf --namespace " + client.name_space() : "sf";
@@ -153,7 +154,7 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
 
 Verb ApplyCommand() {
   Verb verb = MakeVerb(
-      "apply", "POST", "/instances",
+      "apply", endpoints::kCreateInstance,
       "Make networks, instances and groups as a file says. Only what this file "
       "has made is changed.",
       "apply lab.yaml", Nothing(),

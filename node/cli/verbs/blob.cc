@@ -1,45 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/args/verb.h"
 #include "node/cli/files/download.h"
+#include "node/types/endpoints/images.h"
 
 namespace sf::cli {
 
 Noun BlobNoun() {
   const Parameter blob = {"blob", "its UUID"};
   Verb download =
-      MakeVerb("download", "GET", "/blobs/{blob}", "Download a blob to a new file.",
+      MakeVerb("download", endpoints::kGetBlob, "Download a blob to a new file.",
                "download UUID disk.qcow2", Nothing(), {blob, {"destination", "the file"}});
-  download.follow = &DownloadBlob;
+  download.follow = [](ApiClient& client, const Arguments& given,
+                       const std::string& answer) -> Result<void> {
+    return DownloadBlob(client, TRY(ParseAnswer<BlobView>(answer)), Text(given, "destination"));
+  };
   return {
       "blob",
       "The files of artifacts",
-      "/blobs",
-      {MakeVerb("list", "GET", "/blobs", "List blobs; for administrators.", "list",
-                Table({{"UUID", "/uuid"},
-                       {"BYTES", "/size"},
-                       {"FORMAT", "/file format"},
-                       {"ON", "/locations"},
-                       {"USES", "/reference_count"},
-                       {"LAST USED", "/last_used", Format::kTime}}),
-                {{"-n,--node", "only those on this node", "node"}}),
-       MakeVerb("show", "GET", "/blobs/{blob}", "Show a blob.", "show UUID",
-                Record({{"UUID", "/uuid"},
-                        {"State", "/state"},
-                        {"Bytes", "/size"},
-                        {"Virtual bytes", "/virtual size"},
-                        {"Format", "/file format"},
-                        {"Fetched", "/fetched_at", Format::kTime},
-                        {"Last used", "/last_used", Format::kTime},
-                        {"Uses", "/reference_count"},
-                        {"On", "/locations"},
-                        {"Instances", "/instances"},
-                        {"Adds to", "/depends_on"},
-                        {"SHA-512", "/sha512"},
-                        {"Metadata", "/metadata"}}),
+      &ListNames<endpoints::kListBlobs, &BlobView::uuid>,
+      {MakeVerb("list", endpoints::kListBlobs, "List blobs; for administrators.", "list",
+                Table({{"UUID", &BlobView::uuid},
+                       {"BYTES", &BlobView::size},
+                       {"FORMAT", &BlobView::file_format},
+                       {"ON", &BlobView::locations},
+                       {"USES", &BlobView::reference_count},
+                       {"LAST USED", &BlobView::last_used, Format::kTime}}),
+                {{"-n,--node", "only those on this node", &BlobQuery::node}}),
+       MakeVerb("show", endpoints::kGetBlob, "Show a blob.", "show UUID",
+                Record({{"UUID", &BlobView::uuid},
+                        {"State", &BlobView::state},
+                        {"Bytes", &BlobView::size},
+                        {"Virtual bytes", &BlobView::virtual_size},
+                        {"Format", &BlobView::file_format},
+                        {"Fetched", &BlobView::fetched_at, Format::kTime},
+                        {"Last used", &BlobView::last_used, Format::kTime},
+                        {"Uses", &BlobView::reference_count},
+                        {"On", &BlobView::locations},
+                        {"Instances", &BlobView::instances},
+                        {"Adds to", &BlobView::depends_on},
+                        {"SHA-512", &BlobView::sha512},
+                        {"Metadata", &BlobView::metadata}}),
                 {blob}),
-       download,
-       SetMetadataVerb("blob", "/blobs/{blob}/metadata/{key}", "set-metadata UUID owner ops"),
-       DeleteMetadataVerb("blob", "/blobs/{blob}/metadata/{key}", "delete-metadata UUID owner")}};
+       download, SetMetadataVerb("blob", endpoints::kBlobMetadata, "set-metadata UUID owner ops"),
+       DeleteMetadataVerb("blob", endpoints::kBlobMetadata, "delete-metadata UUID owner")}};
 }
 
 }  // namespace sf::cli

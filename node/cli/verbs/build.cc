@@ -16,6 +16,8 @@
 #include "node/cli/run/build_recipe.h"
 #include "node/cli/run/fresh_machine.h"
 #include "node/cli/verbs/stored_images.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/instance.h"
 
 namespace sf::cli {
@@ -65,7 +67,7 @@ fstrim -a 2>/dev/null || true)sh";
 /// same identity.
 Result<void> CleanGuest(FreshMachine& machine) {
   std::string keys;
-  std::istringstream words(machine.keys() + "\n" + TextAt(machine.guest().instance, "ssh_key"));
+  std::istringstream words(machine.keys() + "\n" + machine.guest().instance.ssh_key.value_or(""));
   for (std::string word; words >> word;) {
     if (word.starts_with("AAAA")) keys += " " + ShellQuoted(word);
   }
@@ -80,75 +82,62 @@ $as_root sh -c {} sh "$PWD/work"{})sh",
               machine.ssh().user());
 }
 
-/// Asks for `path` until `is_done` accepts the answer.
-Result<json> AskUntil(ApiClient& client, const LeasedMachine& lease, const std::string& path,
-                      const char* state, const std::function<Result<bool>(const json&)>& is_done) {
-  Progress progress(client);
-  for (const Backoff waiting;;) {
-    auto answer = client.Ask("GET", path);
-    if (!answer && answer.error().code != Code::kUnavailable) return answer;
-    if (answer && TRY(is_done(*answer))) return answer;
-    progress.Show({{"name", "build"}, {"state", state}});
-    TRY(waiting.Pause());
-    TRY(lease.Check());
-  }
-}
-
 /// Returns the instance when it is off.
-Result<json> ShutDown(ApiClient& client, const LeasedMachine& lease) {
-  TRY(client.Call("POST", lease.path() + "/poweroffsoft"));
-  const Backoff waiting;
-  return AskUntil(client, lease, lease.path(), "shutting down",
-                  [&](const json& instance) -> Result<bool> {
-                    if (FromName<PowerState>(TextAt(instance, "power_state")) == PowerState::kOff)
-                      return true;
-                    if (waiting.elapsed() < kShutdownPatience) return false;
-                    return Fail(Code::kNotReady, "the guest has not shut down within {} minutes",
-                                kShutdownPatience.count());
-                  });
-}
-
-Result<void> SnapshotAndName(ApiClient& client, const LeasedMachine& lease, const std::string& name,
-                             const json& metadata) {
-  const std::string path = lease.path() + "/snapshot";
-  const json asked = TRY(client.Ask("POST", path));
-  if (asked.empty()) return Fail(Code::kConflict, "the machine has no disk that could be kept");
-  const std::string blob = TextAt(asked.front(), "blob_uuid");
-  const auto is_taken = [&blob](const json& snapshots) -> Result<bool> {
-    for (const json& one : snapshots) {
-      if (TextAt(one, "blob_uuid") != blob) continue;
-      if (TextAt(one, "state") != "error") return TextAt(one, "state") == "created";
-      return Fail(Code::kConflict, "the snapshot has failed: {}", TextAt(one, "error_message"));
-    }
-    return false;
+Result<InstanceView> ShutDown(ApiClient& client, const FreshMachine& machine) {
+  InstanceView instance = machine.guest().instance;
+  TRY(client.Call(endpoints::kShutDownInstance, {instance.uuid}));
+  Progress progress;
+  const auto is_off = [&](Elapsed waited) -> Result<bool> {
+    TRY(machine.lease().Check());
+    if (instance.power_state == PowerState::kOff) return true;
+    progress.Show("build", "shutting down");
+    if (waited < kShutdownPatience) return false;
+    return Fail(Code::kNotReady, "the guest has not shut down within {} minutes",
+                kShutdownPatience.count());
   };
-  const auto taken = AskUntil(client, lease, path, "copying the disk", is_taken);
-  auto named = taken ? NameBlob(client, name, blob, metadata) : tl::unexpected(taken.error());
-  DeleteInterimArtifact(client, TextAt(asked.front(), "artifact_uuid"));
-  return named;
+  TRY(Watch(client, endpoints::kGetInstance, {instance.uuid}, instance, is_off));
+  return instance;
 }
 
-/// Returns the image `name` of this namespace, if the same recipe has made it.
-Result<std::optional<json>> FindRepeat(ApiClient& client, const std::string& name,
-                                       const BuildRecipe& recipe) {
-  const auto image = AskImage(client, name);
-  if (!image && image.error().code != Code::kNotFound) return tl::unexpected(image.error());
-  if (!image || TextAt(*image, "namespace") != client.name_space()) return std::optional<json>();
-  const json metadata =
-      TRY(client.Ask("GET", fmt::format("/blobs/{}/metadata", TextAt(*image, "blob_uuid"))));
-  return TextAt(metadata, kRecipeKey) == recipe.Digest() ? std::optional<json>(*image)
-                                                         : std::optional<json>();
+Result<void> SnapshotAndName(ApiClient& client, const FreshMachine& machine,
+                             const std::string& name, const json& metadata) {
+  const std::string& instance = machine.guest().instance.uuid;
+  const auto by_device = TRY(client.Call(endpoints::kTakeSnapshot, {instance}));
+  if (by_device.empty()) return Fail(Code::kConflict, "the machine has no disk that could be kept");
+  const AskedSnapshot& asked = by_device.begin()->second;
+  std::vector<SnapshotView> snapshots;
+  Progress progress;
+  auto done =
+      Watch(client, endpoints::kListSnapshots, {instance}, snapshots, [&](Elapsed) -> Result<bool> {
+        TRY(machine.lease().Check());
+        progress.Show("build", "copying the disk");
+        const auto taken = std::ranges::find(snapshots, asked.blob_uuid, &SnapshotView::blob_uuid);
+        if (taken == snapshots.end()) return false;
+        if (taken->state != ArtifactState::kError) return taken->state == ArtifactState::kCreated;
+        return Fail(Code::kConflict, "the snapshot has failed: {}",
+                    taken->error_message.value_or(""));
+      });
+  if (done) done = NameImage(client, name, {.blob_uuid = asked.blob_uuid, .metadata = metadata});
+  DeleteInterimArtifact(client, asked.artifact_uuid);
+  return done;
 }
 
-Outcome Announce(const json& answer, Style style, const std::string& what) {
-  if (style == Style::kJson) return {Render(Nothing(), style, ToText(answer))};
-  return {fmt::format("{} {}\n", TextAt(answer, "name"), what)};
+/// Returns whether `image` belongs to this namespace, and the same recipe has made it.
+Result<bool> IsRepeat(ApiClient& client, const ImageView& image, const BuildRecipe& recipe) {
+  if (image.name_space != client.name_space() || !image.blob_uuid) return false;
+  return TRY(client.Call(endpoints::kBlobMetadata.get, {*image.blob_uuid}))[kRecipeKey] ==
+         recipe.Digest();
 }
 
-std::string OriginOf(const Job& job, const json& instance) {
-  const std::string typed = Text(job.given, "image");
-  return "built from " +
-         WithoutQueries(typed.empty() ? TextAt(instance.at("disk_spec").front(), "base") : typed);
+Outcome Announce(const std::string& answer, Style style, const std::string& line) {
+  return {style == Style::kJson ? Render(Nothing(), style, answer) : line + "\n"};
+}
+
+std::string OriginOf(const Job& job, const InstanceView& instance) {
+  std::string base = Text(job.given, "image");
+  if (base.empty() && !instance.disk_spec.empty())
+    base = instance.disk_spec.front().base.value_or("");
+  return "built from " + WithoutQueries(base);
 }
 
 Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
@@ -158,18 +147,21 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   BuildInput input;
   if (!Has(given, "command") && ::isatty(STDIN_FILENO) != 1)
     return Fail(Code::kInvalid, "name a command; a shell in its place needs a terminal");
-  TRY(CheckImageName(client, name));
+  TRY(CheckNewImageName(client, name));
   BuildRecipe recipe = TRY(BuildRecipe::Read(client, job));
+  std::string answer;
   // Nothing can tell whether a person would type the same into a shell again.
   if (Has(given, "command") && !Has(given, "fresh")) {
     recipe.UseInput(input.Expected());
-    if (const auto repeat = TRY(FindRepeat(client, name, recipe))) {
+    const auto present = AskImage(client, name, &answer);
+    if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
+    if (present && TRY(IsRepeat(client, *present, recipe))) {
       if (input.IsIdle())
         Warn("standard input has sent nothing yet, and is not compared; a file would be");
       if (!job.out.empty()) Warn("--out gets nothing, because no command has run");
-      return Announce(*repeat, style,
-                      fmt::format("is unchanged; it was built {} ago (--fresh builds it again)",
-                                  AgeInWords(repeat->value("created_at", 0.0))));
+      return Announce(answer, style,
+                      fmt::format("{} is unchanged; it was built {} ago (--fresh builds it again)",
+                                  present->name, AgeInWords(present->created_at.value_or(0))));
     }
   }
 
@@ -186,16 +178,15 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   recipe.UseInput(input.Close());
   if (Has(given, "in")) recipe.UseFiles(end.sent);
   TRY(CleanGuest(*machine));
-  const json instance = TRY(ShutDown(client, machine->lease()));
+  const InstanceView instance = TRY(ShutDown(client, *machine));
   recipe.UseBasesOf(instance);
-  TRY(SnapshotAndName(client, machine->lease(), name,
+  TRY(SnapshotAndName(client, *machine, name,
                       {{kOriginKey, OriginOf(job, instance)}, {kRecipeKey, recipe.Digest()}}));
-  const json image = TRY(AskImage(client, name));
-  for (const json& group : image.at("groups"))
-    Hint(fmt::format("its members get the new image with sf group roll {}",
-                     group.get<std::string>()));
-  return Announce(image, style,
-                  fmt::format("is built; it has {}", BytesInWords(image.value("size", 0.0))));
+  const ImageView image = TRY(AskImage(client, name, &answer));
+  for (const std::string& group : image.groups)
+    Hint(fmt::format("its members get the new image with sf group roll {}", group));
+  const std::string size = BytesInWords(static_cast<double>(image.size.value_or(0)));
+  return Announce(answer, style, fmt::format("{} is built; it has {}", image.name, size));
 }
 
 }  // namespace
@@ -205,7 +196,7 @@ Verb BuildCommand() {
   parameters.insert(parameters.begin(), {"result", "the name of the new image"});
   parameters.push_back({"--fresh", "build also if nothing has changed", {}, Type::kSwitch});
   Verb verb = MakeVerb(
-      "build", "POST", "/instances",
+      "build", endpoints::kCreateInstance,
       "Run a command on a fresh machine, and keep its disk as an image. A repeat with the same "
       "base, command, files and settings starts no machine.",
       "build ci debian:13 --in setup -- sh install.sh", Nothing(), std::move(parameters));

@@ -13,6 +13,7 @@
 #include "node/cli/files/copy_to_guest.h"
 #include "node/cli/files/transfer.h"
 #include "node/cli/perform.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
@@ -148,8 +149,7 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
   sources.pop_back();
   const auto [user, name] = SplitUser(TRY(GuestOf(sources, destination)));
 
-  Guest guest = TRY(ReachGuest(
-      client, TRY(client.Ask("GET", PathOf({"GET", "/instances/{name}"}, {{"name", {name}}})))));
+  Guest guest = TRY(ReachGuest(client, TRY(client.Call(endpoints::kGetInstance, {name}))));
   SshSession::Options options{.user = Has(given, "login") ? Text(given, "login") : user,
                               .identities = All(given, "identity")};
   if (options.identities.empty()) options.identities = IdentitiesFor(guest);
@@ -165,8 +165,8 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
 
 Verb CopyCommand() {
   Verb verb = MakeVerb(
-      "cp", "POST", "/instances/{instance}/ticket",
-      "Copy files and folders to or from an instance, with ssh.", "cp site web1:/tmp", Nothing(),
+      "cp", endpoints::kCreateTicket, "Copy files and folders to or from an instance, with ssh.",
+      "cp site web1:/tmp", Nothing(),
       {{"paths",
         "sources, and then the destination; INSTANCE:PATH or USER@INSTANCE:PATH is in the guest. "
         "FOLDER/. is only the content of a folder",

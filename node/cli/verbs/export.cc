@@ -2,12 +2,14 @@
 // sf export prints a namespace as a file.
 #include <algorithm>
 
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 #include "node/cli/lab/lab_export.h"
 #include "node/cli/lab/yaml_writer.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/networks.h"
 
 namespace sf::cli {
 namespace {
@@ -42,12 +44,12 @@ Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
   std::map<std::string, std::vector<DnsEntry>> dns;
   for (const NetworkView& network : present.networks) {
     if (!network.provide_dns) continue;
-    dns[network.uuid] = TRY(ReadAnswer<std::vector<DnsEntry>>(
-        TRY(client.Ask("GET", "/networks/" + network.uuid + "/dns"))));
+    const auto records = TRY(client.Call(endpoints::kListDnsRecords, {network.uuid}));
+    dns[network.uuid].assign(records.begin(), records.end());
   }
   const ExportedLab exported = ToLab(present, dns, client.name_space());
   std::ranges::for_each(exported.warnings, Warn);
-  if (style == Style::kJson) return Outcome{ToText(exported.lab) + "\n"};
+  if (style == Style::kJson) return Outcome{JsonText(exported.lab) + "\n"};
 
   std::string text;
   for (const std::string& line : exported.owners) text += CommentOf(line);
@@ -59,9 +61,9 @@ Result<Outcome> Export(ApiClient& client, const Arguments& given, Style style) {
 }  // namespace
 
 Verb ExportCommand() {
-  Verb verb = MakeVerb("export", "GET", "/instances", "Print the namespace as a file for sf apply.",
-                       "export > lab.yaml", Nothing(),
-                       {{"[name]", "only what belongs to the file with this name"}});
+  Verb verb = MakeVerb("export", endpoints::kListInstances,
+                       "Print the namespace as a file for sf apply.", "export > lab.yaml",
+                       Nothing(), {{"[name]", "only what belongs to the file with this name"}});
   verb.run = &Export;
   return verb;
 }

@@ -6,14 +6,18 @@
 #include <cstdio>
 #include <utility>
 
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal_views.h"
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/instance_request.h"
+#include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/ports.h"
 #include "node/cli/verbs/stored_images.h"
+#include "node/types/endpoints/groups.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/instance.h"
 
 namespace sf::cli {
 namespace {
@@ -23,49 +27,52 @@ using nlohmann::json;
 const Parameter kGroup = {"group", "its name or UUID"};
 
 View GroupRecord() {
-  return OnTerminal(
-      GroupOnTerminal(),
-      Record({{"UUID", "/uuid"},
-              {"Name", "/name"},
-              {"Namespace", "/namespace"},
-              {"Keep", "/keep"},
-              {"Ready", "/members_ready"},
-              {"Serving", "/members_serving"},
-              {"Complete", "/complete"},
-              {"Problem", "/problem"},
-              {"Counts when", "/ready"},
-              {"Surge", "/surge"},
-              {"Published ports", "/published"},
-              {"CPUs", "/instance/cpus"},
-              {"Memory (MB)", "/instance/memory"},
-              {"Metadata", "/metadata"}},
-             {PublicAddressesPart(),
-              {"Members",
-               "/members",
-               {{"UUID", "/uuid"},
-                {"NAME", "/name"},
-                {"NODE", "/node"},
-                {"STATE", "/state"},
-                {"REASON", "/reason"}}},
-              {"Disks",
-               "/instance/disk",
-               {{"SIZE", "/size"}, {"BUS", "/bus"}, {"TYPE", "/type"}, {"BASE", "/base"}}}}));
+  return OnTerminal(&GroupOnTerminal,
+                    Record({{"UUID", &GroupView::uuid},
+                            {"Name", &GroupView::name},
+                            {"Namespace", &GroupView::name_space},
+                            {"Keep", &GroupView::keep},
+                            {"Ready", &GroupView::members_ready},
+                            {"Serving", &GroupView::members_serving},
+                            {"Complete", &GroupView::complete},
+                            {"Problem", &GroupView::problem},
+                            {"Counts when", &GroupView::ready},
+                            {"Surge", &GroupView::surge},
+                            {"Published ports", &GroupView::published},
+                            {"CPUs", {&GroupView::instance, &MemberCreate::cpus}},
+                            {"Memory (MB)", {&GroupView::instance, &MemberCreate::memory_mb}},
+                            {"Metadata", &GroupView::metadata}},
+                           {PublicAddressesPart(),
+                            {"Members",
+                             &GroupView::members,
+                             {{"UUID", &GroupMemberView::uuid},
+                              {"NAME", &GroupMemberView::name},
+                              {"NODE", &GroupMemberView::node},
+                              {"STATE", &GroupMemberView::state},
+                              {"REASON", &GroupMemberView::reason}}},
+                            {"Disks",
+                             {&GroupView::instance, &MemberCreate::disks},
+                             {{"SIZE", &DiskSpec::size_gb},
+                              {"BUS", &DiskSpec::bus},
+                              {"TYPE", &DiskSpec::type},
+                              {"BASE", &DiskSpec::base}}}}));
 }
 
 std::vector<Parameter> KeepParameters() {
   return {
-      {"--keep", "how many instances (default 1)", "keep", Type::kNumber},
+      {"--keep", "how many instances (default 1)", &GroupCreate::keep, Type::kNumber},
       {"--ready",
        "when one counts: created (default), agent: its agent has answered, or tcp/PORT: it accepts "
        "connections there",
-       "ready"},
-      {"--surge", "before a change, add an instance", "surge", Type::kSwitch}};
+       &GroupCreate::ready},
+      {"--surge", "before a change, add an instance", &GroupCreate::surge, Type::kSwitch}};
 }
 
 /// Those of an instance, which all members have.
 std::vector<Parameter> MemberParameters() {
   std::vector<Parameter> parameters = InstanceParameters();
-  std::erase_if(parameters, [](const Parameter& one) { return one.field == "placed_on"; });
+  std::erase_if(parameters,
+                [](const Parameter& one) { return one.field == &InstanceCreate::placed_on; });
   return parameters;
 }
 
@@ -98,16 +105,15 @@ std::string InWords(const json& value) {
 /// On a terminal, also prints the fields that change.
 Result<void> NestAndShow(ApiClient& client, const Arguments& given, json& body) {
   // An older node would ignore the image.
-  if (Has(given, "image")) TRY(client.AskNewerNode("GET", "/images", nullptr));
+  if (Has(given, "image")) TRY(client.Call(endpoints::kListImageNames, {}, {}, kAtNewerNode));
   TRY(UploadLocalImages(client, body));
   Nest(body);
   if (::isatty(STDERR_FILENO) == 0 || !body.contains("instance")) return {};
-  const json before =
-      TRY(client.Ask("GET", PathOf({"GET", "/groups/{group}"}, given))).at("instance");
+  json before = TRY(client.Call(endpoints::kGetGroup, {Text(given, "group")})).instance;
+  if (const auto member = ReadAnswer<MemberCreate>(before); member && !member->disks.empty())
+    before[KeyOf(&MemberCreate::image)] = member->disks.front().base.value_or("");
   for (const auto& [field, value] : body["instance"].items()) {
-    const std::string old =
-        InWords(field == "image" ? json(TextAt(before.at("disk").front(), "base"))
-                                 : before.value(field, json("none")));
+    const std::string old = InWords(before.value(field, json("none")));
     if (old != InWords(value))
       fmt::print(stderr, "{}: {} -> {}\n", field, Printable(old), InWords(value));
   }
@@ -115,48 +121,43 @@ Result<void> NestAndShow(ApiClient& client, const Arguments& given, json& body) 
   return {};
 }
 
+std::string ReadinessOf(const GroupView& group) {
+  std::string state = fmt::format("{} of {} ready", group.members_ready, group.keep);
+  if (const std::int64_t old = group.members_serving - group.members_ready; old > 0)
+    state += fmt::format(", {} outdated still serving", old);
+  for (const GroupMemberView& member : group.members) {
+    if (member.reason) return fmt::format("{} ({})", state, *member.reason);
+  }
+  return state;
+}
+
 /// Waits until all members are as they should be. Fails at the first problem, although the cluster
 /// tries again.
 Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
                                const std::string& answer) {
-  const Backoff waiting;
-  json group = json::parse(answer, nullptr, false);
-  const std::string path = "/groups/" + TextAt(group, "uuid");
-  Progress progress(client);
-  while (client.patience().count() > 0 && group.value("complete", json()) != true) {
-    const std::string name = TextAt(group, "name");
-    if (const std::string problem = TextAt(group, "problem"); !problem.empty()) {
-      return Fail(Code::kConflict, "{}: {}; the cluster tries again, see sf group show {}", name,
-                  problem, name);
-    }
-    const int ready = group.value("members_ready", 0);
-    std::string state = fmt::format("{} of {} ready", ready, group.at("keep").dump());
-    if (const int old = group.value("members_serving", 0) - ready; old > 0)
-      state += fmt::format(", {} outdated still serving", old);
-    const json& members = group.at("members");
-    const auto waits = std::ranges::find_if(
-        members, [](const json& one) { return !TextAt(one, "reason").empty(); });
-    if (waits != members.end()) state += fmt::format(" ({})", TextAt(*waits, "reason"));
-    if (waiting.elapsed() >= client.patience()) {
-      return Fail(Code::kNotReady, "{}: {} after {} s; the operation continues", name, state,
-                  client.patience().count());
-    }
-    progress.Show({{"name", name}, {"state", state}});
-    TRY(waiting.Pause());
-    if (auto next = client.Ask("GET", path)) {
-      group = *std::move(next);
-    } else if (next.error().code != Code::kUnavailable) {
-      return tl::unexpected(std::move(next).error());
-    }
-  }
-  return {};
+  auto group = TRY(ParseAnswer<GroupView>(answer));
+  Progress progress;
+  return Watch(
+      client, endpoints::kGetGroup, {group.uuid}, group, [&](Elapsed waited) -> Result<bool> {
+        if (group.complete || client.patience().count() == 0) return true;
+        if (group.problem) {
+          return Fail(Code::kConflict, "{0}: {1}; the cluster tries again, see sf group show {0}",
+                      group.name, *group.problem);
+        }
+        if (waited >= client.patience()) {
+          return Fail(Code::kNotReady, "{}: {} after {} s; the operation continues", group.name,
+                      ReadinessOf(group), client.patience().count());
+        }
+        progress.Show(group.name, ReadinessOf(group));
+        return false;
+      });
 }
 
 Verb CreateGroupVerb() {
   std::vector<Parameter> parameters = MemberParameters();
   std::ranges::move(KeepParameters(), std::back_inserter(parameters));
   Verb verb = MakeVerb(
-      "create", "POST", "/groups",
+      "create", endpoints::kCreateGroup,
       "Create a group: instances that are replaced, with fresh disks, when one of them is gone.",
       "create web debian:13 --keep 3", GroupRecord(), std::move(parameters), &InstanceRequest);
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
@@ -165,7 +166,7 @@ Verb CreateGroupVerb() {
     return {};
   };
   verb.follow = &WaitUntilComplete;
-  verb.calls.push_back({"GET", "/groups/{name}"});
+  verb.calls.push_back({endpoints::kGetGroup});
   return verb;
 }
 
@@ -174,7 +175,8 @@ Verb SetGroupVerb() {
       kGroup,
       {"--cpus", "how many for each"},
       {"--memory", "in MB, or with a unit: 2G"},
-      {"--image", "for the first disk, which keeps its size; -d replaces all disks", "image"}};
+      {"--image", "for the first disk, which keeps its size; -d replaces all disks",
+       &MemberCreate::image}};
   for (const Parameter& parameter : MemberParameters()) {
     constexpr std::string_view kRead[] = {
         "disk",       "diskspec", "floated",         "network",  "networkspec",  "sshkey",
@@ -186,48 +188,50 @@ Verb SetGroupVerb() {
   }
   std::ranges::move(KeepParameters(), std::back_inserter(parameters));
   Verb verb =
-      MakeVerb("set", "POST", "/groups/{group}",
+      MakeVerb("set", endpoints::kChangeGroup,
                "Change a group. Its instances are replaced one by one, with fresh disks, each when "
                "the last one is ready.",
                "set web --keep 5", GroupRecord(), std::move(parameters), &InstanceChange);
   verb.prepare = &NestAndShow;
   verb.follow = &WaitUntilComplete;
-  verb.calls.push_back({"GET", "/groups/{group}"});
+  verb.calls.push_back({endpoints::kGetGroup});
   return verb;
 }
 
-Verb ReplacingVerb(std::string_view name, std::string_view path, std::string_view help,
-                   std::string_view example) {
-  Verb verb = MakeVerb(name, "POST", path, help, example, GroupRecord(), {kGroup});
+Verb ReplacingVerb(std::string_view name, const endpoints::Operation& endpoint,
+                   std::string_view help, std::string_view example) {
+  Verb verb = MakeVerb(name, endpoint, help, example, GroupRecord(), {kGroup});
   verb.follow = &WaitUntilComplete;
-  verb.calls.push_back({"GET", "/groups/{group}"});
+  verb.calls.push_back({endpoints::kGetGroup});
   return verb;
 }
 
 Verb TakeVerb() {
-  Verb verb = MakeVerb("take", "POST", "/groups/{group}/take",
+  Verb verb = MakeVerb("take", endpoints::kTakeMember,
                        "Take a ready instance out of a group, which fills its place.",
                        "take web ci-7 -i ~/.ssh/id_ed25519.pub",
-                       Record({{"UUID", "/uuid"},
-                               {"Name", "/name"},
-                               {"Node", "/node"},
-                               {"Addresses", "/interfaces", Format::kAddresses}}),
+                       Record({{"UUID", &InstanceView::uuid},
+                               {"Name", &InstanceView::name},
+                               {"Node", &InstanceView::node},
+                               {"Addresses", &InstanceView::interfaces, Format::kAddresses}}),
                        {kGroup,
-                        {"name", "for the instance from now on", "name"},
+                        {"name", "for the instance from now on", &TakeRequest::name},
                         {"-i,--sshkey", "file with an SSH public key, which its agent adds"},
                         {"-I,--sshkeydata", "the SSH public key itself"}},
                        &InstanceChange);
-  verb.follow = &AwaitKey;
+  verb.follow = [](ApiClient& client, const Arguments& given,
+                   const std::string& answer) -> Result<void> {
+    if (!Has(given, "sshkey") && !Has(given, "sshkeydata")) return {};
+    return AwaitKey(client, TRY(ParseAnswer<InstanceView>(answer)).uuid);
+  };
   return verb;
 }
 
 Verb DeleteGroupVerb() {
-  Verb verb = MakeVerb("delete", "DELETE", "/groups/{group}",
+  Verb verb = MakeVerb("delete", endpoints::kDeleteGroup,
                        "Delete a group with its instances, and wait until they are gone.",
                        "delete web", Nothing(), {kGroup});
-  verb.calls.front().until = Until::kDeleted;
-  verb.calls.front().of = "/instances";
-  return verb;
+  return Waiting(&AwaitDeletions, std::move(verb));
 }
 
 }  // namespace
@@ -236,33 +240,33 @@ Noun GroupNoun() {
   return {
       "group",
       "Groups of instances that keep themselves",
-      "/groups",
-      {MakeVerb("list", "GET", "/groups", "List groups.", "list",
-                Table({{"UUID", "/uuid"},
-                       {"NAME", "/name"},
-                       {"NAMESPACE", "/namespace"},
-                       {"KEEP", "/keep"},
-                       {"READY", "/members_ready"},
-                       {"PROBLEM", "/problem"},
-                       {"SERVING", "/members_serving"}})),
-       MakeVerb("show", "GET", "/groups/{group}", "Show a group and its members.", "show web",
+      &ListNames<endpoints::kListGroups, &GroupView::name>,
+      {MakeVerb("list", endpoints::kListGroups, "List groups.", "list",
+                Table({{"UUID", &GroupView::uuid},
+                       {"NAME", &GroupView::name},
+                       {"NAMESPACE", &GroupView::name_space},
+                       {"KEEP", &GroupView::keep},
+                       {"READY", &GroupView::members_ready},
+                       {"PROBLEM", &GroupView::problem},
+                       {"SERVING", &GroupView::members_serving}})),
+       MakeVerb("show", endpoints::kGetGroup, "Show a group and its members.", "show web",
                 GroupRecord(), {kGroup}),
        CreateGroupVerb(), SetGroupVerb(),
-       ReplacingVerb("roll", "/groups/{group}/roll",
+       ReplacingVerb("roll", endpoints::kRollGroup,
                      "Replace all instances one by one, with fresh disks and the newest images.",
                      "roll web"),
-       ReplacingVerb("undo", "/groups/{group}/undo",
+       ReplacingVerb("undo", endpoints::kUndoGroupChange,
                      "Go back to the last request with which the group was complete.", "undo web"),
        TakeVerb(),
-       PublishVerb({{"POST", "/groups/{group}/ports"}, {"POST", "/groups/{group}/public-ports"}},
+       PublishVerb(endpoints::kPublishGroupPort, endpoints::kPublishPublicGroupPort,
                    "Open a port to the outside, which leads to all ready instances in turn.",
                    "publish web 80",
                    {kGroup, {"port", "outside; 443:8443 if the instances use another one"}}),
-       MakeVerb("unpublish", "DELETE", "/groups/{group}/ports/{port}", "Close a published port.",
+       MakeVerb("unpublish", endpoints::kUnpublishGroupPort, "Close a published port.",
                 "unpublish web 80", Nothing(), {kGroup, {"port", "outside"}}),
-       DeleteGroupVerb(), EventsVerb("group", "/groups/{group}/events", "events web"),
-       SetMetadataVerb("group", "/groups/{group}/metadata/{key}", "set-metadata web owner ops"),
-       DeleteMetadataVerb("group", "/groups/{group}/metadata/{key}", "delete-metadata web owner")}};
+       DeleteGroupVerb(), EventsVerb("group", endpoints::kListGroupEvents, "events web"),
+       SetMetadataVerb("group", endpoints::kGroupMetadata, "set-metadata web owner ops"),
+       DeleteMetadataVerb("group", endpoints::kGroupMetadata, "delete-metadata web owner")}};
 }
 
 }  // namespace sf::cli

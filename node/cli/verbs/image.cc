@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// sf image manages by name what disks are made from. Each name that a user gives is a label.
+// sf image manages by name what disks are made from.
 #include <fmt/ranges.h>
 #include <unistd.h>
 
@@ -10,38 +10,31 @@
 #include <vector>
 
 #include "node/base/text.h"
-#include "node/base/uuid.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/unpack.h"
 #include "node/cli/files/upload.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/stored_images.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/images.h"
 
 namespace sf::cli {
 namespace {
 
-using nlohmann::json;
-
-constexpr Parameter kImageName = {"image", "its name, as in sf image list"};
+const Parameter kImageName = {"image", "its name, as in sf image list"};
 
 View ImageRecord() {
-  return Record({{"Name", "/name"},
-                 {"Full name", "/url"},
-                 {"Origin", "/origin"},
-                 {"Namespace", "/namespace"},
-                 {"Shared", "/shared"},
-                 {"Size", "/size", Format::kBytes},
-                 {"Size as a disk", "/disk_size", Format::kBytes},
-                 {"Created", "/created_at", Format::kTime},
-                 {"Instances", "/instances"},
-                 {"Groups", "/groups"},
-                 {"Versions", "/versions"}});
-}
-
-Result<ImageView> FindNamedImage(ApiClient& client, const std::string& name) {
-  return ReadAnswer<ImageView>(TRY(AskImage(client, name)));
+  return Record({{"Name", &ImageView::name},
+                 {"Full name", &ImageView::url},
+                 {"Origin", &ImageView::origin},
+                 {"Namespace", &ImageView::name_space},
+                 {"Shared", &ImageView::shared},
+                 {"Size", &ImageView::size, Format::kBytes},
+                 {"Size as a disk", &ImageView::disk_size, Format::kBytes},
+                 {"Created", &ImageView::created_at, Format::kTime},
+                 {"Instances", &ImageView::instances},
+                 {"Groups", &ImageView::groups},
+                 {"Versions", &ImageView::versions}});
 }
 
 /// Returns a text such as "group ci, 3 instances".
@@ -68,89 +61,84 @@ std::string OriginInWords(const ImageView& image) {
   return image.shared ? "shared, " + origin : origin;
 }
 
+struct ListedImage : ImageView {
+  std::string users;
+};
+
+void ListApiFields(ListedImage& image, auto field) {
+  ListApiFields(static_cast<ImageView&>(image), field);
+  field("users", image.users, {});
+}
+
+Result<std::vector<ImageView>> AllImages(ApiClient& client, const client::CallOptions& options) {
+  ImageQuery query;
+  query.all = true;
+  return client.Call(endpoints::kListImageNames, {}, query, options);
+}
+
+std::vector<std::string> ImageNames(ApiClient& client) {
+  std::vector<std::string> names;
+  for (const ImageView& image : AllImages(client, {}).value_or(std::vector<ImageView>()))
+    names.push_back(image.name);
+  return names;
+}
+
 Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style style) {
-  json images = TRY(client.AskNewerNode("GET", "/images", {{"all", true}}));
-  for (json& entry : images) {
-    if (style == Style::kJson) break;
-    const ImageView image = TRY(ReadAnswer<ImageView>(entry));
-    entry["users"] = UsersInWords(image);
-    if (style == Style::kPretty) entry["origin"] = OriginInWords(image);
+  std::string answer;
+  std::vector<ListedImage> listed;
+  for (const ImageView& image :
+       TRY(AllImages(client, {.needs_newer_node = true, .text = &answer}))) {
+    listed.push_back({image, UsersInWords(image)});
+    if (style == Style::kPretty) listed.back().origin = OriginInWords(image);
   }
-  const View table = Table({{"NAME", "/name"},
-                            {"SIZE", "/size", Format::kBytes},
-                            {"AGE", "/created_at", Format::kAge},
-                            {"USERS", "/users"},
-                            {"ORIGIN", "/origin"}});
-  return Outcome{Render(table, style, ToText(images))};
+  const View table = Table({{"NAME", &ImageView::name},
+                            {"SIZE", &ImageView::size, Format::kBytes},
+                            {"AGE", &ImageView::created_at, Format::kAge},
+                            {"USERS", &ListedImage::users},
+                            {"ORIGIN", &ImageView::origin}});
+  return Outcome{Render(table, style, style == Style::kJson ? answer : JsonText(ToApi(listed)))};
 }
 
 Result<Outcome> ShowNamed(ApiClient& client, const std::string& name, Style style) {
-  const json image = TRY(AskImage(client, name));
-  return Outcome{Render(ImageRecord(), style, ToText(image))};
+  std::string answer;
+  TRY(AskImage(client, name, &answer));
+  return Outcome{Render(ImageRecord(), style, answer)};
 }
 
 Result<Outcome> ShowImage(ApiClient& client, const Arguments& given, Style style) {
   return ShowNamed(client, Text(given, "image"), style);
 }
 
-json NewestVersionOf(const json& artifact) {
-  return artifact.at("blobs").value(artifact.at("index").dump(), json::object());
-}
-
-/// `source` is the file or URL that `artifact` was made from.
-Result<void> CheckIsDisk(const json& artifact, const std::string& source) {
-  const std::string error = TextAt(artifact, "error_message");
-  if (!error.empty()) return Fail(Code::kConflict, "{}", error);
-  if (NewestVersionOf(artifact).value("virtual size", json(0)) != 0) return {};
+Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url) {
+  if (artifact.error_message) return Fail(Code::kConflict, "{}", *artifact.error_message);
+  if (NewestVersionOf(artifact).virtual_size != 0) return {};
   return Fail(Code::kConflict, "{} is no disk image, or is cut off, or refers to other files",
-              WithoutQueries(source));
-}
-
-/// Waits for the verdict on the upload of `file`.
-Result<void> AwaitInspection(ApiClient& client, const json& artifact, const std::string& file) {
-  json version = NewestVersionOf(artifact);
-  if (!version.contains("inspection")) {
-    if (!IsPacked(file)) return CheckIsDisk(artifact, file);
-    Warn(fmt::format("{} is not checked, because the node has an older release", file));
-    return {};
-  }
-  Progress progress(client);
-  for (const Backoff waiting; TextAt(version, "inspection") == "pending";) {
-    progress.Show({{"name", file}, {"state", "being inspected"}});
-    TRY(waiting.Pause());
-    const auto shown = client.Ask("GET", "/artifacts/" + TextAt(artifact, "uuid"));
-    if (!shown && shown.error().code != Code::kUnavailable) return tl::unexpected(shown.error());
-    if (shown) version = NewestVersionOf(*shown);
-  }
-  const std::string verdict = TextAt(version, "inspection");
-  if (verdict == "disk") return {};
-  return Fail(Code::kConflict, "{} {}: {}", file,
-              verdict == "no_disk" ? "is no disk image" : "could not be inspected",
-              TextAt(version, "inspection_error"));
+              WithoutQueries(url));
 }
 
 Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::string& file) {
-  const json artifact = json::parse(
-      TRY(UploadFile(client, file, fmt::format("{}-new-{}", name, RandomHex(4)), json::object())),
-      nullptr, /*allow_exceptions=*/false);
-  const HeldInterruption held("deleting what was uploaded");
-  auto named = AwaitInspection(client, artifact, file);
   const std::string origin = "file " + std::filesystem::path(file).filename().string();
-  if (named) named = NameBlob(client, name, TextAt(artifact, "blob_uuid"), {{kOriginKey, origin}});
-  DeleteInterimArtifact(client, TextAt(artifact, "uuid"));
-  return named;
+  const auto add = [&](const std::string& upload) {
+    return NameImage(client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}},
+                     IsPacked(file));
+  };
+  auto added = WithUpload(client, file, name, {.name_space = client.name_space()}, add);
+  if (!added && added.error().field == KeyOf(&ImageAdd::upload_uuid))
+    added.error().message.insert(0, file + ": ");
+  return added;
 }
 
 Result<void> AddFromUrl(ApiClient& client, const std::string& name, const std::string& url) {
-  const json before = TRY(client.Ask("GET", "/artifacts"));
-  const json artifact = TRY(FetchImage(client, url));
+  const auto before = TRY(client.Call(endpoints::kListArtifacts));
+  const ArtifactView artifact = TRY(FetchImage(client, url));
   const HeldInterruption held("deleting what was fetched");
   auto named = CheckIsDisk(artifact, url);
   if (named)
-    named =
-        NameBlob(client, name, TextAt(artifact, "blob_uuid"), {{kOriginKey, WithoutQueries(url)}});
-  const auto is_it = [&artifact](const json& one) { return one.at("uuid") == artifact.at("uuid"); };
-  if (std::ranges::none_of(before, is_it)) DeleteInterimArtifact(client, TextAt(artifact, "uuid"));
+    named = NameImage(
+        client, name,
+        {.blob_uuid = artifact.blob_uuid, .metadata = {{kOriginKey, WithoutQueries(url)}}});
+  if (std::ranges::count(before, artifact.uuid, &ArtifactView::uuid) == 0)
+    DeleteInterimArtifact(client, artifact.uuid);
   return named;
 }
 
@@ -162,12 +150,12 @@ Result<Outcome> AddImage(ApiClient& client, const Arguments& given, Style style)
     return Fail(Code::kInvalid, "{} is neither a file nor a URL (usage: sf image add NAME FILE)",
                 source);
   }
-  TRY(CheckImageName(client, name));
+  TRY(CheckNewImageName(client, name));
   TRY(is_url ? AddFromUrl(client, name, source) : AddFromFile(client, name, source));
   return ShowNamed(client, name, style);
 }
 
-/// Returns the path of the artifact of `image`, if the namespace may change it.
+/// Returns the UUID of the artifact of `image`, if the namespace may change it.
 Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& image) {
   if (!image.artifact_uuid)
     return Fail(Code::kConflict, "{} is a short name of the cluster, and no file of it is stored",
@@ -176,12 +164,12 @@ Result<std::string> OwnArtifactOf(const ApiClient& client, const ImageView& imag
     return Fail(Code::kConflict, "{} is shared by the namespace {}, which alone can change it",
                 image.name, image.name_space.value_or(""));
   }
-  return "/artifacts/" + *image.artifact_uuid;
+  return *image.artifact_uuid;
 }
 
 Result<void> DeleteNamed(ApiClient& client, const std::string& name, bool is_confirmed) {
-  const ImageView image = TRY(FindNamedImage(client, name));
-  const std::string path = TRY(OwnArtifactOf(client, image));
+  const ImageView image = TRY(AskImage(client, name));
+  const std::string artifact = TRY(OwnArtifactOf(client, image));
   const bool is_fetched_again =
       image.kind == ImageKind::kShortName || image.kind == ImageKind::kUrl;
   if (!image.groups.empty() && !is_fetched_again && !is_confirmed) {
@@ -191,8 +179,8 @@ Result<void> DeleteNamed(ApiClient& client, const std::string& name, bool is_con
       return Fail(Code::kConflict, "{} Add --yes to delete it all the same", consequence);
     TRY(Confirm(consequence));
   }
-  TRY(client.Call("DELETE", path));
-  if (const auto next = FindNamedImage(client, name); next && next->url != image.url)
+  TRY(client.Call(endpoints::kDeleteArtifact, {artifact}));
+  if (const auto next = AskImage(client, name); next && next->url != image.url)
     Warn(fmt::format("{} now means {}", name, next->url));
   return {};
 }
@@ -204,15 +192,15 @@ Result<Outcome> DeleteImages(ApiClient& client, const Arguments& given, Style /*
 }
 
 Result<void> ConfirmOlderVersions(ApiClient& client, const ImageView& image,
-                                  const std::string& path) {
+                                  const std::string& artifact) {
   std::vector<std::string> older;
-  for (const json& version : TRY(client.Ask("GET", path + "/versions"))) {
-    if (TextAt(version, "uuid") == image.blob_uuid) continue;
-    const json blob = TRY(client.Ask("GET", "/blobs/" + TextAt(version, "uuid")));
-    const std::string origin = TextAt(blob.at("metadata"), kOriginKey);
-    older.push_back(fmt::format("version {} ({}{} old)", version.at("index").dump(),
-                                origin.empty() ? "" : origin + ", ",
-                                AgeInWords(blob.value("fetched_at", 0.0))));
+  for (const VersionView& version :
+       TRY(client.Call(endpoints::kListArtifactVersions, {artifact}))) {
+    if (version.uuid == image.blob_uuid) continue;
+    const BlobView blob = TRY(client.Call(endpoints::kGetBlob, {version.uuid}));
+    const std::string origin = TextAt(blob.metadata, kOriginKey);
+    older.push_back(fmt::format("version {} ({}{} old)", version.index.value_or(0),
+                                origin.empty() ? "" : origin + ", ", AgeInWords(blob.fetched_at)));
   }
   if (older.empty()) return {};
   return Confirm(fmt::format("All namespaces can then also read the older versions of {}: {}.",
@@ -220,48 +208,47 @@ Result<void> ConfirmOlderVersions(ApiClient& client, const ImageView& image,
 }
 
 Result<Outcome> ShareImage(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const ImageView image = TRY(FindNamedImage(client, Text(given, "image")));
-  const std::string path = TRY(OwnArtifactOf(client, image));
-  if (MayAsk(given)) TRY(ConfirmOlderVersions(client, image, path));
-  TRY(client.Call("POST", path + "/share"));
+  const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  const std::string artifact = TRY(OwnArtifactOf(client, image));
+  if (MayAsk(given)) TRY(ConfirmOlderVersions(client, image, artifact));
+  TRY(client.Call(endpoints::kShareArtifact, {artifact}));
   return Outcome{};
 }
 
 Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const ImageView image = TRY(FindNamedImage(client, Text(given, "image")));
-  const std::string path = TRY(OwnArtifactOf(client, image));
-  if (TRY(client.Ask("GET", path)).value("shared", false))
-    TRY(client.Call("POST", path + "/unshare"));
-  if (!TRY(FindNamedImage(client, image.url)).shared) return Outcome{};
+  const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  const std::string artifact = TRY(OwnArtifactOf(client, image));
+  if (TRY(client.Call(endpoints::kGetArtifact, {artifact})).shared)
+    TRY(client.Call(endpoints::kUnshareArtifact, {artifact}));
+  if (!TRY(AskImage(client, image.url)).shared) return Outcome{};
   std::vector<std::string> others;
-  for (const json& other : TRY(client.Ask("GET", "/artifacts"))) {
-    const auto is_same = [&image](const json& blob) {
-      return TextAt(blob, "uuid") == image.blob_uuid;
+  for (const ArtifactView& other : TRY(client.Call(endpoints::kListArtifacts))) {
+    const auto is_same = [&image](const auto& version) {
+      return version.second.uuid == image.blob_uuid;
     };
-    if (other.value("shared", false) && std::ranges::any_of(other.at("blobs"), is_same))
-      others.push_back(TextAt(other, "source_url"));
+    if (other.shared && std::ranges::any_of(other.blobs, is_same))
+      others.push_back(other.source_url);
   }
   return Fail(Code::kConflict, "{} is still shared, because these have the same file: {}",
               image.name, fmt::join(others, ", "));
 }
 
 Result<Outcome> DownloadImage(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const ImageView image = TRY(FindNamedImage(client, Text(given, "image")));
-  const json artifact =
-      TRY(image.artifact_uuid ? client.Ask("GET", "/artifacts/" + *image.artifact_uuid)
+  const ImageView image = TRY(AskImage(client, Text(given, "image")));
+  const ArtifactView artifact =
+      TRY(image.artifact_uuid ? client.Call(endpoints::kGetArtifact, {*image.artifact_uuid})
                               : FetchImage(client, image.name));
   if (!image.artifact_uuid) TRY(CheckIsDisk(artifact, image.url));
   std::filesystem::path file = Text(given, "destination");
   if (std::error_code ignored; std::filesystem::is_directory(file, ignored))
     file /= std::filesystem::path(WithoutQueries(image.name)).filename();
-  TRY(DownloadBlob(client, {{"destination", {file}}}, ToText(artifact)));
+  TRY(DownloadNewest(client, artifact, file));
   return Outcome{};
 }
 
-Verb ImageVerb(std::string_view name, Call call, std::string_view help, std::string_view example,
-               std::vector<Parameter> parameters, Verb::Run run) {
-  Verb verb =
-      MakeVerb(name, call.method, call.path, help, example, Nothing(), std::move(parameters));
+Verb ImageVerb(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,
+               std::string_view example, std::vector<Parameter> parameters, Verb::Run run) {
+  Verb verb = MakeVerb(name, endpoint, help, example, Nothing(), std::move(parameters));
   verb.run = run;
   return verb;
 }
@@ -271,28 +258,28 @@ Verb ImageVerb(std::string_view name, Call call, std::string_view help, std::str
 Noun ImageNoun() {
   return {"image",
           "What disks are made from",
-          "/images?all=true",
-          {ImageVerb("list", {"GET", "/images"},
+          &ImageNames,
+          {ImageVerb("list", endpoints::kListImageNames,
                      "List the images that you can use: short names, your own, and shared ones.",
                      "list", {}, &ListImages),
-           ImageVerb("show", {"GET", "/images/{image}"}, "Show an image, and who uses it.",
-                     "show mine", {kImageName}, &ShowImage),
-           ImageVerb("add", {"POST", "/label/{name}"},
+           ImageVerb("show", endpoints::kGetImage, "Show an image, and who uses it.", "show mine",
+                     {kImageName}, &ShowImage),
+           ImageVerb("add", endpoints::kAddImage,
                      "Give a name to a file or to the file at a URL. A name that exists gets a new "
                      "version.",
                      "add mine disk.qcow2",
                      {{"name", "for the image"}, {"source", "a file, or a URL"}}, &AddImage),
-           ImageVerb("delete", {"DELETE", "/artifacts/{uuid}"},
+           ImageVerb("delete", endpoints::kDeleteArtifact,
                      "Delete images. Instances keep their disks.", "delete mine",
                      {{"image", "names, as in sf image list", {}, Type::kMany},
                       {"-y,--yes", "do not ask if a group needs it", {}, Type::kSwitch}},
                      &DeleteImages),
-           ImageVerb("share", {"POST", "/artifacts/{uuid}/share"},
+           ImageVerb("share", endpoints::kShareArtifact,
                      "Let all namespaces use an image; for administrators.", "share mine",
                      {kImageName, YesFlag()}, &ShareImage),
-           ImageVerb("unshare", {"POST", "/artifacts/{uuid}/unshare"}, "Stop sharing an image.",
+           ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.",
                      "unshare mine", {kImageName}, &UnshareImage),
-           ImageVerb("download", {"GET", "/blobs/{uuid}/data"}, "Download an image to a new file.",
+           ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",
                      "download mine disk.qcow2", {kImageName, {"destination", "the file"}},
                      &DownloadImage)}};
 }

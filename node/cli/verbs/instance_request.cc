@@ -11,12 +11,14 @@
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/base/typed_value.h"
-#include "node/client/api_client.h"
-#include "node/client/older_nodes.h"
+#include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
 #include "node/cli/verbs/stored_images.h"
+#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/nodes.h"
+#include "node/types/image_name.h"
 #include "node/types/instance.h"
 
 namespace sf::cli {
@@ -206,7 +208,7 @@ Result<json> DiskOfWord(const std::string& text) {
 
 std::vector<Parameter> InstanceParameters() {
   return {
-      {"name", "letters, digits and hyphens; the guest's host name, too", "name"},
+      {"name", "letters, digits and hyphens; the guest's host name, too", &InstanceCreate::name},
       {"[image | cpus memory]",
        "a name of sf image list, a URL, or a file such as ./disk.qcow2: the instance gets 8 GB of "
        "disk besides "
@@ -232,7 +234,7 @@ std::vector<Parameter> InstanceParameters() {
       {"-I,--sshkeydata", "the SSH public key itself"},
       {"-u,--userdata", "file with user data: a script or a cloud-config"},
       {"-U,--encodeduserdata", "user data in base64"},
-      {"-p,--placement", "the node to run on", "placed_on"},
+      {"-p,--placement", "the node to run on", &InstanceCreate::placed_on},
       {"-V,--videospec", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
       {"-m,--metadata", "KEY=VALUE", {}, Type::kMany},
       {"-s,--side-channel",
@@ -243,15 +245,18 @@ std::vector<Parameter> InstanceParameters() {
       {"--no-agent", "do not start that agent", {}, Type::kSwitch},
       {"--device",
        "a PCI device of sf node devices, as vendor and product: 10de:2684; for group set also none",
-       "devices", Type::kMany},
+       &InstanceCreate::devices, Type::kMany},
       {"--windows", "secure boot, a TPM, and devices that Windows has drivers for; no agent",
-       "windows", Type::kSwitch},
-      {"--hyperv", "give it Hyper-V's enlightenments, for Windows", "hyperv", Type::kSwitch},
+       &InstanceCreate::windows, Type::kSwitch},
+      {"--hyperv", "give it Hyper-V's enlightenments, for Windows", &InstanceCreate::hyperv,
+       Type::kSwitch},
       {"--configdrive", "openstack-disk or none"},
       {"--uefi", "boot with UEFI instead of BIOS", {}, Type::kSwitch},
       {"--secure-boot", "boot only signed code; needs --uefi", {}, Type::kSwitch},
-      {"--nvram-template", "label or blob with the UEFI variables", "nvram_template"},
-      {"--delete-after", "delete it after this time: 90m, 8h, 2d", "delete_after", Type::kSeconds},
+      {"--nvram-template", "label or blob with the UEFI variables",
+       &InstanceCreate::nvram_template},
+      {"--delete-after", "delete it after this time: 90m, 8h, 2d", &InstanceCreate::delete_after_s,
+       Type::kSeconds},
       {"--force", "allow less than 128 MB of memory", {}, Type::kSwitch},
       NamespaceFlag()};
 }
@@ -290,7 +295,7 @@ Result<json> InstanceRequest(const Arguments& typed) {
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
   // An older node would ignore these, and make an ordinary machine.
   if (Has(given, "device") || Has(given, "windows"))
-    TRY(client.AskNewerNode("GET", "/devices", nullptr));
+    TRY(client.Call(endpoints::kListDevices, {}, {}, kAtNewerNode));
   HintAtSecondDisk(given, body["disk"]);
   TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};

@@ -4,12 +4,15 @@
 #include <cctype>
 
 #include "node/base/text.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 #include "node/cli/lab/yaml_writer.h"
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_hosts.h"
+#include "node/types/endpoints/groups.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/login.h"
 
 namespace sf::cli {
 namespace {
@@ -47,29 +50,27 @@ json HostVariables(ApiClient& client, const std::string& uuid, const LoginView& 
 }
 
 Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style style) {
-  const json here = {{"namespace", client.name_space()}};
-  std::map<json, json> groups;
-  for (const json& group : TRY(client.Ask("GET", "/groups", here)))
-    groups[group["uuid"]] = group["name"];
+  std::map<std::string, json> groups;
+  for (const GroupView& group : TRY(client.Call(endpoints::kListGroups, {}, {client.name_space()})))
+    groups[group.uuid] = group.name;
   json all = {{"hosts", json::object()}};
   for (const auto& [name, guest] : TRY(ListSshHosts(client))) {
-    const json& instance = guest.instance;
-    const std::string uuid = instance["uuid"];
-    all["hosts"][name] = HostVariables(client, uuid, guest.login);
-    json tags = instance["metadata"].value("tags", json::array());
-    tags.push_back(groups[instance.value("group_uuid", json())]);
+    const InstanceView& instance = guest.instance;
+    all["hosts"][name] = HostVariables(client, instance.uuid, guest.login);
+    json tags = instance.metadata.value("tags", json::array());
+    tags.push_back(groups[instance.group_uuid.value_or("")]);
     for (const json& tag : tags) {
       if (tag.is_string()) all["children"][GroupName(tag)]["hosts"][name] = json::object();
     }
   }
   const json inventory = {{"all", all}};
-  return Outcome{style == Style::kJson ? ToText(inventory) + "\n" : ToYaml(inventory)};
+  return Outcome{style == Style::kJson ? JsonText(inventory) + "\n" : ToYaml(inventory)};
 }
 
 }  // namespace
 
 Verb InventoryCommand() {
-  Verb verb = MakeVerb("inventory", "GET", "/instances",
+  Verb verb = MakeVerb("inventory", endpoints::kListInstances,
                        "Print an inventory for Ansible, with a group for each group and tag. It "
                        "leads to the instances through the API, and has their users and host keys.",
                        "inventory > hosts.yaml", Nothing());

@@ -9,9 +9,11 @@
 #include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
 #include "node/base/text.h"
-#include "node/base/uuid.h"
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/verbs/login.h"
+#include "node/client/older_nodes.h"
+#include "node/types/endpoints/namespaces.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::cli {
 namespace {
@@ -20,30 +22,39 @@ using nlohmann::json;
 
 /// The authorities whose fingerprint a new user needs. The system's authorities need none.
 Result<std::string> AuthoritiesToPin(ApiClient& client) {
+  TRY(client.Connect());
   const Settings& settings = client.settings();
   const auto is_https = [](const std::string& url) { return url.starts_with("https:"); };
   // With --local, only the node knows whether the cluster has authorities of its own.
   const bool may_have = settings.local.empty() ? !settings.authorities.empty()
                                                : std::ranges::all_of(client.nodes(), is_https);
   if (!may_have) return "";
-  return client.Call("GET", "/authority");
+  return client.Call(endpoints::kGetAuthority);
+}
+
+Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name,
+                                      const InvitationRequest& request, std::string& answer) {
+  auto made = client.Call(endpoints::kInvite, {name}, request, {.text = &answer});
+  if (!made && made.error().reason == Reason::kUpgradeNeeded) {
+    made = InviteOnOlderNode(client, name, request);
+    if (made) answer = JsonText(ToApi(*made));
+  }
+  if (made || made.error().code != Code::kNotFound) return made;
+  return Fail(Code::kUnauthorized, "only the namespace system may do this");
 }
 
 Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   constexpr std::size_t kShownUrls = 3;
   const std::string& name = Text(given, "namespace");
-  const std::string path = PathOf({"GET", "/auth/namespaces/{namespace}"}, given);
-  const std::string key = RandomHex(16);
-  json request = {
-      {"key_name", Has(given, "keyname") ? Text(given, "keyname") : "invited-" + RandomHex(2)},
-      {"key", key},
-      {"read_only", Has(given, "read-only")}};
-  if (Has(given, "expires"))
-    request["expires_in"] = TRY(Seconds("--expires", Text(given, "expires")));
-  if (TextAt(client.Ask("GET", path).value_or(json()), "state") != "created")
-    TRY(client.Call("POST", "/auth/namespaces", {{"namespace", name}}));
+  InvitationRequest request;
+  if (Has(given, "keyname")) request.key_name = Text(given, "keyname");
+  if (Has(given, "read-only") || Has(given, Negated("read-only")))
+    request.read_only = Has(given, "read-only");
+  if (Has(given, "expires")) request.expires_in = TRY(Seconds("--expires", Text(given, "expires")));
   const std::string authorities = TRY(AuthoritiesToPin(client));
-  TRY(client.Call("POST", path + "/keys", request));
+  std::string answer;
+  const std::string key = TRY(MakeInvitation(client, name, request, answer)).key;
+
   auto urls = AllUrls(client.settings(), client.nodes());
   // A loopback address is of no use on another machine.
   if (!client.nodes().empty() && (urls[0].find("//localhost") != std::string::npos ||
@@ -54,7 +65,13 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
       fmt::format("sf login {} --namespace {} --key {}{}\n", fmt::join(urls, ","), name, key,
                   authorities.empty() ? "" : " --fingerprint " + FingerprintOf(authorities));
   // Browsers send no fragment, so the key reaches no log of a proxy.
-  const std::string link = fmt::format("{}/ui#/login/{}/{}\n", urls[0], PercentEncoded(name), key);
+  const std::string link = fmt::format("{}{}#/login/{}/{}\n", urls[0], endpoints::kGetWebPage.path,
+                                       PercentEncoded(name), key);
+  if (style == Style::kJson) {
+    json shown = json::parse(answer);
+    shown.update({{"link", Trimmed(link)}, {"command", Trimmed(line)}});
+    return Outcome{Render(Json(), style, JsonText(shown))};
+  }
   if (Has(given, "link")) return Outcome{link};
   if (style.columns == 0) return Outcome{line};
   return Outcome{fmt::format(
@@ -66,7 +83,7 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
 
 Verb InviteVerb() {
   Verb verb =
-      MakeVerb("invite", "POST", "/auth/namespaces/{namespace}/keys",
+      MakeVerb("invite", endpoints::kInvite,
                "Make a key, and the namespace if needed. Print how its owner logs in: on a "
                "terminal a link and a command, in a pipe only the command.",
                "invite ann", Lines(),

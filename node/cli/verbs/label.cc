@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/base/uuid.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
+#include "node/types/endpoints/images.h"
 
 namespace sf::cli {
 
@@ -12,43 +13,47 @@ namespace {
 const Parameter kLabel = {"label", "NAME, or NAMESPACE/NAME"};
 
 View LabelRecord() {
-  return Record({{"UUID", "/uuid"},
-                 {"Label", "/source_url"},
-                 {"Namespace", "/namespace"},
-                 {"State", "/state"},
-                 {"Version", "/index"},
-                 {"Blob", "/blob_uuid"}});
+  return Record({{"UUID", &ArtifactView::uuid},
+                 {"Label", &ArtifactView::source_url},
+                 {"Namespace", &ArtifactView::name_space},
+                 {"State", &ArtifactView::state},
+                 {"Version", &ArtifactView::index},
+                 {"Blob", &ArtifactView::blob_uuid}});
 }
 
 Verb ListVerb();
 
 Result<Outcome> List(ApiClient& client, const Arguments& /*given*/, Style style) {
-  json labels = TRY(client.Ask("GET", "/artifacts"));
-  std::erase_if(labels.get_ref<json::array_t&>(),
-                [](const json& artifact) { return TextAt(artifact, "artifact_type") != "label"; });
-  return Outcome{Render(ListVerb().view, style, ToText(labels))};
+  std::string answer;
+  const auto artifacts = TRY(client.Call(endpoints::kListArtifacts, {}, {}, {.text = &answer}));
+  const json all = json::parse(answer);
+  json labels = json::array();
+  for (std::size_t i = 0; i < artifacts.size(); ++i) {
+    if (artifacts[i].artifact_type == "label") labels.push_back(all[i]);
+  }
+  return Outcome{Render(ListVerb().view, style, JsonText(labels))};
 }
 
 Verb ListVerb() {
-  Verb verb = MakeVerb("list", "GET", "/artifacts", "List labels.", "list",
-                       Table({{"UUID", "/uuid"},
-                              {"NAMESPACE", "/namespace"},
-                              {"BLOB", "/blob_uuid"},
-                              {"LABEL", "/source_url"}}));
+  Verb verb = MakeVerb("list", endpoints::kListArtifacts, "List labels.", "list",
+                       Table({{"UUID", &ArtifactView::uuid},
+                              {"NAMESPACE", &ArtifactView::name_space},
+                              {"BLOB", &ArtifactView::blob_uuid},
+                              {"LABEL", &ArtifactView::source_url}}));
   verb.run = &List;
   return verb;
 }
 
 Verb SetVerb() {
-  Verb verb =
-      MakeVerb("set", "POST", "/label/{label}",
-               "Give an upload or a blob a name. Disks can use it as label:NAME.",
-               "set golden my-upload", LabelRecord(),
-               {kLabel, {"blob", "its UUID, or the name of an upload or label", "blob_uuid"}});
+  Verb verb = MakeVerb(
+      "set", endpoints::kSetLabel,
+      "Give an upload or a blob a name. Disks can use it as label:NAME.", "set golden my-upload",
+      LabelRecord(),
+      {kLabel, {"blob", "its UUID, or the name of an upload or label", &LabelRequest::blob_uuid}});
   verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
     if (IsUuid(Text(given, "blob"))) return {};
-    body["blob_uuid"] =
-        TextAt(TRY(client.Ask("GET", PathOf({"GET", "/artifacts/{blob}"}, given))), "blob_uuid");
+    const ArtifactView artifact = TRY(client.Call(endpoints::kGetArtifact, {Text(given, "blob")}));
+    body = ToApi(LabelRequest{artifact.blob_uuid.value_or("")});
     return {};
   };
   return verb;
@@ -59,11 +64,11 @@ Verb SetVerb() {
 Noun LabelNoun() {
   return {"label",
           "Names of blobs, for disks",
-          "",
+          nullptr,
           {ListVerb(), SetVerb(),
-           MakeVerb("show", "GET", "/label/{label}", "Show the blob that has a label.",
-                    "show golden", LabelRecord(), {kLabel}),
-           MakeVerb("delete", "DELETE", "/label/{label}",
+           MakeVerb("show", endpoints::kGetLabel, "Show the blob that has a label.", "show golden",
+                    LabelRecord(), {kLabel}),
+           MakeVerb("delete", endpoints::kDeleteLabel,
                     "Delete a label. The blob is kept if it is used otherwise.", "delete golden",
                     Nothing(), {kLabel})}};
 }

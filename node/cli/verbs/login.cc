@@ -10,14 +10,18 @@
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"
 #include "node/base/text.h"
-#include "node/client/api_client.h"
-#include "node/client/login_file.h"
+#include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
+#include "node/client/login_file.h"
+#include "node/types/endpoints/namespaces.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::cli {
 namespace {
 
 namespace fs = std::filesystem;
+using client::LoginFile;
+using client::SplitUrls;
 using nlohmann::json;
 
 constexpr std::string_view kUsualPort = "13000";
@@ -32,11 +36,11 @@ std::string WithScheme(const std::string& url) {
 /// If `typed` is the link of an invitation, moves its namespace and key to `flags`. Returns the
 /// URL.
 std::string TakeLoginOfLink(const std::string& typed, Flags& flags) {
-  constexpr std::string_view kPart = "/ui#/login/";
-  const std::size_t at = typed.find(kPart);
+  const std::string part = fmt::format("{}#/login/", endpoints::kGetWebPage.path);
+  const std::size_t at = typed.find(part);
   const std::size_t key = typed.rfind('/') + 1;
-  if (at == std::string::npos || key <= at + kPart.size()) return typed;
-  flags.name_space = typed.substr(at + kPart.size(), key - 1 - at - kPart.size());
+  if (at == std::string::npos || key <= at + part.size()) return typed;
+  flags.name_space = typed.substr(at + part.size(), key - 1 - at - part.size());
   flags.key = typed.substr(key);
   return typed.substr(0, at);
 }
@@ -46,8 +50,8 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
   HttpClient client;
   const auto shown = TRY(client.ShownCertificates(url));
   const std::string text =
-      TRY(client.Request(
-              {.url = url + "/authority", .trust = {fmt::format("{}", fmt::join(shown, "\n"))}}))
+      TRY(client.Request({.url = url + std::string(endpoints::kGetAuthority.path),
+                          .trust = {fmt::format("{}", fmt::join(shown, "\n"))}}))
           .body;
   if (FingerprintOf(text) == Lowered(fingerprint)) return text;
   return Fail(Code::kUnauthorized,
@@ -104,7 +108,7 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   if (chosen.key.empty()) return Fail(Code::kInvalid, "no key was given");
   const Settings settings = TRY(ReadSettings(chosen, environment, {}));
   ApiClient client(settings);
-  TRY(client.Call("GET", "/auth/namespaces/" + settings.name_space));
+  TRY(client.Call(endpoints::kGetNamespace, {settings.name_space}));
 
   json login = {
       {"apiurl", settings.url}, {"namespace", settings.name_space}, {"key", settings.key}};

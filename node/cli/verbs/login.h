@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "node/client/settings.h"
+#include "node/cli/client.h"
 
 namespace sf::cli {
 

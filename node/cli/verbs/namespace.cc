@@ -2,11 +2,17 @@
 #include <unistd.h>
 
 #include "node/base/number.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
+#include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
+#include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/invitation.h"
+#include "node/client/older_nodes.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/namespaces.h"
 
 namespace sf::cli {
 namespace {
@@ -16,26 +22,28 @@ using nlohmann::json;
 const Parameter kNamespace = {"namespace", "its name"};
 
 View NamespaceRecord() {
-  return OnTerminal(NamespaceOnTerminal(), Record({{"Name", "/name"},
-                                                   {"State", "/state"},
-                                                   {"Keys", "/keys"},
-                                                   {"Lesser keys", "/lesser_keys"},
-                                                   {"Trusts", "/trust/full"},
-                                                   {"Limits", "/limits"},
-                                                   {"May reach", "/reach"},
-                                                   {"Public ports", "/public_ports"},
-                                                   {"Used", "/used"},
-                                                   {"Metadata", "/metadata"}}));
+  return OnTerminal(&NamespaceOnTerminal,
+                    Record({{"Name", &NamespaceView::name},
+                            {"State", &NamespaceView::state},
+                            {"Keys", &NamespaceView::keys},
+                            {"Lesser keys", &NamespaceView::lesser_keys},
+                            {"Trusts", {&NamespaceView::trust, &TrustView::full}},
+                            {"Limits", &NamespaceView::limits},
+                            {"May reach", &NamespaceView::reach},
+                            {"Public ports", &NamespaceView::public_ports},
+                            {"Used", &NamespaceView::used},
+                            {"Metadata", &NamespaceView::metadata}}));
 }
 
 /// `name_field`: empty if the path has the name.
-std::vector<Parameter> KeyParameters(std::string_view name_field) {
+std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
   return {
       kNamespace,
       {"keyname", "of the key", name_field},
-      {"key", "the key itself; -: read it from standard input", "key", Type::kSecret},
-      {"--read-only", "it may look at everything, and change nothing", "read_only", Type::kSwitch},
-      {"--expires", "end it after this time: 12h, 30d", "expires_in", Type::kSeconds}};
+      {"key", "the key itself; -: read it from standard input", &KeyRequest::key, Type::kSecret},
+      {"--read-only", "it may look at everything, and change nothing", &KeyRequest::read_only,
+       Type::kSwitch},
+      {"--expires", "end it after this time: 12h, 30d", &KeyRequest::expires_in, Type::kSeconds}};
 }
 
 constexpr const char* kResources[] = {"cpus",      "memory",   "disk",   "instances",
@@ -62,7 +70,7 @@ Result<json> LimitsOf(const Arguments& given) {
 }
 
 Verb LimitVerb() {
-  return MakeVerb("limit", "PUT", "/auth/namespaces/{namespace}/limits",
+  return MakeVerb("limit", endpoints::kSetLimits,
                   "Limit what a namespace may take; for administrators. What exists stays.",
                   "limit team1 --cpus 16 --memory 64G --disk 500G", NamespaceRecord(),
                   {kNamespace,
@@ -77,56 +85,58 @@ Verb LimitVerb() {
 }
 
 Verb NamespaceReachVerb() {
-  return MakeVerb("reach", "PUT", "/auth/namespaces/{namespace}/reach",
+  return MakeVerb("reach", endpoints::kSetNamespaceReach,
                   "Limit what all its networks may reach outside; for administrators.",
                   "reach team1 debian.org,pypi.org", NamespaceRecord(),
-                  {kNamespace, {"list", kReachHelp, "reach", Type::kReach}});
+                  {kNamespace, {"list", kReachHelp, &ReachRequest::reach, Type::kReach}});
 }
 
 Verb PublicPortsVerb() {
-  return MakeVerb("public-ports", "PUT", "/auth/namespaces/{namespace}/public-ports",
-                  "Set the ports that it may publish with --public; for administrators. A smaller "
-                  "list closes no port.",
-                  "public-ports team1 80,443,20000-20099", NamespaceRecord(),
-                  {kNamespace, {"ports", "ports and ranges, with commas, or none", "ports"}});
+  return MakeVerb(
+      "public-ports", endpoints::kSetNamespacePublicPorts,
+      "Set the ports that it may publish with --public; for administrators. A smaller "
+      "list closes no port.",
+      "public-ports team1 80,443,20000-20099", NamespaceRecord(),
+      {kNamespace,
+       {"ports", "ports and ranges, with commas, or none", &PublicPortsRequest::ports}});
 }
 
 /// On a terminal, asks before the last key is deleted.
 Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*body*/) {
   if (::isatty(STDIN_FILENO) != 1) return {};
-  const json keys =
-      TRY(client.Ask("GET", PathOf({"GET", "/auth/namespaces/{namespace}/keys"}, given)));
-  if (keys != json::array({Text(given, "keyname")})) return {};
+  const auto keys = TRY(client.Call(endpoints::kListKeys, {Text(given, "namespace")}));
+  if (keys != All(given, "keyname")) return {};
   return Confirm(fmt::format(
       "This is the last key of {}. Nobody can log in there until an administrator makes a new one.",
       Text(given, "namespace")));
 }
 
 Verb DeleteKeyVerb() {
-  Verb verb = MakeVerb("delete-key", "DELETE", "/auth/namespaces/{namespace}/keys/{keyname}",
-                       "Delete a key.", "delete-key team1 deploy", Nothing(),
-                       {kNamespace, {"keyname", "of the key"}});
+  Verb verb =
+      MakeVerb("delete-key", endpoints::kDeleteKey, "Delete a key.", "delete-key team1 deploy",
+               Nothing(), {kNamespace, {"keyname", "of the key"}});
   verb.prepare = &ConfirmLastKey;
   return verb;
 }
 
-/// The cluster refuses to delete a namespace with other instances than failed ones.
-Result<void> ConfirmContent(ApiClient& client, const Arguments& given, json& /*body*/) {
+/// Without --with-content, the cluster refuses to delete a namespace with instances that have not
+/// failed.
+Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
   constexpr std::size_t kMostNamed = 20;
-  if (!MayAsk(given)) return {};
-  const json its = {{"namespace", Text(given, "namespace")}};
+  const std::string& name = Text(given, "namespace");
   std::vector<std::string> lost;
-  for (const json& instance : TRY(client.Ask("GET", "/instances", its))) {
-    if (instance.at("namespace") != its["namespace"]) continue;
-    if (TextAt(instance, "state") != "error") return {};
-    lost.push_back("the failed instance " + TextAt(instance, "name"));
+  for (const InstanceView& instance :
+       TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(name)))) {
+    if (instance.name_space != name) continue;
+    const bool has_failed = instance.state == InstanceState::kError;
+    if (!has_failed && !Has(given, "with-content")) return {};
+    lost.push_back((has_failed ? "the failed instance " : "the instance ") + instance.name);
   }
-  for (const json& artifact : TRY(client.Ask("GET", "/artifacts", its))) {
-    const std::string url = TextAt(artifact, "source_url");
-    if (artifact.at("namespace") != its["namespace"] || !url.starts_with("sf://")) continue;
-    lost.push_back(TextAt(artifact, "artifact_type") == "snapshot"
-                       ? "sf://snapshot/" + TextAt(artifact, "uuid")
-                       : url);
+  for (const ArtifactView& artifact :
+       TRY(client.Call(endpoints::kListArtifacts, {}, In<ArtifactQuery>(name)))) {
+    if (artifact.name_space != name || !artifact.source_url.starts_with("sf://")) continue;
+    lost.push_back(artifact.artifact_type == "snapshot" ? "sf://snapshot/" + artifact.uuid
+                                                        : artifact.source_url);
   }
   if (lost.empty()) return {};
   if (const std::size_t all = lost.size(); all > kMostNamed) {
@@ -136,17 +146,76 @@ Result<void> ConfirmContent(ApiClient& client, const Arguments& given, json& /*b
   return Confirm(fmt::format("This also deletes {}.", fmt::join(lost, ", ")));
 }
 
+CleanRequest DeletionOf(const std::string& name) {
+  return {{.confirm = true, .name_space = name}, /*with_namespace=*/true};
+}
+
+Result<void> PrepareDeletion(ApiClient& client, const Arguments& given, json& body) {
+  if (Has(given, "with-content")) body = ToApi(DeletionOf(Text(given, "namespace")));
+  return MayAsk(given) ? ConfirmContent(client, given) : Result<void>();
+}
+
+/// Repeats the call until the namespace is gone, because its nodes need time for the instances.
+Result<void> FinishDeletion(ApiClient& client, const Arguments& given, const std::string& answer) {
+  const std::string& name = Text(given, "namespace");
+  auto cleaned = TRY(ParseAnswer<CleanView>(answer));
+  Progress progress;
+  return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+    if (!cleaned.namespace_deleted)
+      cleaned = TRY(client.Call(endpoints::kCleanNamespace, {}, DeletionOf(name)));
+    if (cleaned.namespace_deleted) return true;
+    if (waited >= client.patience()) {
+      return Fail(Code::kNotReady,
+                  "the instances of {} are still being deleted; repeat this command to delete the "
+                  "namespace",
+                  name);
+    }
+    progress.Show(name, "deleting its instances");
+    return false;
+  });
+}
+
 Verb DeleteNamespaceVerb() {
-  Verb verb = MakeVerb("delete", "DELETE", "/auth/namespaces/{namespace}",
-                       "Delete a namespace with its keys, images and snapshots; for "
-                       "administrators. Delete its instances and networks first.",
-                       "delete team1", Nothing(), {kNamespace, YesFlag()});
-  verb.prepare = &ConfirmContent;
+  Verb verb = MakeVerb(
+      "delete", endpoints::kDeleteNamespace,
+      "Delete a namespace with its keys, images and snapshots; for administrators.", "delete team1",
+      Nothing(),
+      {kNamespace,
+       {"--with-content", "also delete its groups, instances and networks", {}, Type::kSwitch},
+       YesFlag()});
+  verb.prepare = &PrepareDeletion;
+  verb.adapt = [](Verb& chosen, const Arguments& given) -> Result<void> {
+    if (!Has(given, "with-content")) return {};
+    chosen.calls = {Call{endpoints::kCleanNamespace}};
+    chosen.follow = &FinishDeletion;
+    return {};
+  };
   return verb;
 }
 
-/// Networks wait for instances that are still being deleted.
-Result<json> WaitForInstances(const Arguments&) { return json{{"clean_wait", true}}; }
+Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
+  DeleteAllRequest request{.confirm = Has(given, "confirm")};
+  for (const char* const key : {"name", "namespace"}) {
+    if (Has(given, key)) request.name_space = Text(given, key);
+  }
+  auto cleaned = client.Call(endpoints::kCleanNamespace, {}, {request});
+  if (!cleaned && cleaned.error().reason == Reason::kUpgradeNeeded)
+    cleaned = CleanOnOlderNode(client, request);
+  if (!cleaned) return tl::unexpected(cleaned.error());
+  if (client.patience().count() > 0) TRY(AwaitDeletionOf(client, cleaned->instances));
+  // Scripts expect --json to list the artifacts.
+  return Outcome{Render(Nothing(), style, JsonText(cleaned->artifacts))};
+}
+
+Verb CleanVerb() {
+  Verb verb = MakeVerb(
+      "clean", endpoints::kCleanNamespace,
+      "Delete all instances, networks and artifacts of the namespace.", "clean team1 --confirm",
+      Nothing(),
+      {{"[name]", "of the namespace (default: your own)"}, ConfirmFlag(), NamespaceFlag()});
+  verb.run = &Clean;
+  return verb;
+}
 
 }  // namespace
 
@@ -154,52 +223,36 @@ Noun NamespaceNoun() {
   return {
       "namespace",
       "Namespaces with their keys, and trust between them",
-      "/auth/namespaces",
-      {MakeVerb("list", "GET", "/auth/namespaces", "List namespaces.", "list",
-                Table({{"NAME", "/name"},
-                       {"STATE", "/state"},
-                       {"KEYS", "/keys"},
-                       {"TRUSTS", "/trust/full"}})),
-       MakeVerb("show", "GET", "/auth/namespaces/{namespace}", "Show a namespace.", "show team1",
+      &ListNames<endpoints::kListNamespaces, &NamespaceView::name>,
+      {MakeVerb("list", endpoints::kListNamespaces, "List namespaces.", "list",
+                Table({{"NAME", &NamespaceView::name},
+                       {"STATE", &NamespaceView::state},
+                       {"KEYS", &NamespaceView::keys},
+                       {"TRUSTS", {&NamespaceView::trust, &TrustView::full}}})),
+       MakeVerb("show", endpoints::kGetNamespace, "Show a namespace.", "show team1",
                 NamespaceRecord(), {kNamespace}),
-       MakeVerb("create", "POST", "/auth/namespaces", "Create a namespace; for administrators.",
-                "create team1", NamespaceRecord(), {{"namespace", "its name", "namespace"}}),
-       DeleteNamespaceVerb(),
-       {"clean",
-        {{"DELETE", "/instances", Until::kDeleted},
-         {"DELETE", "/networks"},
-         {"DELETE", "/artifacts"}},
-        "Delete all instances, networks and artifacts of the namespace.",
-        "clean team1 --confirm",
-        Nothing(),
-        {{"[name]", "of the namespace (default: your own)", "namespace"},
-         ConfirmFlag(),
-         NamespaceFlag()},
-        WaitForInstances},
-       MakeVerb("add-key", "POST", "/auth/namespaces/{namespace}/keys",
-                "Add a key, or replace the one of that name.", "add-key team1 deploy -", Nothing(),
-                KeyParameters("key_name")),
-       MakeVerb("update-key", "PUT", "/auth/namespaces/{namespace}/keys/{keyname}",
+       MakeVerb("create", endpoints::kCreateNamespace, "Create a namespace; for administrators.",
+                "create team1", NamespaceRecord(),
+                {{"namespace", "its name", &NamespaceCreate::name_space}}),
+       DeleteNamespaceVerb(), CleanVerb(),
+       MakeVerb("add-key", endpoints::kAddKey, "Add a key, or replace the one of that name.",
+                "add-key team1 deploy -", Nothing(), KeyParameters(&NamedKeyRequest::key_name)),
+       MakeVerb("update-key", endpoints::kReplaceNamedKey,
                 "Replace a key. Clients that logged in with the old one have to log in again.",
-                "update-key team1 deploy -", Nothing(), KeyParameters("")),
-       DeleteKeyVerb(),
-       LimitVerb(),
-       NamespaceReachVerb(),
-       PublicPortsVerb(),
-       InviteVerb(),
+                "update-key team1 deploy -", Nothing(), KeyParameters({})),
+       DeleteKeyVerb(), LimitVerb(), NamespaceReachVerb(), PublicPortsVerb(), InviteVerb(),
        MakeVerb(
-           "add-trust", "POST", "/auth/namespaces/{namespace}/trust",
+           "add-trust", endpoints::kAddTrust,
            "Let another namespace manage this one, with its artifacts, and create instances in it.",
            "add-trust team1 ops", NamespaceRecord(),
-           {kNamespace, {"other", "the namespace to trust", "external_namespace"}}),
-       MakeVerb("remove-trust", "DELETE", "/auth/namespaces/{namespace}/trust/{other}",
-                "Remove the trust in another namespace.", "remove-trust team1 ops",
-                NamespaceRecord(), {kNamespace, {"other", "the namespace that is trusted"}}),
-       MakeVerb("get-metadata", "GET", "/auth/namespaces/{namespace}/metadata",
-                "Print the metadata as JSON.", "get-metadata team1", Json(), {kNamespace}),
-       SetMetadataVerb("namespace", "/auth/namespaces/{namespace}/metadata/{key}",
-                       "set-metadata team1 owner ops"),
-       DeleteMetadataVerb("namespace", "/auth/namespaces/{namespace}/metadata/{key}",
+           {kNamespace, {"other", "the namespace to trust", &TrustRequest::external_namespace}}),
+       MakeVerb("remove-trust", endpoints::kDeleteTrust, "Remove the trust in another namespace.",
+                "remove-trust team1 ops", NamespaceRecord(),
+                {kNamespace, {"other", "the namespace that is trusted"}}),
+       MakeVerb("get-metadata", endpoints::kNamespaceMetadata.get, "Print the metadata as JSON.",
+                "get-metadata team1", Json(), {kNamespace}),
+       SetMetadataVerb("namespace", endpoints::kNamespaceMetadata, "set-metadata team1 owner ops"),
+       DeleteMetadataVerb("namespace", endpoints::kNamespaceMetadata,
                           "delete-metadata team1 owner")}};
 }
 

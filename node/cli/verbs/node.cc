@@ -2,8 +2,10 @@
 #include <algorithm>
 
 #include "node/base/number.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
+#include "node/types/endpoints/nodes.h"
+#include "node/types/event.h"
 
 namespace sf::cli {
 namespace {
@@ -11,7 +13,7 @@ namespace {
 using nlohmann::json;
 
 constexpr double kHog = 0.25;
-constexpr Parameter kNode = {"node", "its name"};
+const Parameter kNode = {"node", "its name"};
 
 Result<double> Threshold(const Arguments& given) {
   if (!Has(given, "threshold")) return kHog;
@@ -26,17 +28,14 @@ Result<void> FindHogs(ApiClient& client, const Arguments& given, const std::stri
   const double threshold = TRY(Threshold(given));
   const auto& ignored = All(given, "ignore");
   std::string hogs;
-  for (const json& node : json::parse(answer, nullptr, false)) {
-    const std::string name = TextAt(node, "name");
-    const Arguments of_node = {{"node", {name}}};
-    const json figures =
-        TRY(client.Ask("GET", PathOf({"GET", "/nodes/{node}/processmetrics"}, of_node)));
-    for (const auto& [figure, value] : figures.items()) {
-      if (!figure.starts_with(kPrefix) || !value.is_number()) continue;
+  for (const NodeView& node : TRY(ParseAnswer<std::vector<NodeView>>(answer))) {
+    for (const auto& [figure, value] :
+         TRY(client.Call(endpoints::kGetProcessMetrics, {node.name}))) {
+      if (!figure.starts_with(kPrefix)) continue;
       const std::string process = figure.substr(kPrefix.size());
-      if (value.get<double>() <= threshold || std::ranges::count(ignored, process) > 0) continue;
+      if (value <= threshold || std::ranges::count(ignored, process) > 0) continue;
       hogs += fmt::format("{}{} on node {} takes {:.2f} of a CPU", hogs.empty() ? "" : ", ",
-                          process, name, value.get<double>());
+                          process, node.name, value);
     }
   }
   if (hogs.empty()) return {};
@@ -44,7 +43,7 @@ Result<void> FindHogs(ApiClient& client, const Arguments& given, const std::stri
 }
 
 Verb HogsVerb() {
-  Verb verb = MakeVerb("cpuhogs", "GET", "/nodes",
+  Verb verb = MakeVerb("cpuhogs", endpoints::kListNodes,
                        "Fail if a process on any node uses too much CPU, and name it.",
                        "cpuhogs -t 0.5", Nothing(),
                        {{"-t,--threshold", "limit as a fraction of a CPU (default 0.25)"},
@@ -54,45 +53,45 @@ Verb HogsVerb() {
 }
 
 Verb ShowVerb() {
-  return MakeVerb("show", "GET", "/nodes/{node}", "Show a node.", "show n1",
-                  Record({{"Name", "/name"},
-                          {"IP", "/ip"},
-                          {"Zone", "/zone"},
-                          {"State", "/state", Format::kNodeState},
-                          {"Last seen", "/lastseen", Format::kTime},
-                          {"Release", "/release"},
-                          {"Serves networks", "/is_network_node"},
-                          {"Drained", "/drained"},
-                          {"Virt type", "/virt_type"},
-                          {"Architecture", "/architecture"},
-                          {"Limit", "/limit"},
-                          {"Used", "/used"},
-                          {"Gossip state", "/gossip/state"},
-                          {"Metadata", "/metadata"}}),
+  return MakeVerb("show", endpoints::kGetNode, "Show a node.", "show n1",
+                  Record({{"Name", &NodeView::name},
+                          {"IP", &NodeView::ip},
+                          {"Zone", &NodeView::zone},
+                          {"State", &NodeView::state, Format::kNodeState},
+                          {"Last seen", &NodeView::lastseen, Format::kTime},
+                          {"Release", &NodeView::release},
+                          {"Serves networks", &NodeView::is_network_node},
+                          {"Drained", &NodeView::drained},
+                          {"Virt type", &NodeView::virt_type},
+                          {"Architecture", &NodeView::architecture},
+                          {"Limit", &NodeView::limit},
+                          {"Used", &NodeView::used},
+                          {"Gossip state", {&NodeView::gossip, &GossipView::state}},
+                          {"Metadata", &NodeView::metadata}}),
                   {kNode});
 }
 
 Verb DevicesVerb() {
-  return MakeVerb("devices", "GET", "/devices",
+  return MakeVerb("devices", endpoints::kListDevices,
                   "List the PCI devices that instances can get; for all users.", "devices",
-                  Table({{"DEVICE", "/model"},
-                         {"NODE", "/node"},
-                         {"SLOTS", "/slots"},
-                         {"STATE", "/state"},
-                         {"INSTANCE", "/instance_uuid"},
-                         {"NAME", "/name"},
-                         {"PROBLEM", "/problem"}}));
+                  Table({{"DEVICE", &DeviceView::model},
+                         {"NODE", &DeviceView::node},
+                         {"SLOTS", &DeviceView::slots},
+                         {"STATE", &DeviceView::state},
+                         {"INSTANCE", &DeviceView::instance_uuid},
+                         {"NAME", &DeviceView::name},
+                         {"PROBLEM", &DeviceView::problem}}));
 }
 
 Verb DrainVerb() {
-  return MakeVerb("drain", "POST", "/nodes/{node}/drain",
+  return MakeVerb("drain", endpoints::kDrainNode,
                   "Stop placing instances on a node, and list the instances that are there.",
                   "drain n1",
-                  Table({{"UUID", "/uuid"},
-                         {"NAMESPACE", "/namespace"},
-                         {"NAME", "/name"},
-                         {"STATE", "/state"},
-                         {"POWER", "/power_state"}}),
+                  Table({{"UUID", &InstanceView::uuid},
+                         {"NAMESPACE", &InstanceView::name_space},
+                         {"NAME", &InstanceView::name},
+                         {"STATE", &InstanceView::state},
+                         {"POWER", &InstanceView::power_state}}),
                   {kNode});
 }
 
@@ -101,47 +100,47 @@ Verb DrainVerb() {
 Noun NodeNoun() {
   return {"node",
           "The machines; for administrators",
-          "/nodes",
-          {MakeVerb("list", "GET", "/nodes", "List nodes.", "list",
-                    Table({{"NAME", "/name"},
-                           {"IP", "/ip"},
-                           {"STATE", "/state", Format::kNodeState},
-                           {"RELEASE", "/release"},
-                           {"CPUS", "/limit/cpus"},
-                           {"USED", "/used/cpus"},
-                           {"MEMORY MB", "/limit/memory_mb"},
-                           {"USED", "/used/memory_mb"},
-                           {"DISK GB", "/limit/disk_gb"},
-                           {"USED", "/used/disk_gb"},
-                           {"LAST SEEN", "/lastseen", Format::kTime},
-                           {"VIRT", "/virt_type"}})),
+          &ListNames<endpoints::kListNodes, &NodeView::name>,
+          {MakeVerb("list", endpoints::kListNodes, "List nodes.", "list",
+                    Table({{"NAME", &NodeView::name},
+                           {"IP", &NodeView::ip},
+                           {"STATE", &NodeView::state, Format::kNodeState},
+                           {"RELEASE", &NodeView::release},
+                           {"CPUS", {&NodeView::limit, &RoomView::cpus}},
+                           {"USED", {&NodeView::used, &RoomView::cpus}},
+                           {"MEMORY MB", {&NodeView::limit, &RoomView::memory_mb}},
+                           {"USED", {&NodeView::used, &RoomView::memory_mb}},
+                           {"DISK GB", {&NodeView::limit, &RoomView::disk_gb}},
+                           {"USED", {&NodeView::used, &RoomView::disk_gb}},
+                           {"LAST SEEN", &NodeView::lastseen, Format::kTime},
+                           {"VIRT", &NodeView::virt_type}})),
            ShowVerb(), DevicesVerb(), DrainVerb(),
-           MakeVerb("undrain", "POST", "/nodes/{node}/undrain", "Place instances on a node again.",
+           MakeVerb("undrain", endpoints::kUndrainNode, "Place instances on a node again.",
                     "undrain n1", Nothing(), {kNode}),
-           MakeVerb("delete", "DELETE", "/nodes/{node}",
+           MakeVerb("delete", endpoints::kDeleteNode,
                     "Delete a node that will not return, with its instances.", "delete n3",
                     Nothing(), {kNode}),
-           MakeVerb("locks", "GET", "/admin/locks",
+           MakeVerb("locks", endpoints::kListWork,
                     "Print the running operations of all nodes, as JSON.", "locks", Json()),
-           MakeVerb("processes", "GET", "/nodes/{node}/processmetrics",
+           MakeVerb("processes", endpoints::kGetProcessMetrics,
                     "Print CPU and memory usage of sf-node and each QEMU on a node, as JSON.",
                     "processes n1", Json(), {kNode}),
-           MakeVerb("resources", "GET", "/nodes/{node}/events",
+           MakeVerb("resources", endpoints::kListNodeEvents,
                     "Show the capacity of a node and how much of it is used.", "resources n1",
-                    Table({{"NODE", "/fqdn"},
-                           {"CPUS", "/extra/cpus_limit"},
-                           {"USED", "/extra/cpus_used"},
-                           {"MEMORY MB", "/extra/memory_mb_limit"},
-                           {"USED", "/extra/memory_mb_used"},
-                           {"DISK GB", "/extra/disk_gb_limit"},
-                           {"USED", "/extra/disk_gb_used"}}),
+                    Table({{"NODE", &EventView::fqdn},
+                           {"CPUS", {&EventView::extra, &ResourcesExtra::cpus_limit}},
+                           {"USED", {&EventView::extra, &ResourcesExtra::cpus_used}},
+                           {"MEMORY MB", {&EventView::extra, &ResourcesExtra::memory_mb_limit}},
+                           {"USED", {&EventView::extra, &ResourcesExtra::memory_mb_used}},
+                           {"DISK GB", {&EventView::extra, &ResourcesExtra::disk_gb_limit}},
+                           {"USED", {&EventView::extra, &ResourcesExtra::disk_gb_used}}}),
                     {kNode},
                     [](const Arguments&) -> Result<json> {
-                      return json{{"event_type", "resources"}, {"limit", 1}};
+                      return ToApi(EventQuery{.event_type = "resources", .limit = 1});
                     }),
-           HogsVerb(), EventsVerb("node", "/nodes/{node}/events", "events n1"),
-           SetMetadataVerb("node", "/nodes/{node}/metadata/{key}", "set-metadata n1 rack 7"),
-           DeleteMetadataVerb("node", "/nodes/{node}/metadata/{key}", "delete-metadata n1 rack")}};
+           HogsVerb(), EventsVerb("node", endpoints::kListNodeEvents, "events n1"),
+           SetMetadataVerb("node", endpoints::kNodeMetadata, "set-metadata n1 rack 7"),
+           DeleteMetadataVerb("node", endpoints::kNodeMetadata, "delete-metadata n1 rack")}};
 }
 
 }  // namespace sf::cli

@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "node/base/text.h"
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
+#include "node/types/endpoints/interfaces.h"
 
 namespace sf::cli {
 
@@ -31,55 +32,52 @@ Result<json> PortRequest(const std::string& typed) {
 }
 
 Part PublicAddressesPart() {
-  return {"Public at", "/public_addresses", {{"NODE", "/node"}, {"ADDRESS", "/address"}}};
+  return {"Public at",
+          &PortView::public_addresses,
+          {{"NODE", &PublicAddress::node}, {"ADDRESS", &PublicAddress::address}}};
 }
 
 static View PublishedView() {
-  return Record({{"Address", "/address"}, {"Port", "/port"}, {"Leads to port", "/to"}},
+  return Record({{"Address", &PortView::address},
+                 {"Port", &PortView::port},
+                 {"Leads to port", &PortView::to}},
                 {PublicAddressesPart()});
 }
 
-static Result<Outcome> Publish(ApiClient& client, const Arguments& given, Style style) {
-  const std::string& typed = Text(given, "port");
-  json request = TRY(PortRequest(typed.substr(0, typed.find('/'))));  // The body has warned of it.
-  if (Has(given, "network")) request["network"] = Text(given, "network");
-  const std::string object =
-      PathOf({"POST", Has(given, "group") ? "/groups/{group}" : "/instances/{instance}"}, given);
-  const std::string path = object + (Has(given, "public") ? "/public-ports" : "/ports");
-  const std::string answer = TRY(client.Call("POST", path, request));
-  return Outcome{.text = Render(PublishedView(), style, answer)};
-}
-
-Verb PublishVerb(std::vector<Call> calls, std::string_view help, std::string_view example,
+Verb PublishVerb(const endpoints::Operation& endpoint, const endpoints::Operation& public_endpoint,
+                 std::string_view help, std::string_view example,
                  std::vector<Parameter> parameters) {
   parameters.push_back(
       {"--public", "let each node answer the port at its own address", {}, Type::kSwitch});
   return {.name = "publish",
-          .calls = std::move(calls),
+          .calls = {Call{endpoint}, Call{public_endpoint}},
           .help = help,
           .example = example,
           .view = PublishedView(),
           .parameters = std::move(parameters),
           .body = [](const Arguments& given) { return PortRequest(Text(given, "port")); },
-          .run = &Publish};
+          .adapt = [](Verb& verb, const Arguments& given) -> Result<void> {
+            verb.calls = {Has(given, "public") ? verb.calls.back() : verb.calls.front()};
+            return {};
+          }};
 }
 
 std::vector<Verb> PortVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};
-  const std::vector<Column> columns = {{"ADDRESS", "/address"}, {"PORT", "/port"}, {"TO", "/to"}};
+  const std::vector<Column> columns = {
+      {"ADDRESS", &PortView::address}, {"PORT", &PortView::port}, {"TO", &PortView::to}};
   return {
-      PublishVerb(
-          {{"POST", "/instances/{instance}/ports"}, {"POST", "/instances/{instance}/public-ports"}},
-          "Open a port of an instance to the outside, for TCP and UDP, and print where.",
-          "publish web1 443:8443",
-          {instance,
-           {"port", "outside; 443:8443 if the instance uses another one"},
-           {"--network", "network of the interface (default: the first with NAT)", "network"}}),
-      MakeVerb("unpublish", "DELETE", "/instances/{instance}/ports/{port}",
-               "Close a published port.", "unpublish web1 443", Nothing(),
-               {instance, {"port", "outside"}}),
-      MakeVerb("ports", "GET", "/instances/{instance}/ports", "List the published ports.",
-               "ports web1", Table(columns), {instance})};
+      PublishVerb(endpoints::kPublishInstancePort, endpoints::kPublishPublicInstancePort,
+                  "Open a port of an instance to the outside, for TCP and UDP, and print where.",
+                  "publish web1 443:8443",
+                  {instance,
+                   {"port", "outside; 443:8443 if the instance uses another one"},
+                   {"--network", "network of the interface (default: the first with NAT)",
+                    &InstancePublishRequest::network}}),
+      MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
+               "unpublish web1 443", Nothing(), {instance, {"port", "outside"}}),
+      MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.", "ports web1",
+               Table(columns), {instance})};
 }
 
 Parameter OpenPortsFlag() {

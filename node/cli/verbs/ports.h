@@ -11,7 +11,8 @@ namespace sf::cli {
 std::vector<Verb> PortVerbs();
 
 /// `sf instance publish` or `sf group publish`. It adds --public to the `parameters`.
-Verb PublishVerb(std::vector<Call> calls, std::string_view help, std::string_view example,
+Verb PublishVerb(const endpoints::Operation& endpoint, const endpoints::Operation& public_endpoint,
+                 std::string_view help, std::string_view example,
                  std::vector<Parameter> parameters);
 /// The table of the addresses at which the nodes answer public ports.
 Part PublicAddressesPart();

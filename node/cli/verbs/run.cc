@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/cli/run/fresh_machine.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
@@ -20,7 +21,7 @@ Result<Outcome> RunOnFreshMachine(ApiClient& client, const Arguments& given, Sty
 
 Verb RunCommand() {
   Verb verb = MakeVerb(
-      "run", "POST", "/instances",
+      "run", endpoints::kCreateInstance,
       "Run a command, or a shell, on a fresh machine that is deleted afterwards. The exit status "
       "is the command's, or 125 if sf fails.",
       "run debian:13 --in . --out build/report -- make test", Nothing(), JobParameters());

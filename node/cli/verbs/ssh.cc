@@ -12,7 +12,6 @@
 #include "node/base/file.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/run/output_relay.h"
 
 namespace sf::cli {
@@ -77,15 +76,17 @@ int NoInput() {
   return nothing.get();
 }
 
-SshSession::SshSession(std::string uuid, SecretFile known_hosts, bool trusts_first, Options options)
-    : uuid_(std::move(uuid)),
+SshSession::SshSession(const ApiClient& client, std::string uuid, SecretFile known_hosts,
+                       bool trusts_first, Options options)
+    : client_(client),
+      uuid_(std::move(uuid)),
       known_hosts_(std::move(known_hosts)),
       trusts_first_(trusts_first),
       options_(std::move(options)) {}
 
 Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& guest,
                                                      Options options) {
-  const std::string uuid = TextAt(guest.instance, "uuid");
+  const std::string uuid = guest.instance.uuid;
   if (options.user.empty()) options.user = guest.login.user.value_or("root");
   // A copy changes the working folder. Other names are left to ssh, which knows the tilde.
   for (std::string& file : options.identities) {
@@ -93,7 +94,7 @@ Result<std::unique_ptr<SshSession>> SshSession::Open(ApiClient& client, Guest& g
   }
   SecretFile known_hosts = TRY(SecretFile::Make(KnownHosts(uuid, guest.login)));
   std::unique_ptr<SshSession> session(new SshSession(
-      uuid, std::move(known_hosts), guest.login.host_keys.empty(), std::move(options)));
+      client, uuid, std::move(known_hosts), guest.login.host_keys.empty(), std::move(options)));
   session->port_ = TRY(LocalPort::Listen(client, uuid, "tcp/22", 0,
                                          std::bind_front(&FirstCause::Set, &session->broken_),
                                          std::move(guest.server)));
@@ -117,12 +118,12 @@ Result<std::vector<std::string>> SshSession::Words(const SecretFile& log, bool t
 }
 
 Result<int> SshSession::Run(const std::string& script, const Streams& streams) {
-  for (const Backoff waiting;;) {
-    auto status = Try(script, streams);
-    if (status || status.error().code != Code::kNotReady || waiting.elapsed() >= options_.patience)
-      return status;
-    TRY(waiting.Pause());
-  }
+  Result<int> status;
+  TRY(WaitUntil(client_, [&](Elapsed waited) {
+    status = Try(script, streams);
+    return status || status.error().code != Code::kNotReady || waited >= options_.patience;
+  }));
+  return status;
 }
 
 Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
@@ -173,9 +174,9 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
 bool SshSession::PassSignal(const std::string& greeting) {
   const auto leader = ToNumber<int>(std::string_view(greeting).substr(greeting.rfind(' ') + 1));
   if (!leader) return false;
-  const Backoff waiting;
-  const auto in_time = [&waiting]() -> Result<void> {
-    if (waiting.elapsed() < kSignalLoginTime) return {};
+  const auto deadline = std::chrono::steady_clock::now() + kSignalLoginTime;
+  const auto in_time = [deadline]() -> Result<void> {
+    if (std::chrono::steady_clock::now() < deadline) return {};
     return Fail(Code::kUnavailable, "the guest does not answer");
   };
   // POSIX fixes the numbers of the signals that sf holds. A command such as timeout makes a process

@@ -66,7 +66,8 @@ class SshSession {
   const std::string& user() const { return options_.user; }
 
  private:
-  SshSession(std::string uuid, SecretFile known_hosts, bool trusts_first, Options options);
+  SshSession(const ApiClient& client, std::string uuid, SecretFile known_hosts, bool trusts_first,
+             Options options);
 
   Result<std::vector<std::string>> Words(const SecretFile& log, bool terminal) const;
   /// kNotReady: the script has not begun, and may be tried again.
@@ -75,6 +76,7 @@ class SshSession {
   bool PassSignal(const std::string& greeting);
   tl::unexpected<Error> WhyNoLogin(const std::string& log);
 
+  const ApiClient& client_;
   const std::string uuid_;
   const SecretFile known_hosts_;
   const bool trusts_first_;

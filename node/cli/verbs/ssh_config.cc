@@ -10,14 +10,13 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_hosts.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 
 namespace sf::cli {
 namespace {
 
-std::string HostKeyAliasOf(const Guest& guest) {
-  return Lowered(TextAt(guest.instance, "name")) + ".sf";
-}
+std::string HostKeyAliasOf(const Guest& guest) { return Lowered(guest.instance.name) + ".sf"; }
 
 /// Returns flags that choose this login, also after `sf use`. They contain no key.
 std::string LoginFlags(const Settings& settings) {
@@ -47,7 +46,7 @@ std::string HostBlock(const std::string& hosts, const Guest& guest, const std::s
   block += fmt::format("  ProxyCommand {} {} instance ssh-proxy {}\n", ProxyWord(OwnPath()), flags,
                        ProxyWord(ref));
   if (guest.login.host_keys.empty())
-    return block + fmt::format("  HostKeyAlias {}\n", TextAt(guest.instance, "uuid"));
+    return block + fmt::format("  HostKeyAlias {}\n", guest.instance.uuid);
   // ssh replaces no tokens in the first word of this command.
   return block + fmt::format(
                      "  KnownHostsCommand {} {} instance host-keys {}\n"
@@ -62,17 +61,17 @@ Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, St
   const auto hosts = TRY(ListSshHosts(client));
   std::map<std::string, int> uses;
   for (const auto& instance :
-       TRY(client.Ask("GET", "/instances", {{"namespace", client.name_space()}}))) {
-    if (!IsEnding(InstanceStateIn(instance))) ++uses[TextAt(instance, "name")];
+       TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(client.name_space())))) {
+    if (!IsEnding(instance.state)) ++uses[instance.name];
   }
   Outcome outcome;
   for (const auto& [host, guest] : hosts) {
-    const std::string name = TextAt(guest.instance, "name");
+    const std::string name = guest.instance.name;
     // An administrator's bare name would also find the instance of a tenant.
     std::string ref = fmt::format("{}/{}", client.name_space(), name);
     std::string patterns = name + ".sf";
     if (uses[name] > 1) {
-      ref = TextAt(guest.instance, "uuid");
+      ref = guest.instance.uuid;
       patterns = fmt::format("{}-{:.8}.sf", name, ref);
       Warn(fmt::format("several instances are called {}, so one is {}, until its next rebuild",
                        name, patterns));
@@ -86,7 +85,7 @@ Result<Outcome> PrintSshConfig(ApiClient& client, const Arguments& /*given*/, St
 
 Result<Guest> FindGuest(ApiClient& client, const Arguments& given) {
   Guest guest;
-  guest.instance = TRY(client.Ask("GET", PathOf({"GET", "/instances/{instance}"}, given)));
+  guest.instance = TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
   guest.login = LoginOf(client, guest.instance);
   return guest;
 }
@@ -96,7 +95,7 @@ Result<Outcome> ProxySsh(ApiClient& client, const Arguments& given, Style /*styl
   // A server may answer although the boot has not ended in time.
   if (const auto arrived = AwaitGuest(client, guest, Awaited::kSshServer, client.patience());
       !arrived) {
-    auto server = GreetSshServer(client, TextAt(guest.instance, "uuid"));
+    auto server = GreetSshServer(client, guest.instance.uuid);
     if (!server) return tl::unexpected(arrived.error());
     guest.server = *std::move(server);
   }
@@ -115,7 +114,7 @@ Result<Outcome> PrintHostKeys(ApiClient& client, const Arguments& given, Style /
 
 Verb SshConfigCommand() {
   Verb verb =
-      MakeVerb("ssh-config", "GET", "/instances",
+      MakeVerb("ssh-config", endpoints::kListInstances,
                "Print settings with which ssh, rsync and editors reach each instance as NAME.sf.",
                "ssh-config > ~/.ssh/sf.conf", Nothing());
   verb.run = &PrintSshConfig;
@@ -125,14 +124,15 @@ Verb SshConfigCommand() {
 std::vector<Verb> SshConfigVerbs() {
   const Parameter instance = {"instance", "its name or UUID"};
   Verb proxy = MakeVerb(
-      "ssh-proxy", "POST", "/instances/{instance}/ticket",
+      "ssh-proxy", endpoints::kCreateTicket,
       "Wait for the SSH server, and connect standard input and output to it; for sf ssh-config.",
       "ssh-proxy web1", Nothing(), {instance});
   proxy.run = &ProxySsh;
-  Verb keys = MakeVerb("host-keys", "GET", "/instances/{instance}",
+  Verb keys = MakeVerb("host-keys", endpoints::kGetInstance,
                        "Print the SSH host keys, as lines of known_hosts; for sf ssh-config.",
                        "host-keys web1", Nothing(), {instance});
   keys.run = &PrintHostKeys;
+  proxy.is_saved = keys.is_saved = true;
   return {proxy, keys};
 }
 

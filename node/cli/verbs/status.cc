@@ -8,11 +8,12 @@
 #include <thread>
 
 #include "node/base/json_text.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/moment.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
+#include "node/types/endpoints/service.h"
 
 namespace sf::cli {
 namespace {
@@ -20,68 +21,79 @@ namespace {
 using nlohmann::json;
 using namespace std::chrono_literals;
 
-/// Returns 0 if the node has not reported the figure.
-double FigureOf(const json& node, const char* name) {
-  const json value = node.at("figures").value(name, json());
-  return value.is_number() ? value.get<double>() : 0;
+/// Holds a node with the columns that `sf status` has for it.
+struct ListedNode : NodeView {
+  std::string load = {}, memory = {}, disk = {}, room = {};
+};
+
+void ListApiFields(ListedNode& node, auto field) {
+  ListApiFields(static_cast<NodeView&>(node), field);
+  field("load", node.load, {});
+  field("memory", node.memory, {});
+  field("disk", node.disk, {});
+  field("room", node.room, {});
 }
 
-std::string DescribeCluster(json nodes, bool own_database, Style style) {
+std::string DescribeCluster(const std::vector<NodeStatus>& nodes, bool own_database, Style style) {
   constexpr double kGib = 1 << 30;
   double hosts = 0, copies = 0, missing = 0, encrypted = 1;
-  for (json& node : nodes) {
-    const auto figure = [&node](const char* name) { return FigureOf(node, name); };
-    const auto free = [&node](const char* what) {
-      return node["limit"][what].get<double>() - node["used"][what].get<double>();
-    };
-    node["room"] = fmt::format("{:.0f} CPUs, {:.1f} GB memory, {:.0f} GB disk", free("cpus"),
-                               free("memory_mb") / 1024, free("disk_gb"));
-    if (figure("host_cpus") == 0) continue;
-    node["load"] = fmt::format("{:.1f} of {}", figure("host_load"), figure("host_cpus"));
-    node["memory"] = fmt::format("{:.1f} GB", figure("host_memory_available_bytes") / kGib);
-    node["disk"] = fmt::format("{:.0f} GB", figure("storage_free_bytes") / kGib);
-    hosts = std::max(hosts, figure("database_hosts"));
-    copies = std::max(copies, figure("database_up") * std::max(figure("database_replicas"), 1.0));
-    missing += figure("backup_missing");
-    encrypted *= figure("mesh_encrypted");
+  std::vector<ListedNode> listed;
+  for (const NodeStatus& node : nodes) {
+    ListedNode& row = listed.emplace_back(ListedNode{static_cast<const NodeView&>(node)});
+    row.room =
+        fmt::format("{} CPUs, {:.1f} GB memory, {} GB disk", node.limit.cpus - node.used.cpus,
+                    static_cast<double>(node.limit.memory_mb - node.used.memory_mb) / 1024,
+                    node.limit.disk_gb - node.used.disk_gb);
+    const auto figures = ReadAnswer<NodeFigures>(node.figures).value_or(NodeFigures());
+    if (figures.host_cpus == 0) continue;
+    row.load = fmt::format("{:.1f} of {}", figures.host_load, figures.host_cpus);
+    row.memory = fmt::format("{:.1f} GB", figures.host_memory_available_bytes / kGib);
+    row.disk = fmt::format("{:.0f} GB", figures.storage_free_bytes.value_or(0) / kGib);
+    hosts = std::max(hosts, figures.database_hosts);
+    copies = std::max(copies, figures.database_up * std::max(figures.database_replicas, 1.0));
+    missing += figures.backup_missing;
+    encrypted *= figures.mesh_encrypted;
   }
   if (style.columns == 0) style.columns = SIZE_MAX;  // This is for people, also in a pipe.
-  const View table = Table({{"NODE", "/name"},
-                            {"STATE", "/state", Format::kNodeState},
-                            {"LOAD", "/load"},
-                            {"FREE MEMORY", "/memory"},
-                            {"FREE DISK", "/disk"},
-                            {"ROOM FOR INSTANCES", "/room"}});
+  const View table = Table({{"NODE", &NodeView::name},
+                            {"STATE", &NodeView::state, Format::kNodeState},
+                            {"LOAD", &ListedNode::load},
+                            {"FREE MEMORY", &ListedNode::memory},
+                            {"FREE DISK", &ListedNode::disk},
+                            {"ROOM FOR INSTANCES", &ListedNode::room}});
   const std::string backups =
       !own_database ? "none by the cluster, because the database is your own"
       : missing > 0 ? fmt::format("today's is missing on {} of {} machines", missing, hosts)
                     : "daily, on each machine with a copy";
   return fmt::format("{}\nDatabase:   {} of {} {}\nBackups:    {}\nMesh:       {}\n",
-                     Render(table, style, ToText(nodes)), copies, hosts,
+                     Render(table, style, JsonText(ToApi(listed))), copies, hosts,
                      hosts == 1 ? "copy answers" : "copies answer", backups,
                      encrypted > 0 ? "encrypted" : "not encrypted");
 }
 
 Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
-  const json status = TRY(client.Ask("GET", "/status"));
-  const json& problems = status.at("problems");
+  std::string answer;
+  const StatusView status = TRY(client.Call(endpoints::kGetStatus, {}, {}, {.text = &answer}));
+  const auto& problems = status.problems;
+  // Another server's answer must not pass for good news.
+  if (!json::parse(answer).contains(KeyOf(&StatusView::problems)))
+    return Fail(Code::kUnavailable, "the node's answer is unexpected: {:.200}", answer);
   Outcome outcome{.status = problems.empty() ? 0 : kExitFailed};
-  if (style == Style::kJson) return Outcome{Render(Json(), style, ToText(status)), outcome.status};
+  if (style == Style::kJson) return Outcome{Render(Json(), style, answer), outcome.status};
   std::string& text = outcome.text;
-  if (status.contains("nodes"))
-    text = DescribeCluster(status["nodes"], status.at("own_database"), style);
-  text += fmt::format("Instances:  {}\n", status.at("instances").dump());
-  const json limits = status.value("limits", json::object());
-  for (const auto& [resource, most] : limits.items()) {
+  if (status.nodes)
+    text = DescribeCluster(*status.nodes, status.own_database.value_or(false), style);
+  text += fmt::format("Instances:  {}\n", status.instances);
+  Limits used = status.used.value_or(Limits());
+  for (const auto& [resource, most] : status.limits.value_or(Limits())) {
     const char* const unit = resource == "memory" ? " MB" : resource == "disk" ? " GB" : "";
-    text += fmt::format("Quota:      {} {} of {}{}\n", resource,
-                        status.at("used").value(resource, 0), most.dump(), unit);
+    text += fmt::format("Quota:      {} {} of {}{}\n", resource, used[resource], most, unit);
   }
   if (problems.empty()) text += "\nAll is well.\n";
-  for (const json& problem : problems) {
+  for (const ProblemView& problem : problems) {
     text += "\n";
-    for (const json& cause : problem.at("causes")) text += fmt::format("! {}\n", Printable(cause));
-    text += fmt::format("  {}\n", Printable(TextAt(problem, "remedy")));
+    for (const std::string& cause : problem.causes) text += fmt::format("! {}\n", Printable(cause));
+    text += fmt::format("  {}\n", Printable(problem.remedy));
   }
   return outcome;
 }
@@ -102,50 +114,52 @@ Result<std::int64_t> ReadSince(const std::string& text) {
               text);
 }
 
-/// Returns up to `most` events, the oldest first.
-Result<json> ReadEvents(ApiClient& client, json request, std::int64_t most) {
+/// Returns up to `most` events as the node has sent them, the oldest first.
+Result<json> ReadEvents(ApiClient& client, AllEventsQuery request, std::int64_t most) {
   constexpr std::int64_t kPage = 1000;
   json all = json::array();
   for (;;) {
-    request["limit"] = std::min(kPage, most - std::ssize(all));
-    const json page = TRY(client.Ask("GET", "/events", request));
-    all.insert(all.end(), page.begin(), page.end());
+    request.limit = std::min(kPage, most - std::ssize(all));
+    std::string answer;
+    const auto page = TRY(client.Call(endpoints::kListEvents, {}, request, {.text = &answer}));
+    for (json& event : json::parse(answer)) all.push_back(std::move(event));
     if (std::ssize(page) < kPage || std::ssize(all) >= most) break;
-    request["before"] = page.back().at("id");
+    request.before = page.back().id;
   }
   std::reverse(all.begin(), all.end());
   return all;
 }
 
-const View kEvents = Table({{"TIME", "/timestamp", Format::kTime},
-                            {"NAMESPACE", "/namespace"},
-                            {"KIND", "/object_type"},
-                            {"NAME", "/name"},
-                            {"BY", "/by", Format::kActor},
-                            {"MESSAGE", "/message"}});
+const View kEvents = Table({{"TIME", &EventView::timestamp, Format::kTime},
+                            {"NAMESPACE", &EventView::name_space},
+                            {"KIND", &EventView::object_type},
+                            {"NAME", &EventView::name},
+                            {"BY", &EventView::by, Format::kActor},
+                            {"MESSAGE", &EventView::message}});
 
 // An event may be committed after one with a higher id, so each query overlaps the last one.
-Result<Outcome> Follow(ApiClient& client, json request, json events, std::int64_t since,
+Result<Outcome> Follow(ApiClient& client, AllEventsQuery request, json events, std::int64_t since,
                        Style style) {
   constexpr std::int64_t kOverlap = 30, kMost = 100'000;
-  const std::int64_t first = events.empty() ? 0 : events[0].value("id", std::int64_t{0});
-  std::set<json> shown;
+  const std::int64_t first = events.empty() ? 0 : TRY(ReadAnswer<EventView>(events[0])).id;
+  std::set<std::int64_t> shown;
   const std::size_t time_width = style.columns > 0 ? 24 : 19;
   GrowingTable table(kEvents.columns, {time_width, 12, 9, 16, 32});
   for (;;) {
-    std::set<json> ids;
+    std::set<std::int64_t> ids;
     json fresh = json::array();
     for (const json& event : events) {
-      since = std::max(since, event.at("timestamp").get<std::int64_t>() - kOverlap);
-      ids.insert(event.at("id"));
-      if (event["id"] >= first && !shown.contains(event["id"])) fresh.push_back(event);
+      const auto view = TRY(ReadAnswer<EventView>(event));
+      since = std::max(since, static_cast<std::int64_t>(view.timestamp) - kOverlap);
+      ids.insert(view.id);
+      if (view.id >= first && !shown.contains(view.id)) fresh.push_back(event);
     }
     shown = std::move(ids);
     std::string text = style == Style::kJson ? "" : table.Render(style, fresh);
-    for (const json& event : style == Style::kJson ? fresh : json()) text += ToText(event) + "\n";
+    for (const json& event : style == Style::kJson ? fresh : json()) text += JsonText(event) + "\n";
     if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0) return Outcome{};
     std::this_thread::sleep_for(1s);
-    request["since"] = since;
+    request.since = since;
     auto next = ReadEvents(client, request, kMost);
     if (!next && next.error().code != Code::kUnavailable) return tl::unexpected(next.error());
     if (next) events = *std::move(next);
@@ -153,24 +167,24 @@ Result<Outcome> Follow(ApiClient& client, json request, json events, std::int64_
 }
 
 Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style style) {
-  json request = json::object();
-  if (Has(given, "name")) request["name"] = Text(given, "name");
-  if (Has(given, "type")) request["event_type"] = Text(given, "type");
+  AllEventsQuery request;
+  if (Has(given, "name")) request.name = Text(given, "name");
+  if (Has(given, "type")) request.event_type = Text(given, "type");
   const std::int64_t since = Has(given, "since") ? TRY(ReadSince(Text(given, "since"))) : 0;
-  if (since > 0) request["since"] = since;
+  if (since > 0) request.since = since;
   const std::int64_t most = Has(given, "limit") ? TRY(WholeNumber("--limit", Text(given, "limit")))
                             : since > 0         ? 100'000
                                                 : 50;
   const json events = TRY(ReadEvents(client, request, most));
   if (Has(given, "follow")) return Follow(client, request, events, since, style);
-  return Outcome{Render(kEvents, style, ToText(events))};
+  return Outcome{Render(kEvents, style, JsonText(events))};
 }
 
 }  // namespace
 
 Verb StatusCommand() {
   Verb verb = MakeVerb(
-      "status", "GET", "/status",
+      "status", endpoints::kGetStatus,
       "Show whether all is well, and what to do if not. The exit status is 0 only if it is.",
       "status", Nothing());
   verb.run = &ShowStatus;
@@ -179,7 +193,7 @@ Verb StatusCommand() {
 
 Verb EventsCommand() {
   Verb verb = MakeVerb(
-      "events", "GET", "/events", "List what has happened and who did it, the newest last.",
+      "events", endpoints::kListEvents, "List what has happened and who did it, the newest last.",
       "events web1 --since 2h", Nothing(),
       {{"[name]", "only objects with this name or UUID, also deleted ones"},
        {"--since",

@@ -2,7 +2,6 @@
 #include "node/cli/verbs/stored_images.h"
 
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <functional>
 #include <utility>
@@ -13,19 +12,15 @@
 #include "node/cli/files/upload.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/client/older_nodes.h"
+#include "node/types/endpoints/images.h"
 #include "node/types/error.h"
+#include "node/types/image_name.h"
 
 namespace sf::cli {
 namespace {
 
 using nlohmann::json;
-
-constexpr std::size_t kLongestImageName = 100;
-
-bool FitsImageName(unsigned char c) {
-  return std::isalnum(c) != 0 ||
-         std::string_view("._-:+").find(static_cast<char>(c)) != std::string_view::npos;
-}
 
 Result<void> UploadOnce(ApiClient& client, json& base) {
   constexpr std::size_t kDigits = 24;
@@ -40,75 +35,62 @@ Result<void> UploadOnce(ApiClient& client, json& base) {
   std::ranges::replace_if(name, std::not_fn(&FitsImageName), '-');
   name += "-" + TRY(DigestOfFile(file)).substr(0, kDigits);
   base = fmt::format("sf://upload/{}/{}", client.name_space(), name);
-  const auto found = client.Call("GET", "/artifacts/" + PercentEncoded(base.get<std::string>()));
+  const auto found = client.Call(endpoints::kGetArtifact, {base.get<std::string>()});
   if (found) return {};
   if (found.error().code != Code::kNotFound) return tl::unexpected(found.error());
-  TRY(UploadFile(client, file, name, {{"namespace", client.name_space()}}));
+  TRY(UploadFile(client, file, name, {.name_space = client.name_space()}));
   Hint(fmt::format("{} is kept as the image {}", file, name));
   return {};
 }
 
 }  // namespace
 
-Result<json> AskImage(ApiClient& client, const std::string& name) {
-  return client.AskNewerNode("GET", PathOf({"GET", "/images/{name}"}, {{"name", {name}}}), nullptr);
+Result<ImageView> AskImage(ApiClient& client, const std::string& name, std::string* text) {
+  return client.Call(endpoints::kGetImage, {name}, {}, {.needs_newer_node = true, .text = text});
 }
 
-bool LooksLikeSize(std::string_view word) {
-  constexpr std::size_t kLongestUnit = 3;
-  const std::size_t digits = std::min(word.find_first_not_of("0123456789.,+- "), word.size());
-  return word.empty() || (digits > 0 && word.size() - digits <= kLongestUnit &&
-                          word.find('/') == std::string_view::npos);
+Result<void> CheckNewImageName(ApiClient& client, const std::string& name) {
+  const auto short_names = TRY(client.Call(endpoints::kListImageNames, {}, {}, kAtNewerNode));
+  return CheckImageName(name, std::ranges::count(short_names, Lowered(name), &ImageView::name) > 0);
 }
 
-Result<void> CheckImageName(ApiClient& client, const std::string& name) {
-  if (name.empty() || name.size() > kLongestImageName || name.starts_with('-') ||
-      name.starts_with('.') || !std::ranges::all_of(name, &FitsImageName)) {
-    return Fail(Code::kInvalid,
-                "'{}' cannot name an image: a name has up to {} letters, digits and . _ - : +",
-                name, kLongestImageName);
-  }
-  const char* other = nullptr;
-  if (Lowered(name) == "none") other = "a blank disk";
-  if (name.starts_with("label:")) other = "a label";
-  if (LooksLikeSize(name)) other = "the size of a disk";
-  for (const json& image : TRY(client.AskNewerNode("GET", "/images", nullptr))) {
-    if (TextAt(image, "name") == Lowered(name)) other = "the image of a vendor";
-  }
-  if (other == nullptr) return {};
-  return Fail(Code::kInvalid, "{} means {}; choose another name", name, other);
-}
-
-Result<json> FetchImage(ApiClient& client, const std::string& url) {
-  json artifact = TRY(client.Ask("POST", "/artifacts", {{"url", url}}));
-  const std::string path = "/artifacts/" + TextAt(artifact, "uuid");
-  Progress progress(client);
-  for (const Backoff waiting; artifact.value("fetching", false);) {
-    progress.Show({{"name", WithoutQueries(url)},
-                   {"state", "fetching"},
-                   {"progress", artifact.at("progress")}});
-    TRY(waiting.Pause());
-    auto shown = client.Ask("GET", path);
-    if (!shown && shown.error().code != Code::kUnavailable) return shown;
-    if (shown) artifact = *std::move(shown);
-  }
+Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url) {
+  ArtifactView artifact = TRY(client.Call(endpoints::kCacheArtifact, {}, {.url = url}));
+  Progress progress;
+  TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact, [&](Elapsed) {
+    progress.Show(WithoutQueries(url), "fetching", artifact.progress);
+    return !artifact.fetching;
+  }));
   return artifact;
 }
 
-Result<void> NameBlob(ApiClient& client, const std::string& name, const std::string& blob,
-                      const json& metadata) {
-  for (const auto& entry : metadata.items()) {
-    TRY(client.Call("PUT", fmt::format("/blobs/{}/metadata/{}", blob, entry.key()),
-                    {{"value", entry.value()}}));
-  }
+Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request,
+                       bool is_packed) {
+  constexpr std::chrono::minutes kLongestRestart{1};
+  const client::CallOptions waiting_here{.caller_waits = [](const Error&) { return true; }};
+  Elapsed answered{};
+  Progress progress;
   TRY(HeldInterruption::Check());
-  TRY(client.Call("POST", PathOf({"POST", "/label/{name}"}, {{"name", {name}}}),
-                  {{"blob_uuid", blob}}));
-  return {};
+  return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+    const auto added = client.Call(endpoints::kAddImage, {name}, request, waiting_here);
+    if (added) return true;
+    const Error& error = added.error();
+    if (error.reason == Reason::kUpgradeNeeded) {
+      TRY(AddImageOnOlderNode(client, name, request, is_packed));
+      return true;
+    }
+    if (error.code == Code::kNotReady) {
+      answered = waited;
+    } else if (error.code != Code::kUnavailable || waited - answered > kLongestRestart) {
+      return tl::unexpected(error);
+    }
+    progress.Show(name, "being inspected");
+    return false;
+  });
 }
 
 void DeleteInterimArtifact(ApiClient& client, const std::string& uuid) {
-  const auto deleted = client.Call("DELETE", "/artifacts/" + uuid);
+  const auto deleted = client.Call(endpoints::kDeleteArtifact, {uuid});
   if (!deleted && deleted.error().code != Code::kNotFound)
     Warn(fmt::format("the artifact {} is left: {}", uuid, deleted.error().message));
 }

@@ -5,28 +5,26 @@
 #include <string>
 #include <string_view>
 
-#include "node/client/api_client.h"
+#include "node/cli/client.h"
+#include "node/types/artifact.h"
 #include "node/types/image.h"
+#include "node/types/image_request.h"
 
 // `sf image`, `sf build` and the verbs with disks use artifacts and labels through these calls.
 namespace sf::cli {
 
-/// Returns the image that `name` means, as the API shows it. kNotFound lists near names.
-Result<nlohmann::json> AskImage(ApiClient& client, const std::string& name);
+/// Returns the image that `name` means. kNotFound lists near names. `text` gets the node's answer.
+Result<ImageView> AskImage(ApiClient& client, const std::string& name, std::string* text = nullptr);
 
-/// Returns whether `word` is a number with at most three letters after it. Where a disk is
-/// expected, such a word is a size, valid or not.
-bool LooksLikeSize(std::string_view word);
-
-/// Returns kInvalid if commands would take `name` for something other than the user's own image.
-Result<void> CheckImageName(ApiClient& client, const std::string& name);
+/// Returns kInvalid for a name that NameImage() would refuse, before a long upload or build.
+Result<void> CheckNewImageName(ApiClient& client, const std::string& name);
 
 /// Has the cluster fetch or check the file at a URL or short name. Returns its artifact.
-Result<nlohmann::json> FetchImage(ApiClient& client, const std::string& url);
+Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url);
 
-/// Makes `name` mean `blob`. The blob gets `metadata` first, so a name never lacks its origin.
-Result<void> NameBlob(ApiClient& client, const std::string& name, const std::string& blob,
-                      const nlohmann::json& metadata);
+/// Makes `name` mean the file of `request`, and waits while the cluster inspects that.
+Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request,
+                       bool is_packed = false);
 
 /// Deletes an artifact that was only a step on the way to a name. A failure is a warning.
 void DeleteInterimArtifact(ApiClient& client, const std::string& uuid);

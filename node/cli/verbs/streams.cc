@@ -20,6 +20,7 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/program.h"
 #include "node/protocols/socket_stream.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
@@ -49,11 +50,8 @@ class LocalEnd : public SocketStream {
 };
 
 Result<std::unique_ptr<ByteStream>> OpenStream(ApiClient& client, const std::string& instance,
-                                               const json& target) {
-  const json ticket = TRY(client.Ask(
-      "POST", PathOf({"POST", "/instances/{instance}/ticket"}, {{"instance", {instance}}}),
-      target));
-  return client.Open(TextAt(ticket, "path"));
+                                               const TicketRequest& target) {
+  return client.Open(TRY(client.Call(endpoints::kCreateTicket, {instance}, target)).path);
 }
 
 /// Copies standard input to `socket` until its end, until the escape is typed, or until `stop` is
@@ -130,8 +128,7 @@ Result<void> UseStandardStreams(std::unique_ptr<ByteStream> stream, EscapeFilter
 
 Result<Outcome> Console(ApiClient& client, const Arguments& given, Style) {
   const std::string& instance = Text(given, "instance");
-  auto stream =
-      TRY(OpenStream(client, instance, {{"to", "console"}, {"take", Has(given, "take")}}));
+  auto stream = TRY(OpenStream(client, instance, {.to = "console", .take = Has(given, "take")}));
   EscapeFilter escape;
   Result<void> done;
   bool is_terminal = false;
@@ -166,7 +163,7 @@ Result<std::pair<std::uint16_t, std::string>> SplitPorts(const std::string& text
 /// A stream arrives at the guest's address in its network, where many servers do not listen.
 void HintAtLoopback(const std::string& why, const std::string& instance, std::uint16_t here,
                     const std::string& there) {
-  if (!why.ends_with("Connection refused")) return;
+  if (!why.ends_with(std::strerror(ECONNREFUSED))) return;
   const std::string port = there.substr(0, there.find('@'));
   Hint(fmt::format(
       "if the server listens only on the guest's 127.0.0.1, use sf ssh -N -L {}:localhost:{} {}",
@@ -177,7 +174,7 @@ Result<Outcome> ForwardPort(ApiClient& client, const Arguments& given, Style) {
   const std::string& instance = Text(given, "instance");
   const std::string& ports = Text(given, "ports");
   if (Text(given, "stdio") == "-") {
-    auto stream = TRY(OpenStream(client, instance, {{"to", "tcp/" + ports}}));
+    auto stream = TRY(OpenStream(client, instance, {.to = "tcp/" + ports}));
     const auto done = UseStandardStreams(std::move(stream), nullptr);
     if (done) return Outcome{};
     if (ports != "22") HintAtLoopback(done.error().message, instance, 0, ports);
@@ -204,8 +201,7 @@ Result<Outcome> Screen(ApiClient& client, const Arguments& given, Style) {
   TRY(FindViewer(client, given, unused));
   const std::string& instance = Text(given, "instance");
   // Fails here if there is no screen, and not later in the viewer's window.
-  const std::string path = PathOf({"POST", "/instances/{instance}/ticket"}, given);
-  TRY(client.Call("POST", path, {{"to", "screen"}}));
+  TRY(client.Call(endpoints::kCreateTicket, {instance}, {.to = "screen"}));
   const auto port = TRY(LocalPort::Listen(client, instance, "screen", 0));
   TRY(OpenViewer(client, given,
                  fmt::format("[virt-viewer]\ntype=vnc\nhost=127.0.0.1\nport={}\ntitle={}\n"
@@ -221,8 +217,8 @@ FileDescriptor Accept(int listener) {
 
 Verb StreamVerb(std::string_view name, std::string_view help, std::string_view example,
                 std::vector<Parameter> parameters, Verb::Run run) {
-  Verb verb = MakeVerb(name, "POST", "/instances/{instance}/ticket", help, example, Nothing(),
-                       std::move(parameters));
+  Verb verb =
+      MakeVerb(name, endpoints::kCreateTicket, help, example, Nothing(), std::move(parameters));
   verb.run = run;
   return verb;
 }
@@ -252,7 +248,7 @@ Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& insta
   constexpr int kLooks = 60;
   constexpr int kLookMs = 500;
   GreetedStream server;
-  server.stream = TRY(OpenStream(client, instance, {{"to", "tcp/22"}}));
+  server.stream = TRY(OpenStream(client, instance, {.to = "tcp/22"}));
   for (int look = 0; look < kLooks; ++look) {
     const auto arrival = server.stream->Read(server.greeting);
     if (!arrival) return Fail(Code::kNotReady, "{}", arrival.error().message);
@@ -347,7 +343,7 @@ void LocalPort::Serve() {
     KeepAlive(accepted.get());
     WriteAll(accepted.get(), std::exchange(first_.greeting, ""));
     auto stream = first_.stream ? Result<std::unique_ptr<ByteStream>>(std::move(first_.stream))
-                                : OpenStream(client_, instance_, {{"to", to_}});
+                                : OpenStream(client_, instance_, {.to = to_});
     if (stream) {
       tunnels_.Add(std::make_unique<LocalEnd>(std::move(accepted), report_), *std::move(stream));
     } else {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "node/base/file_descriptor.h"
-#include "node/client/api_client.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/client.h"
 #include "node/protocols/bell.h"
 #include "node/protocols/tunnels.h"
 

@@ -31,7 +31,6 @@ ELSEWHERE = {
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes"),
     "test_newcomers": ("instance create --yes",),
     "test_rebuild": ("instance rebuild --yes",),
-    "test_tls": ("namespace invite --keyname", "namespace invite --read-only", "namespace invite --expires"),
     "test_invited": ("namespace invite --link",),
     "test_agent": ("instance upload --mode",),
     "test_sf": ("node cpuhogs --ignore", "node cpuhogs --threshold"),
@@ -46,7 +45,8 @@ class Recorder(http.server.BaseHTTPRequestHandler):
         good = self.path == "/auth" or self.command == "GET" and self.path.endswith("/interfaces")
         self.send_response_only(200 if good else 400)
         self.end_headers()
-        self.wfile.write(json.dumps({"access_token": "t", "error": f"{self.path} {body}"}).encode())
+        fields = {"access_token": "t", "error": f"{self.path} {body}"}
+        self.wfile.write(json.dumps([{}] if good and self.command == "GET" else fields).encode())
 
     do_GET = do_POST = do_PUT = do_DELETE = answer
 

@@ -4,8 +4,8 @@
 #include <iostream>
 #include <string>
 
+#include "node/base/json_text.h"
 #include "node/base/text.h"
-#include "node/client/api_client.h"
 #include "node/cli/lab/yaml_reader.h"
 
 int main() try {
@@ -13,7 +13,7 @@ int main() try {
     const auto file = sf::cli::ParseYaml("file", sf::DecodeBase64(line).value());
     const auto outcome = file ? nlohmann::json{{"value", file->root}}
                               : nlohmann::json{{"error", file.error().message}};
-    std::cout << sf::cli::ToText(outcome) << '\n';
+    std::cout << sf::JsonText(outcome) << '\n';
   }
 } catch (const std::exception& error) {
   std::cerr << error.what() << '\n';

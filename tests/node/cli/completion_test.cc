@@ -9,9 +9,9 @@ namespace {
 using Words = std::vector<std::string>;
 
 Words After(const Words& words) {
-  return Complete(words, [](std::string_view path) -> Words {
-    if (path == "/instances") return {"web2", "web1", "db1", "web$(reboot)", "we b"};
-    if (path == "/networks") return {"front", "back"};
+  return Complete(words, [](std::string_view noun) -> Words {
+    if (noun == "instance") return {"web2", "web1", "db1", "web$(reboot)", "we b"};
+    if (noun == "network") return {"front", "back"};
     return {};
   });
 }

@@ -88,13 +88,14 @@ TEST_CASE("PlanLab: the lines follow the steps, and objects of others are never 
   }
 }
 
-TEST_CASE("ReasonOfOlderNode: knows the messages of release 0.2.0") {
-  CHECK(ReasonOfOlderNode(400, "the agent in instance 1 is not ready") == Reason::kAgentNotReady);
-  CHECK(ReasonOfOlderNode(406, "instance 1 is error: no room") == Reason::kInError);
-  CHECK(ReasonOfOlderNode(406, "instance 1 is creating") == Reason::kNotReady);
-  CHECK(ReasonOfOlderNode(503, "no instance of group ci is ready to be taken") ==
+TEST_CASE("client::ReasonOfOlderNode: knows the messages of release 0.2.0") {
+  CHECK(client::ReasonOfOlderNode(400, "the agent in instance 1 is not ready") ==
+        Reason::kAgentNotReady);
+  CHECK(client::ReasonOfOlderNode(406, "instance 1 is error: no room") == Reason::kInError);
+  CHECK(client::ReasonOfOlderNode(406, "instance 1 is creating") == Reason::kNotReady);
+  CHECK(client::ReasonOfOlderNode(503, "no instance of group ci is ready to be taken") ==
         Reason::kNoMemberReady);
-  CHECK(ReasonOfOlderNode(507, "no node has room") == Reason::kNoRoom);
+  CHECK(client::ReasonOfOlderNode(507, "no node has room") == Reason::kNoRoom);
 }
 
 }  // namespace sf::cli

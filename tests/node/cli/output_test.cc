@@ -2,6 +2,10 @@
 #include "node/cli/output/output.h"
 
 #include "node/cli/output/progress.h"
+#include "node/types/event.h"
+#include "node/types/instance_view.h"
+#include "node/types/namespace.h"
+#include "node/types/node.h"
 #include "tests/catch.h"
 
 namespace sf::cli {
@@ -9,14 +13,14 @@ namespace {
 
 using nlohmann::json;
 
-const View kTable = Table({{"NAME", "/name"},
-                           {"CPUS", "/cpus"},
-                           {"SEEN", "/seen", Format::kTime},
-                           {"ADDRESSES", "/interfaces", Format::kAddresses}});
+const View kTable = Table({{"NAME", &InstanceView::name},
+                           {"CPUS", &InstanceView::cpus},
+                           {"SEEN", &NodeView::lastseen, Format::kTime},
+                           {"ADDRESSES", &InstanceView::interfaces, Format::kAddresses}});
 const json kObjects = {
     {{"name", "web1"},
      {"cpus", 2},
-     {"seen", 1700000000.5},
+     {"lastseen", 1700000000.5},
      {"interfaces", {{{"ipv4", "10.0.0.2"}, {"floating", "192.0.2.3"}}, {{"ipv4", nullptr}}}}},
     {{"name", "größer, \"so\""}, {"interfaces", json::array()}}};
 
@@ -30,13 +34,15 @@ TEST_CASE("Output: tables are aligned by characters, and have no trailing blanks
 
 TEST_CASE("Output: for scripts, columns have the API's names, and commas are quoted") {
   CHECK(Render(kTable, Style::kSimple, kObjects.dump()) ==
-        "name,cpus,seen,interfaces\n"
+        "name,cpus,lastseen,interfaces\n"
         "web1,2,2023-11-14 22:13:20,\"10.0.0.2 (192.0.2.3), -\"\n"
         "\"größer, \"\"so\"\"\",-,-,-\n");
 }
 
 TEST_CASE("Output: on a terminal, names replace UUIDs, and only the last column is wrapped") {
-  const View view = Table({{"UUID", "/uuid"}, {"NAME", "/name"}, {"MESSAGE", "/message"}});
+  const View view = Table({{"UUID", &InstanceView::uuid},
+                           {"NAME", &InstanceView::name},
+                           {"MESSAGE", &EventView::message}});
   const json objects = {
       {{"uuid", "u1"}, {"name", "web1"}, {"message", "größer als der Rand hier"}}};
   Style terminal = Style::kPretty;
@@ -56,8 +62,11 @@ TEST_CASE("Output: on a terminal, names replace UUIDs, and only the last column 
 }
 
 TEST_CASE("Output: an object is shown in lines, with its lists below") {
-  const View view = Record({{"Name", "/name"}, {"Video", "/video/model"}, {"Keys", "/keys"}},
-                           {{"Disks", "/disks", {{"SIZE", "/size"}, {"BASE", "/base"}}}});
+  const View view = Record(
+      {{"Name", &InstanceView::name},
+       {"Video", {&InstanceView::video, &VideoSpec::model}},
+       {"Keys", &NamespaceView::keys}},
+      {{"Disks", &InstanceView::disks, {{"SIZE", &DiskSpec::size_gb}, {"BASE", &DiskSpec::base}}}});
   const std::string answer = R"({"name": "web1", "video": {"model": "qxl"}, "keys": ["a", "b"],
                                  "disks": [{"size": 8, "base": null}]})";
   CHECK(Render(view, Style::kPretty, answer) ==
@@ -87,7 +96,8 @@ TEST_CASE("Output: an answer without known names is JSON in every style") {
 
 TEST_CASE("Output: text from others cannot move the cursor") {
   const json name = {{{"name", "\x1b[2Jgone\n"}}};
-  CHECK(Render(Table({{"NAME", "/name"}}), Style::kPretty, name.dump()) == "NAME\n [2Jgone \n");
+  CHECK(Render(Table({{"NAME", &InstanceView::name}}), Style::kPretty, name.dump()) ==
+        "NAME\n [2Jgone \n");
 }
 
 TEST_CASE("Output: raw text is not changed, and lists are shown in lines") {
@@ -101,30 +111,31 @@ TEST_CASE("Output: raw text is not changed, and lists are shown in lines") {
 TEST_CASE("Output: an unexpected answer is no exception") {
   for (const char* const answer : {"", "null", "7", "<html>", "{}", "[7]"}) {
     CHECK_NOTHROW(Render(kTable, Style::kPretty, answer));
-    CHECK_NOTHROW(Render(Record({{"Name", "/name"}}), Style::kPretty, answer));
+    CHECK_NOTHROW(Render(Record({{"Name", &InstanceView::name}}), Style::kPretty, answer));
   }
 }
 
 TEST_CASE("Progress: shows the bytes of the images for which an instance waits") {
-  const json instance = {{"disk_spec", {{{"base", "http://h/a"}}, {{"base", nullptr}}}}};
-  const auto artifact = [](const char* url, const char* state, int mib, int of) {
-    return json{{"source_url", url},
-                {"state", state},
-                {"progress", {{"bytes", mib << 20}, {"total_bytes", of << 20}}}};
+  InstanceView instance;
+  instance.disk_spec = {{.base = "http://h/a"}, {}};
+  const auto artifact = [](const char* url, ArtifactState state, int mib, int of) {
+    return ArtifactView{.source_url = url, .state = state, .progress = {mib << 20, of << 20}};
   };
-  CHECK(DescribeImages(instance, {artifact("http://h/a", "initial", 12, 30),
-                                  artifact("http://h/b", "initial", 1, 2)}) ==
+  CHECK(DescribeImages(instance, {artifact("http://h/a", ArtifactState::kInitial, 12, 30),
+                                  artifact("http://h/b", ArtifactState::kInitial, 1, 2)}) ==
         "  image 12 of 30 MiB");
-  CHECK(DescribeImages(instance, json::array({artifact("http://h/a", "initial", 12, 0)})) ==
+  CHECK(DescribeImages(instance, {artifact("http://h/a", ArtifactState::kInitial, 12, 0)}) ==
         "  image 12 MiB");
-  CHECK(DescribeImages(instance, json::array({artifact("http://h/a", "created", 30, 30)})).empty());
+  CHECK(
+      DescribeImages(instance, {artifact("http://h/a", ArtifactState::kCreated, 30, 30)}).empty());
 }
 
 TEST_CASE("Output: no character of a user's text steers the terminal") {
   const json object = json::parse(R"({"name": "a\u009b2J\u202eb\u2066é"})");
   Style terminal = Style::kPretty;
   terminal.columns = 80;
-  CHECK(Render(Record({{"Name", "/name"}}), terminal, object.dump()) == "Name:  a 2J b é\n");
+  CHECK(Render(Record({{"Name", &InstanceView::name}}), terminal, object.dump()) ==
+        "Name:  a 2J b é\n");
   terminal.kind = Style::kJson;
   const std::string shown = Render(Json(), terminal, object.dump());
   CHECK(shown.find(R"(a\u009b2J\u202eb\u2066é)") != std::string::npos);
@@ -132,7 +143,7 @@ TEST_CASE("Output: no character of a user's text steers the terminal") {
 }
 
 TEST_CASE("Output: the columns of a growing table keep their places") {
-  GrowingTable table({{"NAME", "/name"}, {"CPUS", "/cpus"}}, {6});
+  GrowingTable table({{"NAME", &InstanceView::name}, {"CPUS", &InstanceView::cpus}}, {6});
   CHECK(table.Render(Style::kPretty, json::array()) == "NAME    CPUS\n");
   CHECK(table.Render(Style::kPretty, {{{"name", "a"}, {"cpus", 1}}}) == "a       1\n");
   CHECK(table.Render(Style::kPretty, {{{"name", "longer-one"}, {"cpus", 2}}}) == "longer-one  2\n");

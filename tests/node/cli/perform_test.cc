@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include <future>
+#include "node/cli/verbs/instance_waits.h"
+#include "node/types/endpoints/instances.h"
 #include "tests/catch.h"
 #include "tests/images/bad_server.h"
 #include "tests/waiting.h"
@@ -17,6 +19,10 @@ using namespace std::chrono_literals;
 
 const json kToken = {{"access_token", "T"}};
 
+endpoints::Endpoint<endpoints::Empty, void> At(std::string_view method, std::string_view path) {
+  return {{.method = method, .path = path}};
+}
+
 /// A server whose /auth returns a token, and a client for it.
 struct Session {
   test::BadServer server;
@@ -26,7 +32,7 @@ struct Session {
     return ApiClient({.url = server.Url(""), .name_space = "n", .key = "k", .patience = patience});
   }
   Error Refused(const std::string& path) const {
-    auto answer = Client().Call("GET", path);
+    auto answer = Client().Call(At("GET", path));
     REQUIRE(!answer);
     return answer.error();
   }
@@ -73,11 +79,11 @@ TEST_CASE("ApiClient: an expired token is replaced once") {
   Session session;
   session.server.Put("/old", {.body = "[]"});
   ApiClient client = session.Client();
-  REQUIRE(client.Call("GET", "/old"));
+  REQUIRE(client.Call(At("GET", "/old")));
   CHECK_THAT(session.server.Requests("/old").at(0), Contains("Authorization: Bearer T"));
   session.server.Put("/old", Refusal(401, "the token has expired"));
   session.server.Put("/auth", {.body = json{{"access_token", "U"}}.dump()});
-  CHECK(ExitCodeOf(client.Call("GET", "/old").error().code) == 4);
+  CHECK(ExitCodeOf(client.Call(At("GET", "/old")).error().code) == 4);
   CHECK(session.server.Requests("/auth").size() == 2);
   REQUIRE(session.server.Requests("/old").size() == 3);
   CHECK_THAT(session.server.Requests("/old").at(2), Contains("Authorization: Bearer U"));
@@ -86,13 +92,13 @@ TEST_CASE("ApiClient: an expired token is replaced once") {
 TEST_CASE("ApiClient: a call that is too early is repeated for a limited time") {
   Session session;
   session.server.Put("/x", Refusal(406, "not yet"));
-  CHECK(ExitCodeOf(session.Client(1s).Call("POST", "/x").error().code) == 6);
+  CHECK(ExitCodeOf(session.Client(1s).Call(At("POST", "/x")).error().code) == 6);
   CHECK(session.server.Requests("/x").size() <= 2);
 
   session.server.Put("/y", Refusal(406, "not yet"));
   ApiClient patient = session.Client(test::kDeadline);
   auto called =
-      std::async(std::launch::async, [&] { return patient.Call("POST", "/y").has_value(); });
+      std::async(std::launch::async, [&] { return patient.Call(At("POST", "/y")).has_value(); });
   CHECK(test::Eventually([&] { return session.server.Requests("/y").size() >= 2; }));
   session.server.Put("/y", {.body = "null"});
   CHECK(called.get());
@@ -100,21 +106,38 @@ TEST_CASE("ApiClient: a call that is too early is repeated for a limited time") 
 
 TEST_CASE("ApiClient: a blob arrives in pieces, and an error is not taken for its data") {
   Session session;
-  session.server.Put("/blob", {.body = std::string(100'000, 'x')});
-  session.server.Put("/gone", Refusal(404, "blob not found"));
+  session.server.Put("/blobs/blob/data", {.body = std::string(100'000, 'x')});
+  session.server.Put("/blobs/gone/data", Refusal(404, "blob not found"));
   ApiClient client = session.Client();
   std::size_t count = 0;
   const auto sink = [&](std::string_view bytes) -> Result<void> {
     count += bytes.size();
     return {};
   };
-  REQUIRE(client.Fetch("/blob", sink));
+  REQUIRE(client.Fetch("blob", sink));
   CHECK(count == 100'000);
-  const auto gone = client.Fetch("/gone", sink);
+  const auto gone = client.Fetch("gone", sink);
   REQUIRE_FALSE(gone);
   CHECK(gone.error().message == "blob not found");
   CHECK(ExitCodeOf(gone.error().code) == 3);
   CHECK(count == 100'000);
+}
+
+TEST_CASE(
+    "ApiClient: an answer of another type names its field, and unknown fields stay in the text") {
+  Session session;
+  ApiClient client = session.Client();
+  const std::string newer = R"({"name": "web1", "colour": "red"})";
+  session.server.Put("/instances/web1", {.body = newer});
+  std::string text;
+  CHECK(client.Call(endpoints::kGetInstance, {"web1"}, {}, {.text = &text}).value().name == "web1");
+  CHECK(text == newer);
+
+  session.server.Put("/instances/web1", {.body = R"({"disks": [{"size": []}]})"});
+  const auto wrong = client.Call(endpoints::kGetInstance, {"web1"});
+  REQUIRE_FALSE(wrong);
+  CHECK(ExitCodeOf(wrong.error().code) == 5);
+  CHECK_THAT(wrong.error().message, Contains("disks[0].size is not a whole number"));
 }
 
 TEST_CASE("Perform: an error after the first call prevents the second one") {
@@ -122,7 +145,7 @@ TEST_CASE("Perform: an error after the first call prevents the second one") {
   session.server.Put("/first", {.body = R"("done")"});
   session.server.Put("/second", {.body = R"(["shown"])"});
   Verb verb = {.name = "v",
-               .calls = {{"GET", "/first"}, {"GET", "/second"}},
+               .calls = {{At("GET", "/first")}, {At("GET", "/second")}},
                .help = "",
                .example = "",
                .view = Lines()};
@@ -142,10 +165,10 @@ Result<std::string> Create(Session& session, const json& shown, std::chrono::sec
   session.server.Put("/instances", {.body = R"({"uuid":"u","name":"web1","state":"initial"})"});
   session.server.Put("/instances/u", {.body = shown.dump()});
   const Verb verb = {.name = "create",
-                     .calls = {{"POST", "/instances", Until::kCreated}},
+                     .calls = {{endpoints::kCreateInstance, &AwaitCreation}},
                      .help = "",
                      .example = "",
-                     .view = Record({{"State", "/state"}})};
+                     .view = Record({{"State", &InstanceView::state}})};
   ApiClient client = session.Client(patience);
   std::string printed;
   const auto done = Perform(client, verb, {}, json::object(), Style::kPretty,

@@ -23,9 +23,9 @@ struct Scene {
     server.Put("/upload/U", {.body = "null"});
     std::ofstream(directory / "file") << "hello";
   }
-  Result<std::string> Upload() const {
+  Result<ArtifactView> Upload() const {
     ApiClient client({.url = server.Url(""), .name_space = "n", .key = "k"});
-    return UploadFile(client, directory / "file", "a b", {{"shared", true}});
+    return UploadFile(client, directory / "file", "a b", {.shared = true});
   }
   bool IsDeleted() const {
     const auto requests = server.Requests("/upload/U");
@@ -43,7 +43,7 @@ TEST_CASE("UploadFile: a file becomes an artifact") {
   Scene scene;
   scene.server.Put("/upload/U?offset=0", {.body = "5"});
   scene.server.Put("/artifacts/upload/a%20b", {.body = R"({"uuid": "A"})"});
-  CHECK(scene.Upload().value() == R"({"uuid": "A"})");
+  CHECK(scene.Upload().value().uuid == "A");
   CHECK_FALSE(scene.IsDeleted());
 }
 

@@ -30,6 +30,13 @@ json Body(std::string_view noun, std::string_view verb, const Arguments& given) 
   return *body;
 }
 
+std::string PathOf(std::string_view name, const Arguments& given) {
+  Verb verb = Find("instance", name);
+  if (verb.adapt != nullptr) REQUIRE(verb.adapt(verb, given));
+  const endpoints::Operation& endpoint = verb.calls.front().endpoint;
+  return client::PathOf(endpoint, NamesFor(endpoint, verb, given));
+}
+
 json Instance(Arguments given) {
   given.insert({{"name", {"web1"}}, {"cpus", {"1"}}, {"memory", {"256"}}, {"disk", {"8"}}});
   return Body("instance", "create", given);
@@ -54,8 +61,7 @@ TEST_CASE("Verb: arguments become fields of the request's body") {
              {"netblock", "10.0.0.0/24"},
              {"provide_dhcp", true},
              {"provide_nat", false}});
-  CHECK(Body("namespace", "clean", {{"confirm", {}}}) ==
-        json{{"confirm", true}, {"clean_wait", true}});
+  CHECK(Body("namespace", "clean", {{"confirm", {}}}) == json{{"confirm", true}});
   CHECK_FALSE(BodyOf(Find("instance", "events"), {{"limit", {"five"}}}));
 }
 
@@ -69,13 +75,12 @@ TEST_CASE("Verb: the values of tags and affinity are JSON, all others are text")
 }
 
 TEST_CASE("Verb: an argument in a path is escaped, so that it stays one part of it") {
-  const Call& show = Find("instance", "show").calls.front();
-  CHECK(PathOf(show, {{"instance", {"web1"}}}) == "/instances/web1");
-  CHECK(PathOf(show, {{"instance", {"a/b?c#d e%"}}}) == "/instances/a%2Fb%3Fc%23d%20e%25");
-  CHECK(PathOf(show, {{"instance", {".."}}}) == "/instances/%2E%2E");
-  const Call& reboot = Find("instance", "reboot").calls.front();
-  CHECK(PathOf(reboot, {{"instance", {"w"}}}) == "/instances/w/rebootsoft");
-  CHECK(PathOf(reboot, {{"instance", {"w"}}, {"hard", {}}}) == "/instances/w/reboothard");
+  CHECK(PathOf("show", {{"instance", {"web1"}}}) == "/instances/web1");
+  CHECK(PathOf("show", {{"instance", {"a/b?c#d e%"}}}) == "/instances/a%2Fb%3Fc%23d%20e%25");
+  CHECK(PathOf("show", {{"instance", {".."}}}) == "/instances/%2E%2E");
+
+  CHECK(PathOf("reboot", {{"instance", {"w"}}}) == "/instances/w/rebootsoft");
+  CHECK(PathOf("reboot", {{"instance", {"w"}}, {"hard", {}}}) == "/instances/w/reboothard");
 }
 
 TEST_CASE("Verb: a disk has a size, a base, or both") {
@@ -224,15 +229,10 @@ TEST_CASE("Verb: each one has help, an example, and the parameters in its path")
         CHECK(!parameter.help.empty());
         CHECK(keys.insert(parameter.Key()).second);
       }
-      // Every {capture} of a path is a parameter, or the answer of the previous call.
+      if (verb.run != nullptr) continue;
       for (const Call& call : verb.calls) {
-        std::string_view path = call.path;
-        for (std::size_t at; (at = path.find('{')) != std::string_view::npos;) {
-          path.remove_prefix(at + 1);
-          const std::string_view capture = path.substr(0, path.find('}'));
-          if (capture == "answer" || verb.run != nullptr) continue;
-          CHECK(keys.contains(std::string(capture.substr(0, capture.find('|')))));
-        }
+        CHECK(std::ssize(NamesFor(call.endpoint, verb, {})) ==
+              std::ranges::count(call.endpoint.path, '{'));
       }
     }
   }

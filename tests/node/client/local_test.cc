@@ -6,7 +6,7 @@
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
 
-namespace sf::cli {
+namespace sf::client {
 namespace {
 
 TEST_CASE("Local: STORAGE_PATH comes from the environment, the file, or the default") {
@@ -34,4 +34,4 @@ TEST_CASE("Local: the fields of a GET go to the query, and those of other method
 }
 
 }  // namespace
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -7,7 +7,7 @@
 #include "tests/catch.h"
 #include "tests/images/test_directory.h"
 
-namespace sf::cli {
+namespace sf::client {
 namespace {
 
 using Catch::Matchers::Contains;
@@ -150,4 +150,4 @@ TEST_CASE("Settings: --async determines how long to wait") {
 }
 
 }  // namespace
-}  // namespace sf::cli
+}  // namespace sf::client

@@ -16,7 +16,7 @@ struct TalkBed {
   AgentTalk talk;
   AgentTalk::Time now{1000s};
 
-  explicit TalkBed(std::string known = AgentFacts::kNoContact) : talk({std::move(known), 0, 0}) {
+  explicit TalkBed(std::string known = kAgentNoContact) : talk({std::move(known), 0, 0}) {
     talk.Connected(now);
   }
   bool Hear(json packet) { return talk.Hear(packet, now, 1'700'000'000); }

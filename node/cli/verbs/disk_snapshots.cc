@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/disk_snapshots.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "node/cli/output/progress.h"
+#include "node/cli/output/terminal.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
+
+namespace sf::cli {
+namespace {
+
+/// The keys are devices.
+using AskedSnapshots = std::map<std::string, AskedSnapshot>;
+
+View SnapshotTable() {
+  return Table({{"DEVICE", &SnapshotView::device},
+                {"STATE", &SnapshotView::state},
+                {"CREATED", &SnapshotView::created, Format::kTime},
+                {"BLOB", &SnapshotView::blob_uuid},
+                {"ARTIFACT", &SnapshotView::uuid},
+                {"ERROR", &SnapshotView::error_message}});
+}
+
+Result<void> CheckLabel(const ApiClient& client, const Arguments& given) {
+  if (!Has(given, "label") && Has(given, "delete-snapshot-after-label"))
+    return Fail(Code::kInvalid, "--delete-snapshot-after-label needs a --label");
+  if (!Has(given, "label") || client.patience().count() > 0) return {};
+  return Fail(Code::kInvalid, "--label needs the finished snapshot: do not use --async continue");
+}
+
+/// Asks before new snapshots displace the oldest ones of their disks.
+Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
+  const std::string& ref = Text(given, "instance");
+  std::string only = Text(given, "device");
+  if (only.empty() && !Has(given, "all")) {
+    const InstanceView instance = TRY(client.Call(endpoints::kGetInstance, {ref}));
+    const auto first = std::ranges::find(instance.disks, false, &DiskView::snapshot_ignores);
+    if (first != instance.disks.end()) only = first->device;
+  }
+  std::set<std::string> seen;
+  std::string consequence;
+  for (const SnapshotView& oldest : TRY(client.Call(endpoints::kListSnapshots, {ref}))) {
+    if (oldest.state != ArtifactState::kCreated || (!only.empty() && oldest.device != only) ||
+        !seen.insert(oldest.device).second)
+      continue;
+    const ArtifactView artifact = TRY(client.Call(endpoints::kGetArtifact, {oldest.uuid}));
+    if (std::ssize(artifact.blobs) < artifact.max_versions) continue;
+    consequence += fmt::format("This deletes the oldest of the {} snapshots of {}, taken {} ago. ",
+                               artifact.blobs.size(), oldest.device, AgeInWords(oldest.created));
+  }
+  if (consequence.empty()) return {};
+  return Confirm(consequence + "A label would keep it.");
+}
+
+Result<void> PrepareSnapshot(ApiClient& client, const Arguments& given, nlohmann::json& /*body*/) {
+  TRY(CheckLabel(client, given));
+  return MayAsk(given) ? ConfirmDisplacement(client, given) : Result<void>();
+}
+
+Result<void> AwaitSnapshots(ApiClient& client, std::string& answer) {
+  const auto asked = TRY(ParseAnswer<AskedSnapshots>(answer));
+  if (asked.empty()) return Fail(Code::kNotFound, "the instance has no such disk");
+  // After a rebuild, the instance's name leads to its successor. The URL is
+  // sf://instance/UUID/DEVICE.
+  const std::string instance =
+      std::filesystem::path(asked.begin()->second.source_url).parent_path().filename();
+  std::vector<SnapshotView> listed;
+  listed.reserve(asked.size());
+  for (const auto& [device, snapshot] : asked) listed.push_back({.blob_uuid = snapshot.blob_uuid});
+  Progress progress;
+  return Watch(
+      client, endpoints::kListSnapshots, {instance}, listed, [&](Elapsed waited) -> Result<bool> {
+        for (const auto& [device, snapshot] : asked) {
+          const auto row = std::ranges::find(listed, snapshot.blob_uuid, &SnapshotView::blob_uuid);
+          if (row == listed.end() || row->state == ArtifactState::kCreated) continue;
+          if (row->state != ArtifactState::kInitial)
+            return Fail(Code::kConflict, "the snapshot of {} failed: {}", device,
+                        row->error_message.value_or(""));
+          if (waited >= client.patience())
+            return Fail(Code::kNotReady, "the snapshot is not finished after {} s; it continues",
+                        client.patience().count());
+          progress.Show("snapshot of " + device, ToString(row->state), row->progress);
+          return false;
+        }
+        return true;
+      });
+}
+
+Result<AskedSnapshot> OfFirstDisk(ApiClient& client, const Arguments& given,
+                                  const AskedSnapshots& snapshots) {
+  if (snapshots.size() == 1) return snapshots.begin()->second;
+  const InstanceView instance =
+      TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")}));
+  for (const DiskView& disk : instance.disks) {
+    if (snapshots.contains(disk.device)) return snapshots.at(disk.device);
+  }
+  return snapshots.begin()->second;
+}
+
+Result<void> LabelSnapshot(ApiClient& client, const Arguments& given, const std::string& answer) {
+  const auto snapshots = TRY(ParseAnswer<AskedSnapshots>(answer));
+  if (!Has(given, "label") || snapshots.empty()) return {};
+  const AskedSnapshot first = TRY(OfFirstDisk(client, given, snapshots));
+  TRY(client.Call(endpoints::kSetLabel, {Text(given, "label")}, {first.blob_uuid}));
+  if (!Has(given, "delete-snapshot-after-label")) return {};
+  // Earlier snapshots of the disk are other versions of the same artifact.
+  for (const VersionView& version :
+       TRY(client.Call(endpoints::kListArtifactVersions, {first.artifact_uuid}))) {
+    if (version.uuid != first.blob_uuid || !version.index) continue;
+    TRY(client.Call(endpoints::kDeleteArtifactVersion,
+                    {first.artifact_uuid, std::to_string(*version.index)}));
+  }
+  return {};
+}
+
+}  // namespace
+
+Verb SnapshotVerb() {
+  Verb take = MakeVerb("snapshot", endpoints::kTakeSnapshot,
+                       "Take a snapshot of the first disk, wait for it, and list the snapshots.",
+                       "snapshot web1 --all", SnapshotTable(),
+                       {{"instance", "its name or UUID"},
+                        {"-a,--all", "all its disks", &SnapshotRequest::all, Type::kSwitch},
+                        {"-d,--device", "this disk: vda, vdc, ...", &SnapshotRequest::device},
+                        {"-l,--label", "label for the snapshot of the first disk"},
+                        {"--delete-snapshot-after-label",
+                         "delete the snapshot, but keep the label",
+                         {},
+                         Type::kSwitch},
+                        {"--thin", "only what the disk has besides its image",
+                         &SnapshotRequest::thin, Type::kSwitch},
+                        YesFlag()});
+  take.calls.push_back({endpoints::kListSnapshots});
+  take.prepare = &PrepareSnapshot;
+  take.follow = &LabelSnapshot;
+  return Waiting(&AwaitSnapshots, std::move(take));
+}
+
+Verb ListSnapshotsVerb() {
+  return MakeVerb("snapshots", endpoints::kListSnapshots, "List snapshots, the oldest first.",
+                  "snapshots web1", SnapshotTable(), {{"instance", "its name or UUID"}});
+}
+
+}  // namespace sf::cli

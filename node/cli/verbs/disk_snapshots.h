@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/cli/args/verb.h"
+
+namespace sf::cli {
+
+Verb SnapshotVerb();
+
+Verb ListSnapshotsVerb();
+
+}  // namespace sf::cli

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/instance_waits.h"
+
+#include "node/cli/output/progress.h"
+#include "node/cli/output/terminal.h"
+#include "node/types/endpoints/instances.h"
+
+namespace sf::cli {
+namespace {
+
+/// Returns whether `instance` has the state `wanted`, or an error if it never will.
+Result<bool> HasArrived(const InstanceView& instance, InstanceState wanted) {
+  if (instance.state == wanted) return true;
+  if (wanted == InstanceState::kDeleted || IsUnderConstruction(instance.state)) return false;
+  return Fail(Code::kConflict, "{} is in state {}{}", instance.name, ToString(instance.state),
+              instance.error_message ? ": " + *instance.error_message : "");
+}
+
+Result<void> AwaitState(ApiClient& client, InstanceState wanted, std::string& answer) {
+  auto instance = TRY(ParseAnswer<InstanceView>(answer));
+  Progress progress;
+  const auto has_arrived = [&](Elapsed waited) -> Result<bool> {
+    if (TRY(HasArrived(instance, wanted))) return true;
+    if (waited >= client.patience()) {
+      return Fail(Code::kNotReady, "{} is still in state {} after {} s; the operation continues",
+                  instance.name, ToString(instance.state), client.patience().count());
+    }
+    progress.Show(client, instance);
+    return false;
+  };
+  auto done =
+      Watch(client, endpoints::kGetInstance, {instance.uuid}, instance, has_arrived, &answer);
+  if (done || done.error().code != Code::kNotFound) return done;
+  if (wanted == InstanceState::kDeleted) return {};
+  // A trusted namespace may create an instance in another one, but may not look at it afterwards.
+  if (const std::string& own = client.settings().name_space;
+      own == "system" || own == instance.name_space)
+    return done;
+  Warn(fmt::format("{} is being made in {}; only that namespace sees when it is ready",
+                   instance.name, instance.name_space));
+  return {};
+}
+
+}  // namespace
+
+Result<void> AwaitCreation(ApiClient& client, std::string& answer) {
+  return AwaitState(client, InstanceState::kCreated, answer);
+}
+
+Result<void> AwaitDeletion(ApiClient& client, std::string& answer) {
+  return AwaitState(client, InstanceState::kDeleted, answer);
+}
+
+Result<void> AwaitDeletionOf(ApiClient& client, const std::vector<std::string>& uuids) {
+  for (const std::string& uuid : uuids) {
+    std::string answer = TRY(client.CallForText(endpoints::kGetInstance, {uuid}, nullptr));
+    TRY(AwaitDeletion(client, answer));
+  }
+  return {};
+}
+
+Result<void> AwaitDeletions(ApiClient& client, std::string& answer) {
+  return AwaitDeletionOf(client, TRY(ParseAnswer<std::vector<std::string>>(answer)));
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/cli/client.h"
+
+namespace sf::cli {
+
+/// Waits until the instance in `answer` runs. `answer` then has its last state, also after an
+/// error.
+Result<void> AwaitCreation(ApiClient& client, std::string& answer);
+
+/// Does the same until it is gone.
+Result<void> AwaitDeletion(ApiClient& client, std::string& answer);
+
+Result<void> AwaitDeletionOf(ApiClient& client, const std::vector<std::string>& uuids);
+
+/// Does the same for an `answer` that lists UUIDs.
+Result<void> AwaitDeletions(ApiClient& client, std::string& answer);
+
+}  // namespace sf::cli

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "node/client/api_client.h"
+
+namespace sf::client {
+
+using Elapsed = std::chrono::nanoseconds;
+
+/// Looks at something, and returns whether the wait is over. An error ends it, too: each look knows
+/// its own time limit, and what to say about it.
+using Look = std::function<Result<bool>(Elapsed waited)>;
+
+/// Looks at once, and then after pauses that grow with the time. The client's listener can end it.
+Result<void> WaitUntil(const ApiClient& client, const Look& look);
+
+/// Does the same, and before each further look reads `view` again from `endpoint`, and its `text`.
+/// They stay as they are while no node answers, because one may be restarting.
+template <class Request, class View>
+Result<void> Watch(ApiClient& client, const endpoints::Endpoint<Request, View>& endpoint,
+                   const Names& names, View& view, const Look& look, std::string* text = nullptr) {
+  bool is_first = true;
+  return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+    if (std::exchange(is_first, false)) return look(waited);
+    const auto next = client.CallForText(endpoint, names, nullptr, {.text = text});
+    if (!next && next.error().code != Code::kUnavailable) return tl::unexpected(next.error());
+    if (next) view = TRY(ParseAnswer<View>(*next));
+    return look(waited);
+  });
+}
+
+}  // namespace sf::client
