@@ -4,16 +4,13 @@
 import { call, get, path } from "./api.js";
 import { ask, inform } from "./dialog.js";
 import { copyButton, copyable, field, h, morph, plural, tick } from "./dom.js";
-import { limitFields, setLimits } from "./limits.js";
+import { limitFields, readLimits } from "./limits.js";
 import { named } from "./list.js";
 import { linkFor } from "./login.js";
 import { readPeople } from "./people.js";
 
 const DAY = 86400; // A day has this many seconds.
 const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
-
-const randomHex = (bytes) =>
-  Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** A second person with the name of a namespace would get the machines of the first. */
 function checkAreNew(people, spaces) {
@@ -31,19 +28,12 @@ function checkAreNew(people, spaces) {
 
 const daysField = () => field("Days until the link ends", "days", { type: "number", min: 1, placeholder: "never" });
 
-async function makeLink(name, { days, read_only: readOnly }) {
-  const key = randomHex(16);
-  await call("POST", path("auth", "namespaces", name, "keys"),
-    { key_name: `invited-${randomHex(3)}`, key, read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null });
-  return linkFor(name, key);
-}
-
-async function inviteOne({ name }, elements) {
+/** With `limits`, the namespace must be new. */
+async function invite(name, { days, read_only: readOnly }, limits) {
   try {
-    await call("POST", "/auth/namespaces", { namespace: name });
-    // The quota comes before the key, so that nobody can log in without it.
-    await setLimits(name, elements);
-    return { name, url: await makeLink(name, elements) };
+    const { key } = await call("POST", path("auth", "namespaces", name, "invitations"),
+      { read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null, limits });
+    return { name, url: linkFor(name, key) };
   } catch (error) {
     return { name, failure: error.message };
   }
@@ -73,7 +63,7 @@ export async function invitePeople({ live }) {
     const { people } = readPeople(elements.people.value);
     checkAreNew(people, await get("/auth/namespaces"));
     const invited = [];
-    for (const person of people) invited.push(await inviteOne(person, elements));
+    for (const { name } of people) invited.push(await invite(name, elements, readLimits(elements)));
     showLinks(invited);
   });
   live.refresh();
@@ -84,9 +74,7 @@ export async function askNewLinks(spaces, { live }) {
   await ask(`New link for ${named(spaces, "namespace")}`, [h("p", null, "Older links work until you delete their keys."), daysField(),
     tick("It can only read", "read_only", false)], "Make link", async ({ elements }) => {
     const invited = [];
-    for (const { name } of spaces) {
-      invited.push(await makeLink(name, elements).then((url) => ({ name, url }), (error) => ({ name, failure: error.message })));
-    }
+    for (const { name } of spaces) invited.push(await invite(name, elements));
     showLinks(invited);
   });
   live.refresh();

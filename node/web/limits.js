@@ -40,16 +40,16 @@ export function limitFields(limits) {
     field(unit ? `${label} in ${unit}` : label, name, { type: "number", min: 0, value: limits[name], placeholder: unset })));
 }
 
-/** Gives the namespace `name` the quota in the `elements` of a form. */
-export function setLimits(name, elements) {
+/** Returns the quota in the `elements` of a form. */
+export function readLimits(elements) {
   const wanted = Object.keys(LIMITED).map((what) => [what, elements[what].value === "" ? null : Number(elements[what].value)]);
-  return call("PUT", path("auth", "namespaces", name, "limits"), Object.fromEntries(wanted));
+  return Object.fromEntries(wanted);
 }
 
 /** Asks for one quota for each of the `spaces`. */
 export async function askLimits(spaces, { changed }) {
   const done = await ask(`Quota of ${named(spaces, "namespace")}`,
     [h("p", null, "A smaller quota deletes nothing."), limitFields(spaces[0].limits)], "Save",
-    ({ elements }) => forEach(spaces, ({ name }) => setLimits(name, elements))());
+    ({ elements }) => forEach(spaces, ({ name }) => call("PUT", path("auth", "namespaces", name, "limits"), readLimits(elements)))());
   if (done) changed("The quota is saved");
 }

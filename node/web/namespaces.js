@@ -11,7 +11,6 @@ import { forEach, makeList, named } from "./list.js";
 import { session } from "./session.js";
 
 const PERIOD = 5000; // Each namespace with a quota takes a call.
-const IN_USE = 400; // The API refuses the deletion of a namespace with this status while it has instances or networks.
 const ATTEMPTS = 60;
 
 export function showNamespaces(place, tools) {
@@ -67,17 +66,12 @@ async function create({ changed }) {
 
 /** Deletes a namespace with all that is in it. Its nodes need a moment for the instances. */
 async function removeOne({ name }) {
-  const everything = { confirm: true, namespace: name };
-  await call("DELETE", "/instances", everything);
-  await call("DELETE", "/networks", { ...everything, clean_wait: true });
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await call("DELETE", path("auth", "namespaces", name));
-    } catch (error) {
-      if (error.status !== IN_USE || attempt === ATTEMPTS) throw error;
-    }
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
+    const cleaned = await call("DELETE", "/objects", { confirm: true, namespace: name, with_namespace: true });
+    if (cleaned.namespace_deleted) return;
     await new Promise((resolve) => { setTimeout(resolve, 1000); });
   }
+  throw new Error(`The instances of ${name} are still being deleted. Is their node away? Try again later.`);
 }
 
 async function remove(spaces, { changed }) {

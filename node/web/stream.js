@@ -10,8 +10,6 @@ import { recall, remember, session } from "./session.js";
 import { loadTerminal } from "./terminal.js";
 
 const LOADERS = { console: loadTerminal, screen: loadScreen };
-// The node's error while somebody else uses the console. The rest of it is for the command line.
-const IN_USE = /^.* uses the console(?=;)/;
 const REGULAR_END = 1000; // a code of WebSocket
 // Browsers do not show the node's reason if it refuses a WebSocket.
 const REFUSED = "The node has refused the connection";
@@ -71,7 +69,9 @@ export function showStream(place, { live, rename }, ref, kind) {
         if (isPresent()) tell("disconnected", reason || cause);
       });
     } catch (error) {
-      if (isPresent()) tell("disconnected", error.message);
+      // Somebody else uses the console. The rest of that message is for the command line.
+      const inUse = error.field === "take";
+      if (isPresent()) tell("disconnected", inUse ? error.message.split(";")[0] : error.message, inUse);
     }
   }
 
@@ -89,9 +89,8 @@ export function showStream(place, { live, rename }, ref, kind) {
     connection.view?.focus();
   }
 
-  function tell(what, why = "") {
-    const [inUse] = IN_USE.exec(why) ?? [];
-    morph(state, badge(what), why && h("span", { class: "why" }, inUse ?? why),
+  function tell(what, why = "", inUse = false) {
+    morph(state, badge(what), why && h("span", { class: "why" }, why),
       inUse && button("Take over", () => connect(true), { class: "quiet" }));
     for (const one of input) one.hidden = what !== "connected";
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file from this computer becomes an artifact, in pieces, so that its progress is seen.
+// A file from this computer becomes an image, in pieces, so that its progress is seen.
 
 import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
@@ -7,6 +7,7 @@ import { bytes, field, h, morph } from "./dom.js";
 
 const PIECE = 4 << 20; // bytes
 const ATTEMPTS = 5;
+const TOO_EARLY = 406;
 const PASSING = [0, 503, 504]; // a line that breaks, or a node that restarts
 
 /** Asks for a file and uploads it. Closing the dialog cancels the upload. */
@@ -15,9 +16,9 @@ export async function uploadFile({ changed }) {
   let name = "";
   const done = await ask("Upload a file", [
     field("File", "file", { type: "file", required: true, autofocus: true, onchange: suggest },
-      "A disk image, an ISO, or any other file"),
+      "A disk image or an ISO"),
     field("Name", "name", { required: true, autocomplete: "off", pattern: "[\\w.\\-]+", title: "Letters, digits, dots and hyphens" },
-      "The list of images has it by this name"),
+      "An image of this name gets a new version"),
     progress,
   ], "Upload", async (form) => {
     name = form.elements.name.value.trim();
@@ -46,7 +47,21 @@ async function append(upload, sent, piece, form) {
   }
 }
 
+/** The node answers "too early" while it inspects the file. */
+async function addImage(name, request, form) {
+  while (form.isConnected) {
+    try {
+      return await call("PUT", path("images", name), request);
+    } catch (error) {
+      if (error.status !== TOO_EARLY) throw error;
+    }
+    await new Promise((resolve) => { setTimeout(resolve, 250); });
+  }
+  throw new Error("The upload was ended");
+}
+
 async function send(file, name, form, progress) {
+  await call("PUT", path("images", name), { dry_run: true });
   const { uuid } = await call("POST", "/upload", { name, size: file.size });
   try {
     for (let sent = 0; sent < file.size; sent = Math.min(sent + PIECE, file.size)) {
@@ -55,7 +70,8 @@ async function send(file, name, form, progress) {
       await append(path("upload", uuid), sent, file.slice(sent, sent + PIECE), form);
       if (!form.isConnected) throw new Error("The upload was ended");
     }
-    await call("POST", path("artifacts", "upload", name), { upload_uuid: uuid });
+    morph(progress, h("span", null, "The file is being inspected"));
+    await addImage(name, { upload_uuid: uuid, metadata: { origin: `file ${file.name}` } }, form);
   } catch (error) {
     morph(progress);
     await call("DELETE", path("upload", uuid)).catch(() => {}); // It ends by itself after a day.
