@@ -66,6 +66,7 @@ struct ChangeView {
   std::vector<Difference> differences = {};
   bool loses_disks = false;
   std::optional<bool> keeps_old_disks = {};
+  std::int64_t undo_s = 0;
 };
 
 void ListApiFields(ChangeView& change, auto field) {
@@ -77,6 +78,9 @@ void ListApiFields(ChangeView& change, auto field) {
   field("keeps_old_disks", change.keeps_old_disks,
         {.about = "If an instance that has disks is replaced: whether they stay until its "
                   "successor has started",
+         .omitted_if_unset = true});
+  field("undo_seconds", change.undo_s,
+        {.about = "For how long the old disks then stay for an undo, if their node has the room",
          .omitted_if_unset = true});
 }
 

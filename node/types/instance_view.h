@@ -92,6 +92,7 @@ struct InstanceView : InstanceSettings {
   std::optional<std::string> group_uuid;
   std::optional<std::string> replaces;
   std::optional<std::string> waits_for_node;
+  std::optional<double> undo_until;
 };
 
 void ListApiFields(InstanceView& view, auto field) {
@@ -133,6 +134,9 @@ void ListApiFields(InstanceView& view, auto field) {
         {.about = "Its group, if it is in one", .omitted_if_unset = true});
   field("replaces", view.replaces,
         {.about = "The UUID that it had before its last rebuild", .omitted_if_unset = true});
+  field("undo_until", view.undo_until,
+        {.about = "Until when its last rebuild can be undone, in seconds since the epoch",
+         .omitted_if_unset = true});
   field("waits_for_node", view.waits_for_node,
         {.about = "The node that has yet to stop the instance that this one replaces",
          .omitted_if_unset = true});
