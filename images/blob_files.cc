@@ -2,6 +2,7 @@
 #include "images/blob_files.h"
 
 #include <algorithm>
+#include <future>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -50,7 +51,12 @@ fs::path BlobFiles::NewPart() { return root_ / "incoming" / std::to_string(++par
 Result<BlobFile> BlobFiles::Keep(const fs::path& part, std::optional<Digests> digests,
                                  const std::optional<std::string>& expected) {
   const Part owned(part);
-  if (!digests) digests = TRY(DigestFile(part));
+  if (!digests) {
+    File file = TRY(File::OpenForReading(part));
+    auto written = std::async(std::launch::async, [&file] { return file.Sync(); });
+    digests = TRY(DigestFile(part));
+    TRY(written.get());
+  }
   if (expected && *expected != digests->sha256) {
     return Fail(Code::kCorrupt, "wrong checksum: expected sha256 {}, got {}", *expected,
                 digests->sha256);
@@ -135,9 +141,11 @@ Result<void> LinkOrCopy(const fs::path& from, const fs::path& to) {
 }
 
 Result<Digests> DigestFile(const fs::path& path) {
-  RunningDigest digest;
-  TRY(AddFile(digest, TRY(File::OpenForReading(path))));
-  return Digests{digest.FinishSha256(), digest.FinishSha512()};
+  auto other = std::async(std::launch::async, [&path] { return Sha256OfFile(path); });
+  Digest sha512(DigestKind::kSha512);
+  TRY(AddFile(sha512, TRY(File::OpenForReading(path))));
+  std::string sha256 = TRY(other.get());
+  return Digests{std::move(sha256), sha512.Finish()};
 }
 
 Result<std::string> Sha256OfFile(const fs::path& path) {
