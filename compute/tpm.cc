@@ -18,6 +18,10 @@ bool HasTpmEmulator() { return Exists("/usr/bin/swtpm") && Exists("/usr/bin/swtp
 
 bool HasTpmState(const InstanceId& id) { return Exists(TpmStateOf(id)); }
 
+std::filesystem::path TpmStateFile(const InstanceId& id, const InstanceFiles& files) {
+  return HasTpmState(id) ? TpmStateOf(id) : files.tpm_state();
+}
+
 Result<void> KeepTpmState(const InstanceId& id, const InstanceFiles& files) {
   const std::string state = TRY(ReadWhole(TpmStateOf(id)));
   return WriteWhole(files.tpm_state(), state, Readable::kByOwner, Durability::kLasting);

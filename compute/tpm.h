@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <filesystem>
+
 #include "compute/instance_files.h"
 #include "node/base/id.h"
 #include "node/base/result.h"
@@ -15,6 +17,8 @@ bool HasTpmEmulator();
 
 /// Returns whether libvirt has the state of a TPM for this instance.
 bool HasTpmState(const InstanceId& id);
+/// Returns the file that has the state now: that of libvirt, or else the one with the disks.
+std::filesystem::path TpmStateFile(const InstanceId& id, const InstanceFiles& files);
 /// Copies that state to the instance's disks. Its domain must be off.
 Result<void> KeepTpmState(const InstanceId& id, const InstanceFiles& files);
 /// Moves a state that is stored with the disks back to libvirt, unless libvirt already has one.

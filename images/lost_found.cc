@@ -2,14 +2,18 @@
 #include "images/lost_found.h"
 
 #include <algorithm>
+#include <ctime>
+#include <map>
 #include <nlohmann/json.hpp>
 
 #include "images/blob_files.h"
+#include "images/image_file.h"
 #include "images/qcow2.h"
 #include "images/qemu_img.h"
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/log.h"
+#include "node/base/test_point.h"
 #include "node/base/uuid.h"
 
 namespace sf::images {
@@ -39,9 +43,15 @@ std::optional<Nameplate> ReadNameplate(const fs::path& path) {
   return plate;
 }
 
+std::chrono::seconds TimeUntil(double moment) {
+  return std::chrono::seconds(
+      std::max<std::int64_t>(0, static_cast<std::int64_t>(moment) - std::time(nullptr)));
+}
+
 Result<void> WriteRecord(const fs::path& folder, const std::string& reason,
-                         std::chrono::seconds left) {
-  const json record = {{"reason", reason}, {"seconds_left", left.count()}};
+                         std::chrono::seconds left, std::optional<double> undo_until = {}) {
+  json record = {{"reason", reason}, {"seconds_left", left.count()}};
+  if (undo_until) record["undo_until"] = *undo_until;
   return WriteWhole(folder / kRecord, record.dump() + "\n", Readable::kByOwner,
                     Durability::kLasting);
 }
@@ -56,6 +66,10 @@ LostEntry ReadEntry(const fs::path& folder) {
       .plate = ReadNameplate(folder / kNameplate).value_or(Nameplate()),
       .reason = TextAt(record, "reason"),
       .left = left.is_number() ? std::chrono::seconds(left.get<std::int64_t>()) : LostFound::kKept};
+  if (const json until = record.value("undo_until", json()); until.is_number()) {
+    entry.is_for_undo = true;
+    entry.left = TimeUntil(until.get<double>());
+  }
   for (const fs::path& file : ListFolder(folder)) {
     std::error_code no_file;
     const std::uintmax_t bytes = fs::file_size(file, no_file);
@@ -80,6 +94,11 @@ std::vector<fs::path> ImageFilesBelow(const fs::path& folder) {
     files.push_back(image->replace_extension(".json"));
   }
   return files;
+}
+
+Result<void> RemoveFilesOfEntry(const fs::path& home) {
+  TRY(RemoveAll(home / kBases));
+  return RemoveAll(home / kRecord);
 }
 
 /// Returns the file of a disk or a blob, and then the files below it.
@@ -126,13 +145,14 @@ void LostFound::PruneNameplates() const {
   }
 }
 
-Result<LostEntry> LostFound::AddInstance(const std::string& uuid, const std::string& reason) const {
+Result<LostEntry> LostFound::AddInstance(const std::string& uuid, const std::string& reason,
+                                         std::optional<double> undo_until) const {
   const fs::path folder = storage_ / "instances" / uuid;
   TRY(MakeFolder(folder / kBases, Readable::kByOwner));
   for (const fs::path& file : ImageFilesBelow(folder)) {
     TRY(LinkIfNeeded(file, folder / kBases / file.filename()));
   }
-  return Add(folder, uuid, reason);
+  return Add(folder, uuid, reason, undo_until);
 }
 
 Result<LostEntry> LostFound::AddBlob(const std::string& sha256, const std::string& reason) const {
@@ -151,9 +171,10 @@ Result<LostEntry> LostFound::AddBlob(const std::string& sha256, const std::strin
 }
 
 Result<LostEntry> LostFound::Add(const fs::path& folder, const std::string& object,
-                                 const std::string& reason) const {
+                                 const std::string& reason,
+                                 std::optional<double> undo_until) const {
   TRY(MakeFolder(root_, Readable::kByOwner));
-  TRY(WriteRecord(folder, reason, kKept));
+  TRY(WriteRecord(folder, reason, undo_until ? TimeUntil(*undo_until) : kKept, undo_until));
   fs::path place = root_ / object;
   int number = 1;
   for (const fs::path& other : ListFolder(root_)) {
@@ -161,6 +182,7 @@ Result<LostEntry> LostFound::Add(const fs::path& folder, const std::string& obje
       place.replace_extension(fmt::format("{:03}", ++number));
     }
   }
+  TestPoint("lost_found", "record");
   TRY(ReplaceFile(folder, place));
   return ReadEntry(place);
 }
@@ -179,13 +201,46 @@ Result<void> LostFound::PutBack(const LostEntry& entry) const {
     TRY(LinkIfNeeded(folder / kBlobFile, storage_ / "blobs" / entry.object));
     return Delete(entry);
   }
+  const fs::path home = storage_ / "instances" / entry.object;
+  TRY(MoveOut(entry, home));
+  return RemoveFilesOfEntry(home);
+}
+
+Result<void> LostFound::MoveOut(const LostEntry& entry, const fs::path& home) const {
+  const fs::path folder = root_ / entry.id;
   for (const fs::path& file : ImageFilesBelow(folder)) {
     TRY(LinkIfNeeded(folder / kBases / file.filename(), file));
   }
-  const fs::path home = storage_ / "instances" / entry.object;
   TRY(ReplaceFile(folder, home));
-  TRY(RemoveAll(home / kBases));
-  return RemoveAll(home / kRecord);
+  TestPoint("lost_found", "move_out");
+  return TRY(File::OpenForReading(home.parent_path())).Sync();
+}
+
+Result<void> LostFound::HandOver(const std::string& old, const std::string& heir) const {
+  const fs::path home = storage_ / "instances" / heir;
+  if (!Exists(home)) {
+    auto entries = List();
+    std::erase_if(entries, [&](const LostEntry& entry) { return entry.object != old; });
+    if (entries.empty()) return Fail(Code::kNotFound, "the disks of instance {} are gone", old);
+    TRY(MoveOut(entries.back(), home));
+  }
+  return RemoveFilesOfEntry(home);
+}
+
+std::uint64_t LostFound::BytesForUndo(const std::set<std::string>& in_use) const {
+  std::uint64_t bytes = 0;
+  std::map<fs::path, std::uintmax_t> links;
+  for (const LostEntry& entry : List()) {
+    if (!entry.is_for_undo) continue;
+    for (const fs::path& file : ListFolder(root_ / entry.id)) bytes += AllocatedBytes(file);
+    for (const fs::path& base : ListFolder(root_ / entry.id / kBases)) {
+      std::error_code gone;
+      // The one further name is that in the cache.
+      const bool is_only_ours = fs::hard_link_count(base, gone) == ++links[base.filename()] + 1;
+      if (is_only_ours && !in_use.contains(base.stem())) bytes += AllocatedBytes(base);
+    }
+  }
+  return bytes;
 }
 
 Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path& to) const {
@@ -216,6 +271,7 @@ Result<void> LostFound::Delete(const LostEntry& entry) const {
 
 Result<void> LostFound::Age(std::chrono::seconds elapsed) const {
   for (const LostEntry& entry : List()) {
+    if (entry.is_for_undo) continue;
     if (entry.left > elapsed) {
       TRY(WriteRecord(root_ / entry.id, entry.reason, entry.left - elapsed));
       continue;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ struct LostEntry {
   std::string reason;
   std::chrono::seconds left{};  ///< The entry is deleted after the daemon has run for this long.
   std::uint64_t bytes = 0;      ///< The bases do not count.
+  /// Its owner has replaced the instance, and may undo that. The rows decide how long it stays, and
+  /// it gives way if the node needs room.
+  bool is_for_undo = false;
 };
 
 /// Manages STORAGE_PATH/lost-found, which holds disks and stored blobs that were set aside. An
@@ -48,8 +52,10 @@ class LostFound {
   /// Removes the nameplates of blobs that are not here any more.
   void PruneNameplates() const;
 
-  /// Moves the folder of an instance here. Its guest must be off.
-  Result<LostEntry> AddInstance(const std::string& uuid, const std::string& reason) const;
+  /// Moves the folder of an instance here. Its guest must be off. `undo_until`, in seconds since
+  /// the epoch, makes it an entry for an undo.
+  Result<LostEntry> AddInstance(const std::string& uuid, const std::string& reason,
+                                std::optional<double> undo_until = {}) const;
   /// Links the file of a stored blob here. The caller removes its usual name.
   Result<LostEntry> AddBlob(const std::string& sha256, const std::string& reason) const;
 
@@ -57,17 +63,25 @@ class LostFound {
   std::vector<LostEntry> List() const;
   /// Returns the files to their usual places, with the bases of disks.
   Result<void> PutBack(const LostEntry& entry) const;
+  /// Makes the newest entry of instance `old` the folder of instance `heir`. It can be repeated.
+  /// kNotFound if there is neither.
+  Result<void> HandOver(const std::string& old, const std::string& heir) const;
+  /// Returns the room that the entries for an undo take, with the cached images that only they
+  /// need. Disks elsewhere need the digests `in_use`.
+  std::uint64_t BytesForUndo(const std::set<std::string>& in_use) const;
   /// Writes a new file that refers to no other: a disk or a snapshot as qcow2, an upload as it
   /// came. `disk` counts from 0.
   Result<void> Export(const LostEntry& entry, int disk, const std::filesystem::path& to) const;
   Result<void> Delete(const LostEntry& entry) const;
   /// Subtracts `elapsed` from the time of each entry, and deletes the entries whose time is over.
+  /// It leaves those for an undo alone.
   Result<void> Age(std::chrono::seconds elapsed) const;
 
  private:
   std::filesystem::path NameplatePath(const std::string& object) const;
   Result<LostEntry> Add(const std::filesystem::path& folder, const std::string& object,
-                        const std::string& reason) const;
+                        const std::string& reason, std::optional<double> undo_until = {}) const;
+  Result<void> MoveOut(const LostEntry& entry, const std::filesystem::path& home) const;
 
   const std::filesystem::path storage_;
   const std::filesystem::path root_;

@@ -32,6 +32,7 @@ void PrintJson(const std::vector<LostEntry>& entries) {
   for (const LostEntry& entry : entries) {
     all.push_back({{"id", entry.id},
                    {"kind", entry.is_instance ? "instance" : "blob"},
+                   {"for_undo", entry.is_for_undo},
                    {"name", entry.plate.name},
                    {"bytes", entry.bytes},
                    {"seconds_left", entry.left.count()},

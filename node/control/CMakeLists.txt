@@ -23,7 +23,9 @@ sf_library(sf_control
   instances/instance_change.cc
   instances/instance_create.cc
   instances/instance_request.cc
+  instances/instance_restore.cc
   instances/lifetime.cc
+  instances/named_snapshots.cc
   instances/password.cc
   instances/scheduler.cc
   instances/successor.cc

@@ -65,8 +65,8 @@ struct FileParts {
   const api::PeerBlobs peers;
   images::ArrivingFiles arriving;
   reconcile::BlobCopier copier;
-  reconcile::BlobShelf shelf;
   reconcile::Disposal disposal;
+  reconcile::BlobShelf shelf;
   reconcile::ImageFetcher fetcher;
   reconcile::CopyKeeper copies;
 };

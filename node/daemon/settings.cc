@@ -187,6 +187,7 @@ NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t
   node.limit = OfferedRoom(config, reclaimable, ram_ratio > 0 ? ram_ratio : 1);
   if (ram_ratio == 0)
     node.overhead_mb = virt_type == compute::VirtType::kKvm ? kQemuMib : kEmulatorMib;
+  node.undo_s = config.undo_time.count();
   node.mtu = MtuOf(config.node_mesh_nic);
   node.public_ip = config.public_address;
   const auto on_nic = net::AddressOnNic(config.node_egress_nic,

@@ -4,12 +4,24 @@
 #include <algorithm>
 #include <cmath>
 
+#include "node/base/fields.h"
 #include "node/base/number.h"
 #include "node/types/codec.h"
 
 namespace sf {
 
 using nlohmann::json;
+
+void ListFields(DiskSource& source, auto field) {
+  field("blob", source.blob);
+  field("url", source.url);
+}
+
+void ListFields(RestoredFiles& files, auto field) {
+  field("disks", files.disks);
+  field("nvram", files.nvram);
+  field("tpm", files.tpm);
+}
 
 // The stored form has two names that differ from those of the API, and older releases read them.
 json ToJson(const InstanceSpec& spec) {
@@ -28,6 +40,9 @@ json ToJson(const InstanceSpec& spec) {
   if (spec.architecture != Architecture::kAmd64)
     stored["architecture"] = ToString(spec.architecture);
   if (spec.keeps_old_disks) stored["keeps_old_disks"] = true;
+  if (!spec.lineage.empty()) stored["lineage"] = spec.lineage.value;
+  if (!spec.guest_id.empty()) stored["guest_id"] = spec.guest_id.value;
+  if (spec.restored) stored["restored"] = Encoded(spec.restored);
   return stored;
 }
 
@@ -58,6 +73,9 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.lifetime_s =
       TRY(ReadField<std::optional<std::int64_t>>(stored, "delete_after", {.least = 0}));
   spec.keeps_old_disks = TRY(ReadField<bool>(stored, "keeps_old_disks"));
+  spec.lineage = InstanceId(TRY(ReadField<std::string>(stored, "lineage")));
+  spec.guest_id = InstanceId(TRY(ReadField<std::string>(stored, "guest_id")));
+  TRY(DecodeInto(stored.value("restored", json()), spec.restored, "restored"));
   return spec;
 }
 
@@ -68,6 +86,32 @@ Result<InstanceSpec> ParseInstanceSpecJson(std::string_view text) {
   if (spec) return spec;
   return Fail(Code::kInternal, "the stored description of an instance is damaged: {}",
               spec.error().message);
+}
+
+InstanceId LineageOf(const Instance& instance) {
+  return instance.spec.lineage.empty() ? instance.uuid : instance.spec.lineage;
+}
+
+InstanceId GuestIdOf(const Instance& instance) {
+  return instance.spec.guest_id.empty() ? instance.uuid : instance.spec.guest_id;
+}
+
+bool MayRun(const Instance& instance) {
+  if (instance.lost_from) return instance.power_wanted;
+  return IsUnderConstruction(instance.state) ||
+         (instance.was_built() && (instance.power_wanted || instance.power_state != "off"));
+}
+
+std::vector<InstanceDisk> DisksToMake(const Instance& instance) {
+  if (!instance.disks_from.empty()) return {};
+  std::vector<InstanceDisk> disks = instance.disks;
+  if (!instance.spec.restored) return disks;
+  const std::vector<DiskSource>& sources = instance.spec.restored->disks;
+  for (std::size_t i = 0; i < std::min(disks.size(), sources.size()); ++i) {
+    disks[i].blob = sources[i].blob;
+    disks[i].url = sources[i].url;
+  }
+  return disks;
 }
 
 bool TakesRoom(const Instance& instance) {
@@ -90,6 +134,7 @@ std::int64_t DiskGb(const InstanceDisk& disk, std::uint64_t image_bytes) {
 }
 
 std::int64_t SpareGb(const Instance& instance, std::size_t position) {
+  if (instance.spec.restored) return 0;  // The snapshot includes it.
   const InstanceDisk& disk = instance.disks.at(position);
   return position == 0 && disk.size_gb == 0 && disk.type == "disk" ? instance.spec.spare_disk_gb
                                                                    : 0;

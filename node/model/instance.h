@@ -18,6 +18,20 @@
 
 namespace sf {
 
+/// The file that a disk starts with in place of its image. Both are empty for a blank disk.
+struct DiskSource {
+  BlobId blob = {};
+  std::string url = {};
+};
+
+/// The files of a named snapshot that an instance starts with. Its disks still name their original
+/// images, so that comparisons and later rebuilds see those.
+struct RestoredFiles {
+  std::vector<DiskSource> disks = {};
+  BlobId nvram = {};
+  BlobId tpm = {};
+};
+
 /// The owner's request, as checked.
 struct InstanceSpec : InstanceSettings {
   std::string name;
@@ -30,6 +44,9 @@ struct InstanceSpec : InstanceSettings {
   /// `delete_after` as requested. Older releases did not store it.
   std::optional<std::int64_t> lifetime_s = {};
   InstanceId replaces = {};  ///< its predecessor
+  InstanceId lineage = {};   ///< see LineageOf()
+  InstanceId guest_id = {};  ///< see GuestIdOf()
+  std::optional<RestoredFiles> restored = {};
   /// Whether the predecessor's disks stay until this instance has started.
   bool keeps_old_disks = false;
   bool new_devices = true;  ///< false if an older release made it: see DomainSpec
@@ -90,6 +107,13 @@ struct Membership {
   bool operator==(const Membership&) const = default;
 };
 
+/// The predecessor that an undo would bring back.
+struct UndoOffer {
+  InstanceId instance = {};  ///< empty: there is none
+  NodeId node = {};          ///< has its disks
+  double until = 0;          ///< by the database's clock
+};
+
 struct Instance {
   InstanceId uuid;
   InstanceSpec spec;
@@ -122,9 +146,24 @@ struct Instance {
   /// The transaction that creates it chooses these. It prefers those that are set already.
   HeldDevices devices = {};
   std::int64_t memory_surcharge_mb = 0;  ///< see Hardware::SurchargeFor()
+  UndoOffer undo = {};
+  InstanceId disks_from = {};  ///< After an undo, it takes over the disks of this instance.
+  std::int64_t power_ons = 0;  ///< how often its owner has switched it on again
 
   bool was_built() const { return power_state != "initial"; }
 };
+
+/// The first instance in its row of replacements. Named snapshots belong to that row.
+InstanceId LineageOf(const Instance& instance);
+/// The UUID on its config drive. cloud-init repeats its first boot if that changes, so a restore
+/// and an undo pass it on.
+InstanceId GuestIdOf(const Instance& instance);
+
+/// Whether its guest runs, or may run unnoticed.
+bool MayRun(const Instance& instance);
+
+/// Its disks, each with the file that its node needs to make it. An undo makes none.
+std::vector<InstanceDisk> DisksToMake(const Instance& instance);
 
 /// Whether nobody else may get its room and its devices. store::kTakesRoom says the same in SQL.
 bool TakesRoom(const Instance& instance);

@@ -56,6 +56,7 @@ struct NodeRecord {
   std::string mesh_problem = {};  ///< of that encryption
   std::string public_ip = {};     ///< where it answers public ports; empty: nowhere
   Hardware hardware = {};
+  std::int64_t undo_s = 0;  ///< its option UNDO_TIME
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);

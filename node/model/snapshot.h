@@ -2,11 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "node/base/id.h"
+#include "node/model/artifact.h"
+#include "node/model/instance.h"
 
 namespace sf {
+
+// A snapshot treats the UEFI variables and the state of the TPM like disks with these names.
+inline constexpr char kNvramDevice[] = "nvram";
+inline constexpr char kTpmDevice[] = "tpm";
 
 /// A copy of one disk of an instance, which becomes a version of its own artifact. States: initial
 /// -> creating -> created; error from the first two.
@@ -22,6 +29,24 @@ struct Snapshot {
   std::int64_t bytes = 0;
   std::int64_t total_bytes = 0;
   double created_at = 0;
+  bool is_named = false;  ///< It is a part of the NamedSnapshot `artifact`.
+
+  bool is_disk() const { return device != kNvramDevice && device != kTpmDevice; }
+};
+
+/// All disks of an instance at one moment. It is one artifact, whose versions are its parts. So it
+/// counts for the quota, is copied and is deleted like any other. The first disk is the newest
+/// version, which makes the artifact an image.
+struct NamedSnapshot {
+  ArtifactId artifact;
+  std::string name;
+  std::string state;  ///< initial, created or error
+  std::string error_message;
+  double created_at = 0;
+  Instance instance;                  ///< as it was at that moment
+  std::map<std::string, Blob> parts;  ///< by device; empty until it is created
+  std::int64_t copied_bytes = 0;
+  std::int64_t total_bytes = 0;
 };
 
 /// The source URL of the artifact whose versions are the snapshots of this disk.

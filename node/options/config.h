@@ -94,6 +94,7 @@ struct Config {
   std::size_t builds_in_flight = 0;
   int event_days = 0;
   std::chrono::seconds node_lost_grace{};
+  std::chrono::seconds undo_time{};
   std::chrono::seconds agent_deadline{};
 
   std::uint64_t image_max_gib = 0;

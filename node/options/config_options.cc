@@ -331,6 +331,10 @@ std::vector<ConfigOption> InstanceOptions() {
        "Time after which a dead node counts as lost, and its instances are in error. It must be "
        "the same\non all nodes.",
        "120", Seconds(&Config::node_lost_grace, 30, 86400)},
+      {"UNDO_TIME", "SECONDS",
+       "Time for which this node keeps the disks of a rebuilt instance, so that its owner can undo "
+       "the\nrebuild. 0 deletes them when the new instance has started.",
+       "86400", Seconds(&Config::undo_time, 0, 604800)},
       {"EVENT_DAYS", "DAYS",
        "Time for which events are kept, also those of deleted objects. It must be the same on all "
        "nodes.",

@@ -6,6 +6,7 @@ sf_library(sf_reconcile
   agents/agents.cc
   agents/boot_watch.cc
   disposal.cc
+  disposal_undo.cc
   groups/group_keeper.cc
   groups/group_plan.cc
   images/blob_copier.cc

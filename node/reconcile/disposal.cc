@@ -23,6 +23,7 @@ constexpr std::chrono::hours kRowGrace{1};
 /// A new blob has this long to get its artifact.
 constexpr std::chrono::minutes kNameGrace{1};
 constexpr const char* kNoRowReason = "the database does not have it";
+constexpr const char* kNoSuccessorReason = "its successor has not started";
 
 std::chrono::duration<double> AgeOf(const fs::path& file) {
   std::error_code error;
@@ -94,11 +95,23 @@ Result<DiskFate> Disposal::Decide(const store::FreshRows& rows, const InstanceId
     case Ending::kOwnersWish:
     case Ending::kFirstBuildFailed: return DiskFate(id, "");
     case Ending::kBuiltAnew: return DiskFate(id, "its row asked for new disks");
-    case Ending::kSuccessorFailed: return DiskFate(id, "its successor has not started");
+    case Ending::kSuccessorFailed: return DiskFate(id, kNoSuccessorReason);
     case Ending::kNoRow: break;
   }
+  return DecideWithoutRow(rows, id);
+}
+
+Result<DiskFate> Disposal::DecideWithoutRow(const store::FreshRows& rows,
+                                            const InstanceId& id) const {
   const bool was_wished = TRY(store::HasTombstone(store_.database, id.value));
-  return DiskFate(id, was_wished ? "" : kNoRowReason);
+  if (!TRY(store_.undos.AreDisksWanted(id))) return DiskFate(id, was_wished ? "" : kNoRowReason);
+  if (!was_wished) return DiskFate(id, kNoSuccessorReason);
+  DiskFate fate(id, "its owner may undo the rebuild");
+  fate.undo_until_ = rows->as_of;
+  for (const auto& [uuid, instance] : rows->instances) {
+    if (instance->undo.instance == id) fate.undo_until_ = instance->undo.until;
+  }
+  return fate;
 }
 
 Result<void> Disposal::Dispose(const DiskFate& fate) {
@@ -108,8 +121,10 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
   for (const fs::path& file : ListFolder(folder)) {
     if (compute::InstanceFiles::IsCopy(file)) TRY(RemoveAll(file));
   }
-  Announce(TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_)),
-           "set aside in lost-found, because " + fate.reason_);
+  const LostEntry entry =
+      TRY(lost_found_.AddInstance(fate.instance_.value, fate.reason_, fate.undo_until_));
+  if (entry.is_for_undo) return {};
+  Announce(entry, "set aside in lost-found, because " + fate.reason_);
   return RecordLostDisks();
 }
 
@@ -142,7 +157,8 @@ Result<void> Disposal::RecordLostDisks() {
   std::map<NamespaceId, std::uint64_t> bytes;
   for (const LostEntry& entry : lost_found_.List()) {
     const NamespaceId owner(entry.plate.name.substr(0, entry.plate.name.find('/')));
-    if (entry.is_instance) bytes[owner] += (entry.bytes / kGigabyte + 1) * kGigabyte;
+    if (entry.is_instance && !entry.is_for_undo)
+      bytes[owner] += (entry.bytes / kGigabyte + 1) * kGigabyte;
   }
   if (bytes == recorded_) return {};
   TRY(store::RecordLostDisks(store_.database, self_, bytes));
@@ -150,15 +166,21 @@ Result<void> Disposal::RecordLostDisks() {
   return {};
 }
 
-std::set<InstanceId> Disposal::SetAside() {
+Disposal::Aside Disposal::SetAside() {
   const auto entries = lost_found_.List();
-  std::set<InstanceId> instances;
+  Aside instances;
+  std::uint64_t count = 0;
   std::uint64_t bytes = 0;
   for (const LostEntry& entry : entries) {
-    bytes += entry.bytes;
-    if (entry.is_instance) instances.emplace(entry.object);
+    if (entry.is_instance) instances.all.emplace(entry.object);
+    if (entry.is_for_undo) {
+      instances.for_undo.emplace(entry.object);
+    } else {
+      ++count;
+      bytes += entry.bytes;
+    }
   }
-  entries_ = entries.size();
+  entries_ = count;
   bytes_ = bytes;
   return instances;
 }

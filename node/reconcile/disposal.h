@@ -3,7 +3,10 @@
 
 #include <chrono>
 #include <filesystem>
+#include <functional>
+#include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -40,11 +43,13 @@ class DiskFate {
 
   InstanceId instance_;
   std::string reason_;  ///< It says why they are set aside. If it is empty, they are deleted.
+  std::optional<double> undo_until_;  ///< It is set if they stay only for an undo.
 };
 
 /// Only this class removes disks, uploads and snapshots from the cluster. They are deleted only at
 /// their owner's wish and after all accepted snapshots are done, or if their first build failed. In
-/// all other cases they are set aside in lost-found, and return if their row does.
+/// all other cases they are set aside in lost-found, and return if their row does. The disks
+/// of a replaced instance wait there, too, for as long as a row offers them for an undo.
 ///
 /// Thread: worker, one job per instance at a time.
 class Disposal {
@@ -63,12 +68,29 @@ class Disposal {
   /// of this cluster.
   Result<void> DisposeOfBlobs(const store::FreshRows& rows);
 
-  /// Returns the instances that have disks in lost-found.
-  std::set<InstanceId> SetAside();
+  /// The instances that have disks in lost-found.
+  struct Aside {
+    std::set<InstanceId> all;
+    std::set<InstanceId> for_undo;
+  };
+  Aside SetAside();
   /// Puts back the disks that were set aside last.
   Result<void> PutBack(const InstanceId& id);
   /// Puts back the blobs that have a row again, and returns whether there were any.
   Result<bool> PutBackBlobs();
+
+  /// Gives `heir` the disks that its undo has asked for. It can be repeated. kNotFound.
+  Result<void> HandOver(const Instance& heir);
+  /// Withdraws the offer of `old` if its time is over or its disks are gone, and deletes the disks
+  /// if they were kept only for that. kNotReady if the rows still want them.
+  Result<void> EndUndo(const InstanceId& old);
+  /// Deletes disks that are kept for an undo, the oldest first, while `needs_room` says so.
+  Result<void> EvictUndoDisks(const store::FreshRows& rows,
+                              const std::function<Result<bool>()>& needs_room);
+  /// See LostFound::BytesForUndo().
+  std::uint64_t BytesForUndo(const std::set<std::string>& in_use) const {
+    return lost_found_.BytesForUndo(in_use);
+  }
 
   /// Notes the name on the disk, because the row may be gone when somebody looks for the files. If
   /// a member has another name there, it was taken out of its group, and leaves the group again.
@@ -83,10 +105,12 @@ class Disposal {
   Result<void> RecordLostDisks();
   Result<void> Age(std::chrono::seconds elapsed) const { return lost_found_.Age(elapsed); }
 
-  /// Returns the number of entries in lost-found. Any thread may call it.
+  /// Returns the number of entries in lost-found, without those for an undo. Any thread may call
+  /// it.
   std::uint64_t entries() const { return entries_; }
 
  private:
+  Result<DiskFate> DecideWithoutRow(const store::FreshRows& rows, const InstanceId& id) const;
   void Announce(const images::LostEntry& entry, const std::string& message) const;
 
   const NodeId self_;
@@ -96,6 +120,7 @@ class Disposal {
   images::BlobFiles& blobs_;
   const images::LostFound lost_found_;
   mutable std::mutex naming_;  ///< Several jobs note names, and would share a partial file.
+  std::mutex undoing_;         ///< Several jobs may need room, and would delete the same entry.
   std::mutex recording_;       ///< It guards recorded_.
   std::optional<std::map<NamespaceId, std::uint64_t>> recorded_;
   Count entries_ = 0;  ///< SetAside() updates this and bytes_.

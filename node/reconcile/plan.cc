@@ -7,7 +7,7 @@ namespace sf::reconcile {
 namespace {
 
 bool HasItsImages(const Instance& instance, const Actual& actual) {
-  return std::all_of(instance.disks.begin(), instance.disks.end(), [&](const InstanceDisk& disk) {
+  return std::ranges::all_of(DisksToMake(instance), [&](const InstanceDisk& disk) {
     return disk.url.empty() || actual.images.contains(disk.url);
   });
 }
@@ -25,6 +25,8 @@ bool HoldsOldDisks(const Instance& successor) {
 /// Two guests must never run with the same addresses.
 bool MayBeBuilt(const Instance& instance, const Actual& actual) {
   if (!instance.waits_for_node.empty()) return false;
+  // An undo takes the disks from lost-found, where they are about to go.
+  if (IsHere(instance.disks_from, actual)) return false;
   const InstanceId& old = instance.spec.replaces;
   return instance.spec.keeps_old_disks ? !actual.domains.contains(old) : !IsHere(old, actual);
 }
@@ -50,6 +52,24 @@ void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Action
     actions.emplace_back(RemoveInstance{
         .id = id, .has_row = false, .successor_failed = left_by_failures.contains(id)});
   }
+}
+
+void PlanUndos(const Desired& desired, const Actual& actual, std::vector<Action>& actions) {
+  std::set<InstanceId> ended = actual.for_undo;
+  for (const Instance& instance : desired.instances) {
+    ended.erase(instance.uuid);
+    ended.erase(instance.disks_from);
+  }
+  for (const UndoOffer& undo : desired.undos) {
+    const bool has_disks =
+        actual.folders.contains(undo.instance) || actual.set_aside.contains(undo.instance);
+    if (has_disks && undo.until > desired.now) {
+      ended.erase(undo.instance);
+    } else {
+      ended.insert(undo.instance);
+    }
+  }
+  for (const InstanceId& id : ended) actions.emplace_back(EndUndo{id});
 }
 
 /// For a built instance: its domain should exist, and its row should have the domain's state.
@@ -113,6 +133,7 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
     actions.emplace_back(TakeSnapshots{id, running});
   }
   PlanStrays(desired, actual, actions);
+  PlanUndos(desired, actual, actions);
   return actions;
 }
 

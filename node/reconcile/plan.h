@@ -28,6 +28,9 @@ struct Desired {
   /// The instances, on any node, that replace another one and have not started yet.
   std::vector<Instance> successors = {};
   NodeId self = {};
+  /// Instances on any node are offered these predecessors, whose disks this node should have.
+  std::vector<UndoOffer> undos = {};
+  double now = 0;  ///< by the database's clock
 };
 
 /// A domain in libvirt.
@@ -44,6 +47,7 @@ struct Actual {
   std::map<InstanceId, ActualDomain> domains;
   std::set<InstanceId> folders;
   std::set<InstanceId> set_aside;   ///< instances with disks in lost-found
+  std::set<InstanceId> for_undo;    ///< those of them that are there only for an undo
   std::set<std::string> images;     ///< URLs with a cached image that was recent enough `at`
   double at = 0;                    ///< when the pass began
   std::vector<std::string> cached;  ///< BlobShelf::Names(), for others to know; not for Plan()
@@ -114,6 +118,12 @@ struct PutBackDisks {
   auto operator<=>(const PutBackDisks&) const = default;
 };
 
+/// The undo that would bring back this instance has expired, or lacks its offer or its disks.
+struct EndUndo {
+  InstanceId id;
+  auto operator<=>(const EndUndo&) const = default;
+};
+
 /// Copies disks of the instance. `running`: whether its domain runs.
 struct TakeSnapshots {
   InstanceId id;
@@ -123,7 +133,7 @@ struct TakeSnapshots {
 
 using Action = std::variant<FetchImage, BuildInstance, StartInstance, PlugInterfaces,
                             RemoveInstance, RetireInstance, StopInstance, ResumeInstance,
-                            RecordPower, TakeBackInstance, PutBackDisks, TakeSnapshots>;
+                            RecordPower, TakeBackInstance, PutBackDisks, EndUndo, TakeSnapshots>;
 
 /// The actions that turn `actual` into `desired`. Pure, so it can be tested and simulated as a
 /// whole. Computed anew in every pass, so it cannot drift. Every action is idempotent.

@@ -54,7 +54,7 @@ std::set<std::string> BlobsNeededFor(const Instance& instance) {
   if (instance.state != InstanceState::kInitial && instance.state != InstanceState::kCreating) {
     return sources;
   }
-  for (const InstanceDisk& disk : instance.disks) {
+  for (const InstanceDisk& disk : DisksToMake(instance)) {
     if (!disk.url.empty() && disk.artifact.empty()) sources.insert(disk.url);
   }
   return sources;
@@ -140,7 +140,9 @@ Result<Actual> Reconciler::Look() const {
                           state.by_guest_or_owner, state.is_stalled};
   }
   actual.folders = TRY(ReadFolders(settings_.instances_folder));
-  actual.set_aside = disposal_.SetAside();
+  Disposal::Aside aside = disposal_.SetAside();
+  actual.set_aside = std::move(aside.all);
+  actual.for_undo = std::move(aside.for_undo);
   actual.cached = TRY(fetcher_.Names());
   return actual;
 }
@@ -151,9 +153,12 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
   desired.instances = store::Records(rows.List({.node = settings_.self}));
   desired.snapshots = rows.tasks.snapshots;
   desired.self = settings_.self;
+  desired.now = rows.as_of;
   for (const auto& [id, instance] : rows.instances) {
     if (!instance->spec.replaces.empty() && !instance->was_built())
       desired.successors.push_back(*instance);
+    if (instance->undo.node == settings_.self && !IsEnding(instance->state))
+      desired.undos.push_back(instance->undo);
   }
   desired.images = NeededImages(rows, desired.instances);
   for (const NeededImage& image : desired.images) {
@@ -231,65 +236,68 @@ void Reconciler::StopOverdueSnapshots(const Desired& desired) {
   });
 }
 
+Reconciler::Job Reconciler::SnapshotJob(const TakeSnapshots& take) {
+  // An instance that is off must stay off while it is copied. One that runs may change its state.
+  return Job{"snapshot", &snapshots_, "snapshot " + take.id.value,
+             [this, take, stop = snapshot_stops_[take.id].get_token()] {
+               return snapshot_taker_.Take(take.id, take.running, stop);
+             },
+             take.running ? "" : take.id.value};
+}
+
 Reconciler::Job Reconciler::JobFor(const Action& action) {
-  return std::visit(Overloaded{
-                        [this](const FetchImage& fetch) {
-                          return Job{"fetch", &fetches_, "image " + fetch.url,
-                                     [this, url = fetch.url] { return FetchIfNeeded(url); }};
-                        },
-                        [this](const BuildInstance& build) {
-                          return Job{"build", &builds_, build.id.value,
-                                     [this, id = build.id] { return builder_.Build(id); }};
-                        },
-                        [this](const StartInstance& start) {
-                          return Job{"start", &builds_, start.id.value,
-                                     [this, id = start.id] { return builder_.Restart(id); }};
-                        },
-                        [this](const PlugInterfaces& plug) {
-                          return Job{"plug", &builds_, plug.id.value,
-                                     [this, id = plug.id] { return builder_.Plug(id); }};
-                        },
-                        [this](const RemoveInstance& remove) {
-                          return Job{"remove", &removals_, remove.id.value, [this, remove] {
-                                       return builder_.Remove(remove.id, EndingOf(remove));
-                                     }};
-                        },
-                        [this](const RetireInstance& retire) {
-                          return Job{"retire", &removals_, retire.id.value, [this, retire] {
-                                       return builder_.Retire(retire.id, retire.successor);
-                                     }};
-                        },
-                        [this](const StopInstance& stop) {
-                          return Job{"stop", &removals_, stop.id.value,
-                                     [this, id = stop.id] { return builder_.Stop(id); }};
-                        },
-                        [this](const ResumeInstance& resume) {
-                          return Job{"resume", &removals_, resume.id.value,
-                                     [this, id = resume.id] { return builder_.Resume(id); }};
-                        },
-                        [this](const RecordPower& power) {
-                          return Job{"record_power", &removals_, power.id.value,
-                                     [this, id = power.id] { return builder_.RecordPower(id); }};
-                        },
-                        [this](const TakeSnapshots& take) {
-                          // An instance that is off must stay off while it is copied. One that runs
-                          // may change its state.
-                          return Job{"snapshot", &snapshots_, "snapshot " + take.id.value,
-                                     [this, take, stop = snapshot_stops_[take.id].get_token()] {
-                                       return snapshot_taker_.Take(take.id, take.running, stop);
-                                     },
-                                     take.running ? "" : take.id.value};
-                        },
-                        [this](const PutBackDisks& back) {
-                          return Job{"put_back", &removals_, back.id.value,
-                                     [this, id = back.id] { return disposal_.PutBack(id); }};
-                        },
-                        [this](const TakeBackInstance& back) {
-                          return Job{"take_back", &removals_, back.id.value,
-                                     [this, id = back.id] { return store_.nodes.TakeBack(id); }};
-                        },
-                    },
-                    action);
+  const Overloaded job_for{
+      [this](const FetchImage& fetch) {
+        return Job{"fetch", &fetches_, "image " + fetch.url,
+                   [this, url = fetch.url] { return FetchIfNeeded(url); }};
+      },
+      [this](const BuildInstance& build) {
+        return Job{"build", &builds_, build.id.value,
+                   [this, id = build.id] { return builder_.Build(id); }};
+      },
+      [this](const StartInstance& start) {
+        return Job{"start", &builds_, start.id.value,
+                   [this, id = start.id] { return builder_.Restart(id); }};
+      },
+      [this](const PlugInterfaces& plug) {
+        return Job{"plug", &builds_, plug.id.value,
+                   [this, id = plug.id] { return builder_.Plug(id); }};
+      },
+      [this](const RemoveInstance& remove) {
+        return Job{"remove", &removals_, remove.id.value,
+                   [this, remove] { return builder_.Remove(remove.id, EndingOf(remove)); }};
+      },
+      [this](const RetireInstance& retire) {
+        return Job{"retire", &removals_, retire.id.value,
+                   [this, retire] { return builder_.Retire(retire.id, retire.successor); }};
+      },
+      [this](const StopInstance& stop) {
+        return Job{"stop", &removals_, stop.id.value,
+                   [this, id = stop.id] { return builder_.Stop(id); }};
+      },
+      [this](const ResumeInstance& resume) {
+        return Job{"resume", &removals_, resume.id.value,
+                   [this, id = resume.id] { return builder_.Resume(id); }};
+      },
+      [this](const RecordPower& power) {
+        return Job{"record_power", &removals_, power.id.value,
+                   [this, id = power.id] { return builder_.RecordPower(id); }};
+      },
+      [this](const TakeSnapshots& take) { return SnapshotJob(take); },
+      [this](const PutBackDisks& back) {
+        return Job{"put_back", &removals_, back.id.value,
+                   [this, id = back.id] { return disposal_.PutBack(id); }};
+      },
+      [this](const EndUndo& end) {
+        return Job{"end_undo", &removals_, end.id.value,
+                   [this, id = end.id] { return disposal_.EndUndo(id); }};
+      },
+      [this](const TakeBackInstance& back) {
+        return Job{"take_back", &removals_, back.id.value,
+                   [this, id = back.id] { return store_.nodes.TakeBack(id); }};
+      },
+  };
+  return std::visit(job_for, action);
 }
 
 // The pass may have read its rows while an earlier fetch of this URL ran. If that fetch left no

@@ -110,6 +110,7 @@ class Reconciler {
   /// Ends the copies that the cluster has given up, because they hold an ending back for too long.
   void StopOverdueSnapshots(const Desired& desired);
   Job JobFor(const Action& action);
+  Job SnapshotJob(const TakeSnapshots& take);
   Result<void> FetchIfNeeded(const std::string& url);  // worker
   void Submit(const Job& job);
   /// Does the job, and counts it.

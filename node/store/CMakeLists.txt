@@ -22,6 +22,7 @@ sf_library(sf_store
   images/blob_copy_store.cc
   images/blob_store.cc
   images/image_source_store.cc
+  images/named_snapshot_store.cc
   images/snapshot_store.cc
   images/upload_store.cc
   instances/agent_operation_store.cc
@@ -29,6 +30,7 @@ sf_library(sf_store
   instances/instance_create.cc
   instances/instance_states.cc
   instances/instance_store.cc
+  instances/undo_store.cc
   metadata.cc
   networks/address_pool.cc
   networks/interface_ports.cc

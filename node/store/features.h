@@ -33,5 +33,7 @@ inline constexpr int kPublicSchema = 35;
 inline constexpr int kPasswordSchema = 36;
 /// PCI devices, their limit, and the field windows.
 inline constexpr int kDeviceSchema = 36;
+/// Named snapshots, restores and undos.
+inline constexpr int kRestoreSchema = 38;
 
 }  // namespace sf::store

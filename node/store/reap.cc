@@ -21,6 +21,7 @@ constexpr int kBatch = 500;
 void Reap(Store& store, int event_days) {
   log::IfFailed("reaping snapshots", store.snapshots.Reap(kDeletedAge));
   log::IfFailed("reaping agent operations", store.agent_operations.Reap(kBatch));
+  log::IfFailed("ending undos", store.undos.WithdrawExpired());
   log::IfFailed("reaping instances", store.instances.Reap(kDeletedAge, kBatch));
   log::IfFailed("reaping groups", store.groups.Reap());
   log::IfFailed("reaping networks", store.networks.Reap(kDeletedAge, kBatch));

@@ -113,6 +113,12 @@ void ListFields(Membership& member, auto field) {
   field("ready", member.ready, "member_ready");
 }
 
+void ListFields(UndoOffer& undo, auto field) {
+  field("instance", undo.instance, "undo_uuid");
+  field("node", undo.node, "undo_node");
+  field("until", undo.until, "undo_until");
+}
+
 void ListFields(Instance& instance, auto field) {
   field("uuid", instance.uuid);
   field("spec", instance.spec);  // It comes first, because it overwrites the next two.
@@ -143,6 +149,9 @@ void ListFields(Instance& instance, auto field) {
   field("devices", instance.devices);
   field("memory_surcharge_mb", instance.memory_surcharge_mb);
   field("waits_for_node", instance.waits_for_node);
+  field("undo", instance.undo);
+  field("disks_from", instance.disks_from);
+  field("power_ons", instance.power_ons);
   field("version", instance.version);
 }
 
@@ -215,6 +224,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("mesh_problem", node.mesh_problem);
   field("public_ip", node.public_ip);
   field("hardware", node.hardware);
+  field("undo_seconds", node.undo_s);
 }
 
 void ListFields(NamespaceKey& key, auto field) {
@@ -284,6 +294,7 @@ void ListFields(Snapshot& snapshot, auto field) {
   field("total_bytes", snapshot.total_bytes);
   field("created_at", snapshot.created_at);
   field("thin", snapshot.thin);
+  field("is_named", snapshot.is_named);
 }
 
 void ListFields(Upload& upload, auto field) {

@@ -9,10 +9,12 @@
 #include "node/store/images/blob_copy_store.h"
 #include "node/store/images/blob_store.h"
 #include "node/store/images/image_source_store.h"
+#include "node/store/images/named_snapshot_store.h"
 #include "node/store/images/snapshot_store.h"
 #include "node/store/images/upload_store.h"
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/instance_store.h"
+#include "node/store/instances/undo_store.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/nodes/cluster_store.h"
@@ -51,6 +53,8 @@ struct Store {
   BlobStore blobs{database};
   BlobCopyStore blob_copies{database};
   SnapshotStore snapshots{database, events};
+  NamedSnapshotStore named_snapshots{database, events};
+  UndoStore undos{database, events};
   AgentOperationStore agent_operations{database, events};
   UploadStore uploads{database};
   WorkStore work{database};

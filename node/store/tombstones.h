@@ -13,6 +13,7 @@ namespace sf::store {
 /// Ends the sentence that tells an owner what becomes of disks that are not deleted.
 inline constexpr const char* kGoToLostFound =
     "go to lost-found, from where an administrator can export them for seven days";
+inline constexpr int kSecondsInLostFound = 7 * 86400;
 
 /// Records that an instance or a stored blob, by UUID or SHA-256, has ended at its owner's wish.
 Result<void> AddTombstone(Session& session, const std::string& object);

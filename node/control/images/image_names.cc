@@ -121,6 +121,9 @@ Result<std::vector<NamedImage>> NameImages(Context& context, const NamespaceId& 
     ImageView& view = image.view;
     view.kind = KindOf(artifact).value_or(ImageKind::kUrl);
     view.origin = ToString(view.kind);
+    if (const std::string origin = TextAt(artifact.metadata, kOriginKey);
+        view.kind == ImageKind::kSnapshot && !origin.empty())
+      view.origin = origin;
     view.name = view.url = view.kind == ImageKind::kSnapshot
                                ? "sf://snapshot/" + artifact.uuid.value
                                : artifact.source_url;

@@ -10,6 +10,7 @@
 
 #include <fmt/chrono.h>
 
+#include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/images/disk_bases.h"
@@ -109,19 +110,23 @@ void KeepOpenPorts(const Instance& old, Instance& wanted) {
   }
 }
 
-/// Returns whether the guest of `old` runs, or may run unnoticed.
-bool MayRun(const Instance& old) {
-  if (old.lost_from) return old.power_wanted;
-  return IsUnderConstruction(old.state) ||
-         (old.was_built() && (old.power_wanted || old.power_state != "off"));
+/// A restore and an undo go on with a guest that exists already.
+bool ContinuesGuest(const Instance& wanted) { return !wanted.spec.guest_id.empty(); }
+
+/// These two are the ways to get the data of a lost node running again, so they do not wait for it.
+bool LeavesGuestBehind(const Context& context, const Instance& old, const Instance& wanted) {
+  return ContinuesGuest(wanted) && old.lost_from && MayRun(old) &&
+         !Answers(*context.cluster(), old.node);
 }
 
 /// The successor stays on its node if there is room, unless the old instance has failed there. That
 /// of a running guest may leave only if the node can report when the guest has stopped.
 Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance wanted,
                                  bool all_nodes_know) {
+  if (!wanted.disks_from.empty()) wanted.spec.placed_on = old.undo.node;
   const bool may_leave =
-      !MayRun(old) || (all_nodes_know && !old.lost_from && Answers(*context.cluster(), old.node));
+      !MayRun(old) || LeavesGuestBehind(context, old, wanted) ||
+      (all_nodes_know && !old.lost_from && Answers(*context.cluster(), old.node));
   const std::string remedy =
       old.lost_from ? "" : "; switch the instance off to rebuild it on another node";
   const bool is_bound = wanted.spec.placed_on.has_value();
@@ -153,6 +158,28 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
   return placement;
 }
 
+/// Adds to `wanted` what each successor gets from `old`.
+Result<void> Inherit(Context& context, const Instance& old, const ChangeView& change,
+                     Instance& wanted) {
+  if (!ContinuesGuest(wanted) && wanted.spec.has_config_drive())
+    wanted.spec.password_hash = old.spec.password_hash;
+  TRY(CheckNodesUnderstand(context.store.nodes, wanted));
+  if (!ContinuesGuest(wanted)) TRY(ChooseDefaults(context, wanted));
+  wanted.uuid = InstanceId(MakeUuid());
+  wanted.spec.replaces = old.uuid;
+  wanted.spec.lineage = LineageOf(old);
+  if (wanted.disks_from.empty()) {
+    wanted.devices = old.devices;
+    if (!old.was_built()) wanted.undo = old.undo;
+  }
+  KeepOpenPorts(old, wanted);
+  if (!HasNewLifetime(change.differences)) {
+    wanted.spec.delete_after_s = 0;
+    wanted.delete_at = old.delete_at;
+  }
+  return {};
+}
+
 /// Returns the successor as it was recorded.
 Result<Instance> Replace(Context& context, const Request& request, const Instance& old,
                          const Successor& successor, ChangeView& change) {
@@ -162,30 +189,24 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
                 old.spec.name, old.waits_for_node);
   }
   TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  if (wanted.spec.has_config_drive()) wanted.spec.password_hash = old.spec.password_hash;
-  TRY(CheckNodesUnderstand(context.store.nodes, wanted));
-  const bool all_nodes_know = TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
-  TRY(ChooseDefaults(context, wanted));
-  wanted.uuid = InstanceId(MakeUuid());
-  wanted.spec.replaces = old.uuid;
+  TRY(Inherit(context, old, change, wanted));
+  const bool all_know_undo = TRY(context.store.nodes.OlderThan(store::kRestoreSchema)).empty();
+  const bool all_nodes_know =
+      all_know_undo || TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
   wanted.spec.keeps_old_disks = all_nodes_know && old.was_built();
-  wanted.devices = old.devices;
-  KeepOpenPorts(old, wanted);
-  if (!HasNewLifetime(change.differences)) {
-    wanted.spec.delete_after_s = 0;
-    wanted.delete_at = old.delete_at;
-  }
+  const bool waits = all_nodes_know && MayRun(old) && !LeavesGuestBehind(context, old, wanted);
   const Placement placement = TRY(PlaceSuccessor(context, old, wanted, all_nodes_know));
 
   bool lacks_snapshot = false;
   const auto record = [&](Context& within) -> Result<Instance> {
     TRY(within.store.instances.Lock(old));
     // It may have failed so quickly that its owner still relies on it.
-    const auto snapshots = TRY(within.store.snapshots.List(old));
+    const auto snapshots = TRY(within.store.snapshots.List(old, /*with_named=*/true));
     if (!snapshots.empty())
       lacks_snapshot = TRY(store::KeepDisksFor(within.store.database, snapshots.back().blob));
-    TRY(within.store.instances.Replace(old, wanted, placement,
-                                       /*waits=*/all_nodes_know && MayRun(old)));
+    TRY(within.store.instances.Replace(old, wanted, placement, waits));
+    const bool offers_undo = all_know_undo && wanted.spec.keeps_old_disks;
+    change.undo_s = offers_undo ? TRY(within.store.undos.Offer(old, wanted.uuid)) : 0;
     TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
     return within.store.instances.Find(wanted.uuid);
   };
@@ -196,6 +217,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
     made = Together<Instance>(context, store::Finish::kCommit, record);
   }
   if (!made) return made;
+  TestPoint("replace", "record");
 
   if (old.was_built()) change.keeps_old_disks = wanted.spec.keeps_old_disks;
   if (lacks_snapshot) {
@@ -207,7 +229,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
         all_nodes_know ? "there is no room for both" : "some nodes have an older release"));
   }
   if (!context.store.database.rehearses()) change.uuid = made->uuid.value;
-  context.wake(old.node);
+  WakeFor(context, old);
   context.wake(made->node);
   WakeHolder(context);
   return made;
@@ -335,6 +357,12 @@ Result<ChangeView> ChangeInstance(Context& context, const Request& request,
 Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
                                         const Instance& instance) {
   TRY(CheckIsInNoGroup(instance));
+  // A caller who sends one of these wants to keep data.
+  for (const auto& [field, route] : {std::pair("snapshot", "restore"), {"undo", "undo"}}) {
+    if (IsGiven(request.body, field))
+      return WrongField(field, "is no field of a rebuild, which makes fresh disks; call /{}",
+                        route);
+  }
   const Instance is = AsRequested(instance);
   Succession succession{.predecessor = instance, .is_rebuild = true};
   if (const auto image = TRY(ReadField<std::optional<std::string>>(request.body, "image")))
@@ -343,15 +371,31 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
       TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, succession)), request.caller));
   wanted.spec.interfaces = is.spec.interfaces;
   wanted.spec.lifetime_s = LifetimeOf(instance);
-  if (instance.state != InstanceState::kError) TRY(CheckIsCreated(instance));
+  TRY(CheckMayBeRebuilt(instance));
   TRY(ResolveBases(context, request, wanted, succession));
-  const Successor successor = TRY(Successor::Admit(context, wanted));
+  return RebuildAs(context, request, instance, TRY(Successor::Admit(context, std::move(wanted))));
+}
+
+Result<void> CheckMayBeRebuilt(const Instance& instance) {
+  TRY(CheckIsInNoGroup(instance));
+  return instance.state == InstanceState::kError ? Result<void>() : CheckIsCreated(instance);
+}
+
+Result<RebuiltInstance> RebuildAs(Context& context, const Request& request,
+                                  const Instance& instance, const Successor& successor) {
+  const Instance& wanted = successor.instance();
   RebuiltInstance rebuilt;
   rebuilt.change = {.verdict = ChangeVerdict::kReplace,
                     .uuid = instance.uuid.value,
-                    .differences = Compare(is, wanted, ImageNames::kFollowed),
+                    .differences = Compare(AsRequested(instance), wanted, ImageNames::kFollowed),
                     .loses_disks = true};
   rebuilt.successor = TRY(Replace(context, request, instance, successor, rebuilt.change));
+  if (LeavesGuestBehind(context, instance, wanted)) {
+    request.warnings.push_back(
+        fmt::format("node {} is lost, and stops the old guest only when it is back; if that guest "
+                    "still runs, both have the same addresses",
+                    instance.node));
+  }
   return rebuilt;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/control/context.h"
+#include "node/control/instances/successor.h"
 #include "node/model/instance.h"
 #include "node/types/change.h"
 
@@ -9,7 +10,7 @@ namespace sf::control {
 
 // An instance outside a group is changed in one of two ways. Some fields change in place. For all
 // others a successor takes its name and its interfaces, in one transaction. The successor is built
-// when the old guest has stopped, and the old disks are deleted when the successor has started.
+// when the old guest has stopped, and the old disks stay for an undo.
 
 /// Makes `instance` match a whole request, in place if that is possible.
 Result<ChangeView> ChangeInstance(Context& context, const Request& request,
@@ -24,5 +25,12 @@ struct RebuiltInstance {
 /// request may have `image`, `cpus` and `memory`.
 Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request,
                                         const Instance& instance);
+
+/// Returns kConflict for the member of a group, and kNotReady while an instance starts or ends.
+Result<void> CheckMayBeRebuilt(const Instance& instance);
+
+/// Replaces `instance` by `successor`, whose spec has the interfaces that it shall get.
+Result<RebuiltInstance> RebuildAs(Context& context, const Request& request,
+                                  const Instance& instance, const Successor& successor);
 
 }  // namespace sf::control

@@ -187,6 +187,7 @@ Result<void> Expose(Context& context, const InstanceId& id,
 // keeps the groups.
 void WakeFor(const Context& context, const Instance& instance) {
   context.wake(instance.node);
+  if (!instance.undo.node.empty()) context.wake(instance.undo.node);
   if (!instance.interfaces.empty() || !instance.member.group.empty()) WakeHolder(context);
 }
 

@@ -156,7 +156,7 @@ std::vector<Candidate> Candidates(const Instance& wanted, const Affinity& affini
 
 std::vector<std::uint32_t> ImageMarks(const Instance& wanted) {
   std::vector<std::uint32_t> marks;
-  for (const InstanceDisk& disk : wanted.disks) {
+  for (const InstanceDisk& disk : DisksToMake(wanted)) {
     if (!disk.url.empty()) marks.push_back(gossip::ImageMark(disk.url));
   }
   return marks;

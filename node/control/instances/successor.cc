@@ -71,12 +71,14 @@ Result<Blob> UsableImageOf(Context& context, const NamespaceId& owner, const Ins
 }  // namespace
 
 Result<Successor> Successor::Admit(Context& context, Instance wanted) {
+  if (!wanted.disks_from.empty()) return Successor(std::move(wanted));
+  const std::vector<InstanceDisk> disks = DisksToMake(wanted);
   wanted.disk_gb = 0;
-  for (std::size_t i = 0; i < wanted.disks.size(); ++i) {
-    const auto image = UsableImageOf(context, wanted.spec.name_space, wanted.disks[i]);
+  for (std::size_t i = 0; i < disks.size(); ++i) {
+    const auto image = UsableImageOf(context, wanted.spec.name_space, disks[i]);
     if (!image) return InField(fmt::format("disk[{}].base", i), tl::unexpected(image.error()));
-    wanted.disk_gb += DiskGb(wanted.disks[i], static_cast<std::uint64_t>(image->virtual_size)) +
-                      SpareGb(wanted, i);
+    wanted.disk_gb +=
+        DiskGb(disks[i], static_cast<std::uint64_t>(image->virtual_size)) + SpareGb(wanted, i);
   }
   return Successor(std::move(wanted));
 }

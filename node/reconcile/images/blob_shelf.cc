@@ -57,9 +57,6 @@ std::uint64_t RoomOfSuccessors(const store::Picture& rows, const ShelfSettings& 
 Result<std::set<std::string>> ImagesBelowDisks(const ShelfSettings& settings) {
   const std::filesystem::path instances = settings.folder.parent_path() / "instances";
   std::set<std::string> digests;
-  for (const auto& entry : ListFolder(settings.folder.parent_path() / "lost-found")) {
-    for (const auto& base : ListFolder(entry / "bases")) digests.insert(base.stem());
-  }
   std::error_code error;
   for (std::filesystem::recursive_directory_iterator entry(instances, error), end;
        !error && entry != end; entry.increment(error)) {
@@ -69,6 +66,14 @@ Result<std::set<std::string>> ImagesBelowDisks(const ShelfSettings& settings) {
   }
   if (!error || error == std::errc::no_such_file_or_directory) return digests;
   return Fail(Code::kInternal, "cannot list {}: {}", instances.string(), error.message());
+}
+
+std::set<std::string> ImagesInLostFound(const ShelfSettings& settings) {
+  std::set<std::string> digests;
+  for (const auto& entry : ListFolder(settings.folder.parent_path() / "lost-found")) {
+    for (const auto& base : ListFolder(entry / "bases")) digests.insert(base.stem());
+  }
+  return digests;
 }
 
 }  // namespace
@@ -215,15 +220,25 @@ Result<void> BlobShelf::ForgetEnded(std::vector<BlobCopies>& blobs) {
   return {};
 }
 
-Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
+Result<void> BlobShelf::EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more) {
+  // A file that would not fit anyway costs nobody an undo.
+  if (more == 0 || TRY(Missing(more)) <= Reclaimable() + RoomOfSuccessors(*rows, settings_))
+    TRY(disposal_.EvictUndoDisks(rows, [&]() -> Result<bool> { return TRY(Missing(more)) > 0; }));
   const std::uint64_t missing = TRY(Missing(more));
   if (missing == 0) return {};
-  // Fails if the database is another cluster's, in which no image would be in use.
-  TRY(rows_.Fresh());
   auto in_use = TRY(store_.artifacts.DigestsUsedOn(settings_.self));
+  in_use.merge(ImagesInLostFound(settings_));
   in_use.merge(TRY(ImagesBelowDisks(settings_)));
   const std::uint64_t freed = TRY(cache_.Evict(missing, in_use));
   if (freed > 0) log::Info("images evicted bytes={}", freed);
+  return {};
+}
+
+Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
+  if (TRY(Missing(more)) == 0) return {};
+  // Fails if the database is another cluster's, in which no image would be in use.
+  const store::FreshRows rows = TRY(rows_.Fresh());
+  TRY(EvictUndoDisksAndImages(rows, more));
   if (TRY(Missing(more)) == 0) return {};
   for (const BlobId& blob : TRY(Plan()).may_drop) {
     const auto found = TRY(store_.blobs.List({.uuid = blob}));
@@ -232,9 +247,9 @@ Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
       return store_.blob_copies.GiveUp(blob, settings_.self, settings_.copies);
     }));
     if (gone) log::Info("copy of a blob given up blob={} bytes={}", blob, found[0].blob.size);
-    if (gone && TRY(Missing(more)) == 0) break;
+    if (gone && TRY(Missing(more)) == 0) return {};
   }
-  return {};
+  return EvictUndoDisksAndImages(rows, more);  // They may be enough now.
 }
 
 Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
@@ -251,8 +266,11 @@ Result<void> BlobShelf::EnsureRoom(std::uint64_t bytes) {
 }
 
 std::uint64_t BlobShelf::Reclaimable() const {
-  const auto in_use = ImagesBelowDisks(settings_);
-  return in_use ? cache_.Evictable(*in_use) : 0;
+  auto in_use = ImagesBelowDisks(settings_);
+  if (!in_use) return 0;
+  const std::uint64_t for_undo = disposal_.BytesForUndo(*in_use);
+  in_use->merge(ImagesInLostFound(settings_));
+  return for_undo + cache_.Evictable(*in_use);
 }
 
 Result<void> BlobShelf::RecordHeld() {

@@ -15,6 +15,7 @@
 #include "images/blob_files.h"
 #include "images/image_cache.h"
 #include "node/cluster/cluster_view.h"
+#include "node/reconcile/disposal.h"
 #include "node/reconcile/images/blob_copier.h"
 #include "node/reconcile/images/copy_plan.h"
 #include "node/store/cache/current_picture.h"
@@ -44,6 +45,7 @@ class BlobShelf {
     images::ImageCache& cache;
     images::BlobFiles& files;
     BlobCopier& copier;
+    Disposal& disposal;
     ReadCluster cluster;
   };
 
@@ -54,6 +56,7 @@ class BlobShelf {
         cache_(options.cache),
         files_(options.files),
         copier_(options.copier),
+        disposal_(options.disposal),
         cluster_(std::move(options.cluster)) {}
 
   /// The file of a stored blob. Copies it from another node if it is not here. kNotReady: it is
@@ -71,14 +74,15 @@ class BlobShelf {
   /// The bytes that no image, upload or snapshot may take: the reserve, and the room that disks
   /// were promised and have not used yet.
   std::uint64_t KeptFree() const;
-  /// If less than KeptFree() and `more` bytes are free, deletes images that no instance here uses,
-  /// and then files of which other nodes have enough copies.
+  /// If less than KeptFree() and `more` bytes are free, deletes disks that are kept for an undo,
+  /// then images that no instance here uses, and then files of which other nodes have enough
+  /// copies.
   Result<void> MakeRoom(std::uint64_t more = 0);
 
   /// MakeRoom(), and kNoCapacity if that was not enough.
   Result<void> EnsureRoom(std::uint64_t bytes);
 
-  /// The size of the cached images that no disk here uses.
+  /// The size of the cached images that no disk here uses, and of the disks kept for an undo.
   std::uint64_t Reclaimable() const;
 
   /// Tells the database which images and stored blobs are on this node.
@@ -97,6 +101,7 @@ class BlobShelf {
   Result<images::BlobFile> StoreFileOf(const images::CachedImage& image,
                                        std::optional<images::Digests> digests);
   Result<void> ForgetEnded(std::vector<BlobCopies>& blobs);
+  Result<void> EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
   Result<std::uint64_t> Missing(std::uint64_t more) const;
 
   const ShelfSettings settings_;
@@ -105,6 +110,7 @@ class BlobShelf {
   images::ImageCache& cache_;
   images::BlobFiles& files_;
   BlobCopier& copier_;
+  Disposal& disposal_;
   const ReadCluster cluster_;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   std::mutex mutex_;  // guards under_way_

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "compute/capacity.h"
+#include "compute/tpm.h"
 #include "images/image_file.h"
 #include "images/image_index.h"
 #include "images/qcow2.h"
@@ -33,9 +34,6 @@ constexpr int kRecordAttempts = 60;
 /// So many files may be below a thin copy. A disk with more gets a complete one, as each file is
 /// one more to bring to the node that needs the disk.
 constexpr std::size_t kMostBases = 3;
-
-/// The device that is not a disk: the firmware's memory.
-constexpr char kNvram[] = "nvram";
 
 template <class T>
 Result<T> Insist(const std::stop_token& stop, const std::function<Result<T>()>& record) {
@@ -110,8 +108,10 @@ std::vector<SnapshotTaker::Copy> SnapshotTaker::CopiesOf(
   const compute::InstanceFiles files(settings_.instances_folder, instance.uuid);
   std::vector<Copy> copies;
   for (const Snapshot& snapshot : snapshots) {
-    if (snapshot.device == kNvram) {
-      copies.push_back({snapshot, files.nvram(), files.Copy(kNvram)});
+    if (!snapshot.is_disk()) {
+      const auto file = snapshot.device == kTpmDevice ? compute::TpmStateFile(instance.uuid, files)
+                                                      : files.nvram();
+      copies.push_back({snapshot, file, files.Copy(snapshot.device)});
       continue;
     }
     const auto disk = std::ranges::find(instance.disks, snapshot.device, &InstanceDisk::device);
@@ -140,6 +140,7 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
     return {};
   }));
   return steps.Run("keep", [&]() -> Result<void> {
+    if (copies.front().snapshot.is_named) return KeepNamed(instance, copies, steps, stop);
     for (const Copy& copy : copies) TRY(Keep(instance, copy, steps, stop));
     return {};
   });
@@ -149,7 +150,7 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
 Result<void> SnapshotTaker::FindBases(std::vector<Copy>& copies, bool running) {
   if (running && copies.size() > 1) return {};
   for (Copy& copy : copies) {
-    if (!copy.snapshot.thin || copy.snapshot.device == kNvram) continue;
+    if (!copy.snapshot.thin || !copy.snapshot.is_disk()) continue;
     const auto image = TRY(images::ReadBackingFile(copy.disk));
     if (!image) continue;
     const Blob base = TRY(shelf_.StoreImage(image->stem()));
@@ -161,7 +162,7 @@ Result<void> SnapshotTaker::FindBases(std::vector<Copy>& copies, bool running) {
 Result<void> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
   std::uint64_t needed = 0;
   for (const Copy& copy : copies) {
-    if (copy.snapshot.device == kNvram) continue;
+    if (!copy.snapshot.is_disk()) continue;
     needed += copy.base.empty() ? TRY(images::QemuImgMeasure(copy.disk))
                                 : TRY(TRY(File::OpenForReading(copy.disk)).Size());
   }
@@ -174,7 +175,7 @@ Result<void> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
 }
 
 Result<void> SnapshotTaker::CopyStopped(const Copy& copy, const std::stop_token& stop) {
-  if (copy.snapshot.device == kNvram) return CopyFile(copy.disk, copy.file);
+  if (!copy.snapshot.is_disk()) return CopyFile(copy.disk, copy.file);
   if (copy.base.empty()) {
     return images::QemuImgConvert(copy.disk, images::DiskFormat::kQcow2, copy.file,
                                   kOfflineDeadline, stop);
@@ -198,7 +199,7 @@ Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<
   }
   std::vector<compute::DiskCopy> disks;
   for (const Copy& copy : copies) {
-    if (copy.snapshot.device != kNvram) disks.push_back({copy.snapshot.device, copy.file.string()});
+    if (copy.snapshot.is_disk()) disks.push_back({copy.snapshot.device, copy.file.string()});
   }
   if (!disks.empty()) {
     TRY(unless_refused(hypervisor_.BeginCopy(id, TRY(compute::CopyXml(disks, templates_)))));
@@ -206,7 +207,7 @@ Result<void> SnapshotTaker::CopyRunning(const InstanceId& id, const std::vector<
   // The firmware seldom writes to this file, so its state is practically that of the
   // disks' moment.
   for (const Copy& copy : copies) {
-    if (copy.snapshot.device == kNvram) TRY(CopyFile(copy.disk, copy.file));
+    if (!copy.snapshot.is_disk()) TRY(CopyFile(copy.disk, copy.file));
   }
   return disks.empty() ? Result<void>() : Follow(id, stop);
 }
@@ -245,7 +246,7 @@ Result<Blob> SnapshotTaker::Describe(const Copy& copy) {
   blob.uuid = copy.snapshot.blob;
   blob.fetched_at = images::UnixNow();
   blob.depends_on = copy.base;
-  if (copy.snapshot.device == kNvram) return blob;
+  if (!copy.snapshot.is_disk()) return blob;
   std::uint64_t bytes = 0;
   if (copy.base.empty()) {
     bytes = TRY(images::IdentifyDiskImage(copy.file, {.max_virtual_bytes = images::kLargestDisk}))
@@ -260,15 +261,46 @@ Result<Blob> SnapshotTaker::Describe(const Copy& copy) {
   return blob;
 }
 
-Result<void> SnapshotTaker::Keep(const Instance& instance, const Copy& copy, const Steps& steps,
-                                 const std::stop_token& stop) {
-  const Snapshot& snapshot = copy.snapshot;
+Result<Blob> SnapshotTaker::KeepFile(const Copy& copy) {
   Blob blob = TRY(Describe(copy));
-  TRY(Mark(copy.file, snapshot.blob));
+  TRY(Mark(copy.file, blob.uuid));
   const images::BlobFile file = TRY(blobs_.Keep(copy.file));
   blob.sha256 = file.digests.sha256;
   blob.sha512 = file.digests.sha512;
   blob.size = static_cast<std::int64_t>(file.bytes);
+  return blob;
+}
+
+Result<void> SnapshotTaker::KeepNamed(const Instance& instance, std::vector<Copy> copies,
+                                      const Steps& steps, const std::stop_token& stop) {
+  // The first disk becomes the newest version.
+  std::ranges::stable_sort(copies, std::greater(), [&instance](const Copy& copy) {
+    return std::ranges::find(instance.disks, copy.snapshot.device, &InstanceDisk::device);
+  });
+  std::vector<Blob> blobs;
+  blobs.reserve(copies.size());
+  for (const Copy& copy : copies) blobs.push_back(TRY(KeepFile(copy)));
+  // The rows come last, because a blob without an artifact lasts only for an hour.
+  std::vector<BlobId> parts;
+  for (const Blob& blob : blobs) {
+    TRY(Insist<Blob>(stop, [&] { return store_.blobs.Store(settings_.self, blob); }));
+    parts.push_back(blob.uuid);
+  }
+  const ArtifactId& artifact = copies.front().snapshot.artifact;
+  const Event event{
+      .object_type = "instance",
+      .object = instance.uuid.value,
+      .message = "snapshot taken of all disks",
+      .extra = {{"artifact_uuid", artifact.value}, {"stages_ms", steps.milliseconds()}},
+      .duration_s = steps.seconds()};
+  return Insist<void>(
+      stop, [&] { return store_.named_snapshots.Publish(instance, artifact, parts, event); });
+}
+
+Result<void> SnapshotTaker::Keep(const Instance& instance, const Copy& copy, const Steps& steps,
+                                 const std::stop_token& stop) {
+  const Snapshot& snapshot = copy.snapshot;
+  const Blob blob = TRY(KeepFile(copy));
   TRY(Insist<Blob>(stop, [&] { return store_.blobs.Store(settings_.self, blob); }));
   std::vector<std::string> displaced;
   TRY(Insist<Artifact>(stop, [&] {

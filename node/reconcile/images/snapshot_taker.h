@@ -75,6 +75,10 @@ class SnapshotTaker {
   Result<void> Follow(const InstanceId& id, const std::stop_token& stop);
   /// Examines the copy. The blob lacks what its file says.
   static Result<Blob> Describe(const Copy& copy);
+  /// Moves the copy among the stored files, and returns its blob, which has no row yet.
+  Result<Blob> KeepFile(const Copy& copy);
+  Result<void> KeepNamed(const Instance& instance, std::vector<Copy> copies, const Steps& steps,
+                         const std::stop_token& stop);
   Result<void> Keep(const Instance& instance, const Copy& copy, const Steps& steps,
                     const std::stop_token& stop);
 

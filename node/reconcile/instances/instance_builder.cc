@@ -92,16 +92,12 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
   auto made = images ? MakeAndStart(instance, *images, steps)
                      : Result<void>(tl::unexpected(images.error()));
   if (!made && made.error().code == Code::kUnavailable) return made;
-  if (!made) {
-    // A deletion takes the NICs away at once, which is no failure. The next plan removes the rest.
-    if (IsEnding(TRY(store_.instances.Find(id)).state)) return {};
-    TRY(RemoveFromHost(id, used ? Ending::kBuiltAnew : Ending::kFirstBuildFailed, steps));
-    log::Warn("instance failed instance={} error={}", id, made.error().message);
-    return store_.instances.Fail(id, made.error().message);
-  }
+  if (!made) return OnFailedBuild(instance, used, made.error(), steps);
 
   std::vector<std::string> digests;
-  for (const auto& image : images->of_disk) digests.push_back(image ? image->sha256 : "");
+  // Restored disks keep the record of their original images.
+  for (const auto& image : images->of_disk)
+    digests.push_back(image && !instance.spec.restored ? image->sha256 : "");
   auto done = steps.Run("record", [&] {
     return store_.instances.Built(instance, digests,
                                   {.object_type = "instance",
@@ -118,7 +114,29 @@ Result<void> InstanceBuilder::Build(const InstanceId& id) {
   return SyncFiles(FilesOf(id));
 }
 
-Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& images, Steps& steps) {
+Result<void> InstanceBuilder::OnFailedBuild(const Instance& instance, bool was_used,
+                                            const Error& error, Steps& steps) {
+  const InstanceId& id = instance.uuid;
+  // A deletion takes the NICs away at once, which is no failure. The next plan removes the rest.
+  if (IsEnding(TRY(store_.instances.Find(id)).state)) return {};
+  // The disks that an undo has brought back stay with their owner, who can switch the instance on.
+  const bool keeps_disks = !instance.disks_from.empty() && Exists(FilesOf(id).folder());
+  if (!keeps_disks)
+    TRY(RemoveFromHost(id, was_used ? Ending::kBuiltAnew : Ending::kFirstBuildFailed, steps));
+  log::Warn("instance failed instance={} error={}", id, error.message);
+  return store_.instances.Fail(id, error.message, keeps_disks);
+}
+
+Result<void> InstanceBuilder::TakeOverFiles(const Instance& instance) {
+  auto taken = disposal_.HandOver(instance);
+  // As long as the disks exist, the next pass tries again.
+  if (!taken && taken.error().code != Code::kNotFound) taken.error().code = Code::kUnavailable;
+  if (!taken || TRY(Runs(instance.uuid))) return taken;
+  // The old text would show a boot that is complete.
+  return RemoveAll(FilesOf(instance.uuid).console_log());
+}
+
+Result<void> InstanceBuilder::MakeFiles(Instance& instance, const Images& images, Steps& steps) {
   const InstanceFiles files = FilesOf(instance.uuid);
   // A domain that already runs was started before a crash or a restore, and keeps its disks.
   const bool runs = TRY(Runs(instance.uuid));
@@ -129,7 +147,19 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   }
   TRY(steps.Run("folder", [&] { return MakeFolder(files.folder(), Readable::kByAll); }));
   if (!runs) TRY(steps.Run("disks", [&] { return MakeDisks(instance, images); }));
-  TRY(steps.Run("nvram", [&] { return MakeNvram(store_, shelf_, instance.spec, files.nvram()); }));
+  return steps.Run("nvram", [&]() -> Result<void> {
+    TRY(MakeTpmState(store_, shelf_, instance.spec, files.tpm_state()));
+    return MakeNvram(store_, shelf_, instance.spec, files.nvram());
+  });
+}
+
+Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& images, Steps& steps) {
+  const InstanceFiles files = FilesOf(instance.uuid);
+  if (instance.disks_from.empty()) {
+    TRY(MakeFiles(instance, images, steps));
+  } else {
+    TRY(steps.Run("take_over", [&] { return TakeOverFiles(instance); }));
+  }
   const auto nics = TRY(steps.Run("mesh", [&] { return JoinMeshes(instance); }));
   if (instance.spec.has_config_drive()) {
     TRY(steps.Run("config_drive", [&] { return WriteConfigDrive(instance, nics); }));
@@ -180,7 +210,7 @@ Result<bool> InstanceBuilder::Runs(const InstanceId& id) const {
 
 Result<InstanceBuilder::Images> InstanceBuilder::FindImages(const Instance& instance) const {
   Images images;
-  for (const InstanceDisk& disk : instance.disks) {
+  for (const InstanceDisk& disk : DisksToMake(instance)) {
     if (disk.url.empty()) {
       images.of_disk.emplace_back();
       continue;
@@ -234,7 +264,7 @@ Result<void> InstanceBuilder::MakeDisks(const Instance& instance, const Images& 
 Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
                                                const std::vector<Nic>& nics) const {
   images::ConfigDriveSpec drive;
-  drive.uuid = instance.uuid;
+  drive.uuid = GuestIdOf(instance);
   drive.name = instance.spec.name;
   drive.hostname = instance.spec.name;
   drive.owner = instance.spec.name_space;

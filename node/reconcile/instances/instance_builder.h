@@ -130,6 +130,11 @@ class InstanceBuilder {
   };
 
   Result<void> MakeAndStart(Instance& instance, const Images& images, Steps& steps);
+  Result<void> MakeFiles(Instance& instance, const Images& images, Steps& steps);
+  /// Gives it the files of the predecessor that an undo brings back.
+  Result<void> TakeOverFiles(const Instance& instance);
+  Result<void> OnFailedBuild(const Instance& instance, bool was_used, const Error& error,
+                             Steps& steps);
   Result<std::vector<Nic>> JoinMeshes(const Instance& instance) const;
   Result<Network> FindNetwork(const NetworkId& id) const;
   Result<Images> FindImages(const Instance& instance) const;

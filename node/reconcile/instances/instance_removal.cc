@@ -48,9 +48,11 @@ Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending
 
 // The successor may yet fail, so all that belongs to the disks is kept.
 Result<void> InstanceBuilder::Retire(const InstanceId& id, const InstanceId& successor) {
-  TRY(RemoveDomain(TRY(AwaitSnapshots(id, Ending::kSuccessorFailed))));
-  TRY(plugs_.leave(id));
-  return store_.instances.RecordPredecessorStopped(successor);
+  Steps steps("retire", metrics_);
+  const DiskFate fate = TRY(AwaitSnapshots(id, Ending::kSuccessorFailed));
+  TRY(steps.Run("libvirt", [&] { return RemoveDomain(fate); }));
+  TRY(steps.Run("nics", [&] { return plugs_.leave(id); }));
+  return steps.Run("record", [&] { return store_.instances.RecordPredecessorStopped(successor); });
 }
 
 Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {

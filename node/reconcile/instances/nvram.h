@@ -9,12 +9,16 @@
 
 namespace sf::reconcile {
 
-/// Creates `to`, the firmware's memory of an instance, from its nvram_template, unless it exists.
-/// Without a template, libvirt creates an empty one. Drops what follows the last whole block,
-/// because snapshots have a mark there. kUnavailable: try again later.
+/// Creates `to`, the firmware's memory of an instance, from its snapshot or its nvram_template,
+/// unless it exists. Without these, libvirt creates an empty one. Drops what follows the last whole
+/// block, because snapshots have a mark there. kUnavailable: try again later.
 ///
 /// Thread: worker.
 Result<void> MakeNvram(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
                        const std::filesystem::path& to);
+
+/// Creates `to` from the state of the TPM in its snapshot, if there is one.
+Result<void> MakeTpmState(store::Store& store, BlobShelf& shelf, const InstanceSpec& spec,
+                          const std::filesystem::path& to);
 
 }  // namespace sf::reconcile

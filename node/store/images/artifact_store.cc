@@ -7,6 +7,7 @@
 #include "node/base/uuid.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/event_store.h"
+#include "node/store/images/named_snapshot_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 
@@ -354,6 +355,7 @@ Result<void> ArtifactStore::FailFetch(Session& session, const std::string& artif
 
 Result<void> ArtifactStore::SetMaxVersions(const ArtifactId& id, std::int64_t count) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(CheckIsNoNamedSnapshot(session, id));
     TRY(
         session.Execute("UPDATE artifacts SET max_versions = ?, version = version + 1"
                         " WHERE uuid = ? AND live = 1",
@@ -368,6 +370,7 @@ Result<void> ArtifactStore::SetMaxVersions(const ArtifactId& id, std::int64_t co
 
 Result<void> ArtifactStore::DeleteVersion(const ArtifactId& id, std::int64_t index) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(CheckIsNoNamedSnapshot(session, id));
     // The artifact's row is the lock of its versions. If two calls delete the last two versions,
     // one of them also deletes the artifact.
     TRY(session.Query("SELECT 1 FROM artifacts WHERE uuid = ? FOR UPDATE", id));

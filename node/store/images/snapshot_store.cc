@@ -28,26 +28,40 @@ Result<std::vector<Snapshot>> SelectSnapshots(auto& source, const InstanceId& in
 
 }  // namespace
 
+Result<void> LockForSnapshot(Session& session, const Instance& instance) {
+  // The instance's row is the lock of its snapshots.
+  const auto rows =
+      TRY(session.Query("SELECT state FROM instances WHERE uuid = ? FOR UPDATE", instance.uuid));
+  if (rows.empty() || rows[0].Text(0) != "created") {
+    return Fail(Code::kNotReady, "instance {} is not created", instance.uuid);
+  }
+  const auto busy = TRY(session.Query(
+      fmt::format("SELECT 1 FROM snapshots s WHERE s.instance_uuid = ? AND {} LIMIT 1", kUnderWay),
+      instance.uuid));
+  if (!busy.empty()) {
+    return Fail(Code::kConflict, "a snapshot of instance {} is under way", instance.uuid);
+  }
+  // If it fails after the end of the instance, the disks go to lost-found.
+  TRY(RoomFor(session, instance.spec.name_space, Leftover::kLostDisks));
+  return {};
+}
+
+Result<void> InsertSnapshot(Session& session, const Snapshot& snapshot, const NodeId& node) {
+  TRY(session.Execute(
+      "INSERT INTO snapshots (blob_uuid, artifact_uuid, instance_uuid, node, device, thin,"
+      " is_named, state, error_message, created_at) VALUES (?, ?, ?, ?, ?, ?, ?, 'initial', '',"
+      " UNIX_TIMESTAMP(NOW(6)))",
+      snapshot.blob, snapshot.artifact, snapshot.instance, node, snapshot.device, snapshot.thin,
+      snapshot.is_named));
+  return {};
+}
+
 Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
                                                      const std::vector<std::string>& devices,
                                                      bool thin) {
   using Snapshots = std::vector<Snapshot>;
   return database_.Transaction<Snapshots>([&](Session& session) -> Result<Snapshots> {
-    // The instance's row is the lock of its snapshots.
-    const auto rows =
-        TRY(session.Query("SELECT state FROM instances WHERE uuid = ? FOR UPDATE", instance.uuid));
-    if (rows.empty() || rows[0].Text(0) != "created") {
-      return sf::Fail(Code::kNotReady, "instance {} is not created", instance.uuid);
-    }
-    const auto busy = TRY(session.Query(
-        fmt::format("SELECT 1 FROM snapshots s WHERE s.instance_uuid = ? AND {} LIMIT 1",
-                    kUnderWay),
-        instance.uuid));
-    if (!busy.empty()) {
-      return sf::Fail(Code::kConflict, "a snapshot of instance {} is under way", instance.uuid);
-    }
-    // If it fails after the end of the instance, the disks go to lost-found.
-    TRY(RoomFor(session, instance.spec.name_space, Leftover::kLostDisks));
+    TRY(LockForSnapshot(session, instance));
     Snapshots made;
     for (const std::string& device : devices) {
       Snapshot snapshot;
@@ -56,11 +70,8 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
       snapshot.device = device;
       snapshot.artifact = TRY(EnsureArtifact(session, instance.spec.name_space, "snapshot",
                                              SnapshotUrl(instance.uuid, device), /*shared=*/false));
-      TRY(session.Execute(
-          "INSERT INTO snapshots (blob_uuid, artifact_uuid, instance_uuid, node, device, thin,"
-          " state, error_message, created_at) VALUES (?, ?, ?, ?, ?, ?, 'initial', '',"
-          " UNIX_TIMESTAMP(NOW(6)))",
-          snapshot.blob, snapshot.artifact, instance.uuid, instance.node, device, thin));
+      snapshot.thin = thin;
+      TRY(InsertSnapshot(session, snapshot, instance.node));
       made.push_back(std::move(snapshot));
     }
     TRY(events_.Add(session, {.object_type = "instance",
@@ -71,7 +82,7 @@ Result<std::vector<Snapshot>> SnapshotStore::Request(const Instance& instance,
   });
 }
 
-Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance) const {
+Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool with_named) const {
   using Snapshots = std::vector<Snapshot>;
   return database_.OnOneConnection<Snapshots>([&](Session& session) -> Result<Snapshots> {
     // A finished snapshot is a version of an artifact.
@@ -80,6 +91,7 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance) cons
         "(SELECT v.blob_uuid, v.artifact_uuid, ? AS instance_uuid, 'created' AS state,"
         " SUBSTRING_INDEX(a.source_url, '/', -1) AS device, '' AS error_message,"
         " b.size AS bytes, b.size AS total_bytes, b.fetched_at AS created_at,"
+        " FALSE AS is_named,"
         " EXISTS (SELECT 1 FROM blob_bases t WHERE t.blob_uuid = b.uuid) AS thin"
         " FROM artifacts a JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
         " JOIN blobs b ON b.uuid = v.blob_uuid"
@@ -90,6 +102,7 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance) cons
         session, instance.uuid,
         "NOT EXISTS (SELECT 1 FROM artifact_versions v WHERE v.blob_uuid = s.blob_uuid)"));
     snapshots.insert(snapshots.end(), rows.begin(), rows.end());
+    if (!with_named) std::erase_if(snapshots, [](const Snapshot& one) { return one.is_named; });
     std::ranges::stable_sort(snapshots, {}, &Snapshot::created_at);
     return snapshots;
   });

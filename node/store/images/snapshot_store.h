@@ -32,8 +32,8 @@ class SnapshotStore {
                                         const std::vector<std::string>& devices, bool thin = false);
 
   /// All snapshots of an instance, oldest first: the versions that still exist, and those that are
-  /// unfinished or have failed.
-  Result<std::vector<Snapshot>> List(const Instance& instance) const;
+  /// unfinished or have failed. `with_named` adds such parts of named snapshots.
+  Result<std::vector<Snapshot>> List(const Instance& instance, bool with_named = false) const;
 
   /// Those in state initial or creating.
   Result<std::vector<Snapshot>> UnderWayOf(const InstanceId& instance) const;
@@ -60,5 +60,10 @@ class SnapshotStore {
   Database& database_;
   EventStore& events_;
 };
+
+/// Begins a request for snapshots. kConflict while others of the instance are under way.
+Result<void> LockForSnapshot(Session& session, const Instance& instance);
+/// Makes `snapshot` a task of `node`.
+Result<void> InsertSnapshot(Session& session, const Snapshot& snapshot, const NodeId& node);
 
 }  // namespace sf::store

@@ -47,13 +47,16 @@ Result<void> InsertInstance(Session& session, const Instance& made) {
   TRY(session.Execute(
       "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
-      " lease, waits_for_node, devices, memory_surcharge_mb, created_at, updated_at)"
+      " lease, waits_for_node, devices, memory_surcharge_mb, undo_uuid, undo_node, undo_until,"
+      " disks_from, login_user, host_keys, login_from_agent, created_at, updated_at)"
       " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " NULLIF(?, ''), ?, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
+      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
       RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
-      made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb));
+      made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
+      made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
+      made.login.from_agent));
   if (made.idempotency_key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
@@ -229,7 +232,9 @@ Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wan
     if (made.spec.keeps_old_disks) TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
     const bool stays = made.node == old.node;
     if (waits || (stays && made.spec.keeps_old_disks)) made.waits_for_node = old.node;
-    if (stays && made.spec.keeps_old_disks) made.old_disks_gb = DiskTotalGb(old);
+    // In an undo, both sets of disks are there already.
+    if (stays && made.spec.keeps_old_disks && made.disks_from.empty())
+      made.old_disks_gb = DiskTotalGb(old);
     TRY(PassInterfaces(session, old.uuid, made));
     TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
     TRY(EndInstance(session, events_, old.uuid, "instance deleted"));

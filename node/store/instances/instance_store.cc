@@ -14,6 +14,7 @@
 #include "node/store/instances/agent_operation_store.h"
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_states.h"
+#include "node/store/instances/undo_store.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -150,14 +151,19 @@ Result<void> InstanceStore::Built(const Instance& instance,
   });
 }
 
-Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause) {
+Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause,
+                                 bool has_used_disks) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     std::string message = cause;
     for (const Instance& failed : TRY(SelectInstances(session, {.uuid = id}))) {
-      if (failed.spec.keeps_old_disks && !failed.was_built())
-        message += fmt::format("; the old disks {}", kGoToLostFound);
+      if (!failed.spec.keeps_old_disks || failed.was_built()) continue;
+      message += fmt::format("; the old disks {}", kGoToLostFound);
+      if (TRY(OfferUndo(session, failed.spec.replaces, id, kSecondsInLostFound)))
+        message += "; an undo of the rebuild brings them back";
     }
     if (!TRY(ChangeState(session, id, Transition::kFail, Storable(message)))) return {};
+    if (has_used_disks)
+      TRY(session.Execute("UPDATE instances SET power_state = 'off' WHERE uuid = ?", id));
     return events_.Add(session, {.object_type = "instance",
                                  .object = id.value,
                                  .type = "audit",
@@ -167,11 +173,11 @@ Result<void> InstanceStore::Fail(const InstanceId& id, const std::string& cause)
 
 Result<void> InstanceStore::FailWaitingFor(const NodeId& node, const std::string& url,
                                            const std::string& message) {
-  const auto rows = TRY(database_.Query(
-      "SELECT DISTINCT i.uuid FROM instances i JOIN instance_disks d ON d.instance_uuid = i.uuid"
-      " WHERE i.node = ? AND i.state IN ('initial', 'creating') AND d.url = ?",
-      node, url));
-  for (const Row& row : rows) TRY(Fail(InstanceId(row.Text(0)), message));
+  for (const Instance& instance : TRY(List({.node = node}))) {
+    if (IsUnderConstruction(instance.state) &&
+        std::ranges::count(DisksToMake(instance), url, &InstanceDisk::url) > 0)
+      TRY(Fail(instance.uuid, message));
+  }
   return {};
 }
 
@@ -311,9 +317,9 @@ Result<void> InstanceStore::RecordObstacle(const InstanceId& id, const std::stri
 
 Result<void> InstanceStore::WantPower(const InstanceId& id, bool on) {
   TRY(database_.Execute(
-      "UPDATE instances SET power_wanted = ?, version = version + 1 WHERE uuid = ?"
-      " AND state = 'created' AND power_wanted <> ?",
-      on ? 1 : 0, id, on ? 1 : 0));
+      "UPDATE instances SET power_wanted = ?, power_ons = power_ons + ?, version = version + 1"
+      " WHERE uuid = ? AND state = 'created' AND power_wanted <> ?",
+      on ? 1 : 0, on ? 1 : 0, id, on ? 1 : 0));
   return {};
 }
 
@@ -392,6 +398,7 @@ Result<std::int64_t> InstanceStore::Reap(double age_s, int limit) {
   const auto rows = TRY(database_.Query(
       "SELECT uuid FROM instances WHERE state = 'deleted' AND group_uuid = ''"
       " AND uuid NOT IN (SELECT instance_uuid FROM snapshots WHERE state <> 'error')"
+      " AND uuid NOT IN (SELECT undo_uuid FROM instances WHERE state <> 'deleted')"
       " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
       age_s, limit));
   for (const Row& row : rows) {

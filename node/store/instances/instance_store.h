@@ -101,8 +101,9 @@ class InstanceStore {
   /// creating -> created. `sha256_of_disk`: the images that its disks are based on.
   Result<void> Built(const Instance& instance, const std::vector<std::string>& sha256_of_disk,
                      const Event& event);
-  /// -> error, unless it is being deleted. Its owner sees the cause.
-  Result<void> Fail(const InstanceId& id, const std::string& cause);
+  /// -> error, unless it is being deleted. Its owner sees the cause. With `has_used_disks`, it
+  /// counts as built, so that its disks stay.
+  Result<void> Fail(const InstanceId& id, const std::string& cause, bool has_used_disks = false);
   /// The same for all instances on `node` that wait for the image at `url`.
   Result<void> FailWaitingFor(const NodeId& node, const std::string& url,
                               const std::string& message);

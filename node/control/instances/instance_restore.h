@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/control/context.h"
+#include "node/control/instances/instance_change.h"
+#include "node/types/restore.h"
+
+namespace sf::control {
+
+// Both functions replace an instance by an earlier state of its guest, with the settings of that
+// time. All that can change in place stays as it is now: metadata, ports, lease and deadline. For a
+// dry run, the caller rolls them back.
+
+/// Returns to a named snapshot. CPUs, memory, PCI devices, interfaces and the node stay, unless
+/// `asked` names others.
+Result<RebuiltInstance> RestoreInstance(Context& context, const Request& request,
+                                        const Instance& instance, const InstanceRestore& asked);
+
+/// Brings back the last predecessor that had started, on the node that has its disks.
+Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
+                                    const Instance& instance);
+
+}  // namespace sf::control

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/model/snapshot.h"
+#include "node/store/event_store.h"
+#include "node/store/sql/database.h"
+
+namespace sf::store {
+
+/// Named snapshots. While one is under way, each of its parts is also a row of SnapshotStore, which
+/// has the progress and the failures. ArtifactStore deletes them.
+///
+/// Thread: HTTP or worker (blocks).
+class NamedSnapshotStore {
+ public:
+  NamedSnapshotStore(Database& database, EventStore& events)
+      : database_(database), events_(events) {}
+
+  /// Also deletes the failed snapshots of the instance. `origin` describes it in the list of
+  /// images. kConflict if the name is taken, or if another snapshot is under way.
+  Result<void> Request(const Instance& instance, const std::string& name,
+                       const std::vector<std::string>& devices, const std::string& origin);
+
+  /// Returns those of `instance` and of all instances before and after it, the oldest first.
+  Result<std::vector<NamedSnapshot>> List(const Instance& instance) const;
+
+  /// Makes all `parts` versions of the artifact, in this order, or none. Their blobs must be
+  /// stored. Adds `event`. It can be repeated, and keeps nothing if the snapshot was deleted.
+  Result<void> Publish(const Instance& instance, const ArtifactId& artifact,
+                       const std::vector<BlobId>& parts, const Event& event);
+
+ private:
+  Database& database_;
+  EventStore& events_;
+};
+
+/// Returns kConflict for a named snapshot, which must not lose a version.
+Result<void> CheckIsNoNamedSnapshot(Session& session, const ArtifactId& artifact);
+
+}  // namespace sf::store
