@@ -45,6 +45,7 @@ sf_library(sf_api
   routes/nodes.cc
   routes/pages.cc
   routes/ports.cc
+  routes/restore.cc
   routes/snapshots.cc
   routes/status.cc
   routes/uploads.cc

@@ -16,7 +16,8 @@ std::vector<Route> AllRoutes() {
         nodes::AddRoutes,        uploads::AddRoutes,          labels::AddRoutes,
         named_images::AddRoutes, artifacts::AddRoutes,        blobs::AddRoutes,
         dry_run::AddRoutes,      apply_lock::AddRoutes,       events::AddRoutes,
-        devices::AddRoutes,      status::AddRoutes,           client_program::AddRoutes}) {
+        devices::AddRoutes,      status::AddRoutes,           client_program::AddRoutes,
+        restore::AddRoutes}) {
     add(table);
   }
   return table.routes;

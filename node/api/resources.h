@@ -7,6 +7,7 @@
 #include "node/api/rows.h"
 #include "node/api/views.h"
 #include "node/control/images/disk_bases.h"
+#include "node/control/instances/instance_change.h"
 #include "node/control/metadata.h"
 #include "node/store/metadata.h"
 #include "node/types/artifact.h"
@@ -105,6 +106,10 @@ void AddRoutes(RouteTable& table);
 /// instance of others, to hide that it exists. Returns kInvalid if the name is not unique.
 Result<Instance> Resolve(Context& api, const Call& call);
 Result<NodeId> Host(Context& api, const Call& call);  ///< Returns the node of that instance.
+/// Answers with the successor that `replace` makes, or in a dry run with the change.
+Answer AnswerWithSuccessor(
+    Context& api, const Call& call, bool dry_run,
+    const std::function<Result<control::RebuiltInstance>(control::Context&)>& replace);
 }  // namespace instances
 namespace interfaces {
 void AddRoutes(RouteTable& table);
@@ -143,6 +148,9 @@ Result<PublishedPort> ReadPort(const Call& call, const PublishRequest& request, 
 PortView Describe(Context& api, const PublishedPort& port, const std::string& gateway);
 void AddRoutes(RouteTable& table);
 }  // namespace ports
+namespace restore {
+void AddRoutes(RouteTable& table);
+}
 namespace snapshots {
 void AddRoutes(RouteTable& table);
 }

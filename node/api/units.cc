@@ -16,7 +16,8 @@ namespace {
 std::optional<std::int64_t> InUnitOf(std::string_view parent, std::string_view field,
                                      const std::string& text) {
   if (field == "memory") return ToSize(text, std::uint64_t{1} << 20);
-  if (field == "disk" || field == "spare_disk" || (parent == "disk" && field == "size"))
+  if (field == "disk" || field == "spare_disk" || field == "disk_size" ||
+      (parent == "disk" && field == "size"))
     return ToSize(text, kGigabyte);
   if (field == "delete_after" && text == "never") return 0;
   if (field == "delete_after" || field == "expires_in") return ToSeconds(text);

@@ -112,6 +112,7 @@ InstanceView View(const Instance& instance) {
   view.requested_placement = IfSet(spec.placed_on.value_or(NodeId()).value);
   view.group_uuid = IfSet(instance.member.group.value);
   view.replaces = IfSet(spec.replaces.value);
+  if (!IsEnding(instance.state)) view.undo_until = IfSet(instance.undo.until);
   view.waits_for_node = IfSet(instance.waits_for_node.value);
   return view;
 }
@@ -234,7 +235,7 @@ SnapshotView View(const Snapshot& snapshot) {
   return {.uuid = snapshot.artifact.value,
           .blob_uuid = snapshot.blob.value,
           // For waiting clients, creating is the same as initial.
-          .state = FromName<ArtifactState>(snapshot.state).value_or(ArtifactState::kInitial),
+          .state = FromName<SnapshotState>(snapshot.state).value_or(SnapshotState::kInitial),
           .error_message = IfSet(snapshot.error_message),
           .source_url = SnapshotUrl(snapshot.instance, snapshot.device),
           .device = snapshot.device,

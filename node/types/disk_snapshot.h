@@ -7,6 +7,7 @@
 
 #include "node/types/artifact.h"
 #include "node/types/field.h"
+#include "node/types/restore.h"
 
 namespace sf {
 
@@ -54,7 +55,7 @@ struct SnapshotView {
 
   std::string uuid = {};
   std::string blob_uuid = {};
-  ArtifactState state = ArtifactState::kInitial;
+  SnapshotState state = SnapshotState::kInitial;
   std::optional<std::string> error_message = {};
   std::string source_url = {};
   std::string device = {};

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/types/change.h"
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/instance.h"
@@ -17,6 +18,7 @@ namespace sf {
 
 struct NamedSnapshotCreate {
   static constexpr std::string_view kSchema = "NamedSnapshotCreate";
+  static constexpr std::string_view kExample = R"({"name": "before"})";
 
   std::string name;
 };
@@ -36,6 +38,9 @@ constexpr auto NamesOf(SnapshotState /*any*/) {
 
 struct SnapshotDiskView {
   static constexpr std::string_view kSchema = "SnapshotDisk";
+  static constexpr std::string_view kExample =
+      R"({"device": "vda", "blob_uuid": "55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03",
+          "disk_size": 8589934592})";
 
   std::string device;
   std::string blob_uuid;
@@ -50,6 +55,9 @@ void ListApiFields(SnapshotDiskView& disk, auto field) {
 
 struct NamedSnapshotView {
   static constexpr std::string_view kSchema = "NamedSnapshot";
+  static constexpr std::string_view kExample =
+      R"({"name": "before", "artifact_uuid": "44bb2c5e-6d0e-4b06-8f07-0b3b1f0f7a01",
+          "instance_uuid": "0c44a2a5-0b6c-4d3a-9a3d-2f1f6b1f4c11", "created_at": 1700000000.5})";
 
   std::string name;
   std::string artifact_uuid;
@@ -87,6 +95,8 @@ void ListApiFields(NamedSnapshotView& view, auto field) {
 
 struct InstanceUndo {
   static constexpr std::string_view kSchema = "InstanceUndo";
+  static constexpr std::string_view kExample = R"({"dry_run": false})";
+  using DryRunAnswer = ChangeView;
 
   bool dry_run = false;
 };
@@ -99,6 +109,8 @@ void ListApiFields(InstanceUndo& request, auto field) {
 
 struct InstanceRestore {
   static constexpr std::string_view kSchema = "InstanceRestore";
+  static constexpr std::string_view kExample = R"({"snapshot": "before", "memory": 4096})";
+  using DryRunAnswer = ChangeView;
 
   std::string snapshot;
   std::optional<std::int64_t> cpus;
@@ -110,9 +122,9 @@ struct InstanceRestore {
 
 void ListApiFields(InstanceRestore& request, auto field) {
   field("snapshot", request.snapshot, {.about = "Its name", .required = true});
-  field("cpus", request.cpus, {.about = "Default: as now", .least = 1, .most = 1024});
+  field("cpus", request.cpus, {.about = "Default: as now", .least = 1, .most = kMaxCpus});
   field("memory", request.memory_mb,
-        {.about = "In MB; default: as now", .least = kLeastMemoryMb, .most = 16 << 20});
+        {.about = "In MB; default: as now", .least = kLeastMemoryMb, .most = kMaxMemoryMb});
   field("disk_size", request.disk_size_gb,
         {.about = "Of the first disk, in GB; default: as in the snapshot",
          .least = 1,

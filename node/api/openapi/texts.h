@@ -57,6 +57,7 @@ inline constexpr auto kPathNames = std::to_array<std::pair<std::string_view, std
     {"file", "app.js, app.css, …"},
     {"path", "xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js"},
     {"ticket", "From POST /instances/{ref}/ticket"},
+    {"snapshot", "The name of the snapshot"},
     {"index", "The number of the version"},
     {"algorithm", "sha256 or sha512"},
     {"digest", "128 hexadecimal digits"},

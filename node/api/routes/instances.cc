@@ -109,11 +109,9 @@ Answer Rebuild(Context& api, const Call& call, const InstanceRebuild& request) {
   const Instance instance = TRY(Resolve(api, call));
   // An older node would ignore the field, and rebuild the instance.
   if (request.dry_run) TRY(api.store.nodes.CheckAllKnow(store::kChangeSchema));
-  const auto rebuilt =
-      TRY(RunOrTry<control::RebuiltInstance>(api, request.dry_run, [&](control::Context& context) {
-        return control::RebuildInstance(context, call.ToRequest(), instance);
-      }));
-  return FromRows(call, request.dry_run ? ToApi(rebuilt.change) : ToApi(View(rebuilt.successor)));
+  return AnswerWithSuccessor(api, call, request.dry_run, [&](control::Context& context) {
+    return control::RebuildInstance(context, call.ToRequest(), instance);
+  });
 }
 
 Result<std::vector<std::string>> DeleteAll(Context& api, const Call& call,
@@ -196,6 +194,13 @@ Result<Instance> Resolve(Context& api, const Call& call) {
 }
 
 Result<NodeId> Host(Context& api, const Call& call) { return TRY(Resolve(api, call)).node; }
+
+Answer AnswerWithSuccessor(
+    Context& api, const Call& call, bool dry_run,
+    const std::function<Result<control::RebuiltInstance>(control::Context&)>& replace) {
+  const auto rebuilt = TRY(RunOrTry(api, dry_run, replace));
+  return FromRows(call, dry_run ? ToApi(rebuilt.change) : ToApi(View(rebuilt.successor)));
+}
 
 void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListInstances, List);

@@ -113,7 +113,7 @@ Result<void> SnapshotAndName(ApiClient& client, const FreshMachine& machine,
         progress.Show("build", "copying the disk");
         const auto taken = std::ranges::find(snapshots, asked.blob_uuid, &SnapshotView::blob_uuid);
         if (taken == snapshots.end()) return false;
-        if (taken->state != ArtifactState::kError) return taken->state == ArtifactState::kCreated;
+        if (taken->state != SnapshotState::kError) return taken->state == SnapshotState::kCreated;
         return Fail(Code::kConflict, "the snapshot has failed: {}",
                     taken->error_message.value_or(""));
       });

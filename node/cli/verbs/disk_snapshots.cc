@@ -44,7 +44,7 @@ Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
   std::set<std::string> seen;
   std::string consequence;
   for (const SnapshotView& oldest : TRY(client.Call(endpoints::kListSnapshots, {ref}))) {
-    if (oldest.state != ArtifactState::kCreated || (!only.empty() && oldest.device != only) ||
+    if (oldest.state != SnapshotState::kCreated || (!only.empty() && oldest.device != only) ||
         !seen.insert(oldest.device).second)
       continue;
     const ArtifactView artifact = TRY(client.Call(endpoints::kGetArtifact, {oldest.uuid}));
@@ -76,8 +76,8 @@ Result<void> AwaitSnapshots(ApiClient& client, std::string& answer) {
       client, endpoints::kListSnapshots, {instance}, listed, [&](Elapsed waited) -> Result<bool> {
         for (const auto& [device, snapshot] : asked) {
           const auto row = std::ranges::find(listed, snapshot.blob_uuid, &SnapshotView::blob_uuid);
-          if (row == listed.end() || row->state == ArtifactState::kCreated) continue;
-          if (row->state != ArtifactState::kInitial)
+          if (row == listed.end() || row->state == SnapshotState::kCreated) continue;
+          if (row->state != SnapshotState::kInitial)
             return Fail(Code::kConflict, "the snapshot of {} failed: {}", device,
                         row->error_message.value_or(""));
           if (waited >= client.patience())

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <vector>
+
+#include "node/types/endpoints/endpoint.h"
+#include "node/types/instance_view.h"
+#include "node/types/restore.h"
+
+// The rebuilds that keep data have endpoints of their own, because an older node would ignore a new
+// field of kRebuildInstance, and make fresh disks.
+namespace sf::endpoints {
+
+inline constexpr Endpoint<Empty, std::vector<NamedSnapshotView>> kListNamedSnapshots = {
+    {.id = "listNamedSnapshots",
+     .method = kGet,
+     .path = "/instances/{ref}/named-snapshots",
+     .summary = "The named snapshots of an instance through all its rebuilds, the oldest first"}};
+
+inline constexpr Endpoint<NamedSnapshotCreate, NamedSnapshotView> kTakeNamedSnapshot = {
+    {.id = "takeNamedSnapshot",
+     .method = kPost,
+     .path = "/instances/{ref}/named-snapshots",
+     .summary = "Take a snapshot of all disks and the UEFI variables, and of the TPM if the "
+                "instance is off. It stays until it is deleted.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<Empty, void> kDeleteNamedSnapshot = {
+    {.id = "deleteNamedSnapshot",
+     .method = kDelete,
+     .path = "/instances/{ref}/named-snapshots/{snapshot}",
+     .summary = "Delete a named snapshot. An instance that was restored from it keeps its disks."}};
+
+inline constexpr Endpoint<InstanceRestore, InstanceView> kRestoreInstance = {
+    {.id = "restoreInstance",
+     .method = kPost,
+     .path = "/instances/{ref}/restore",
+     .summary = "Replace an instance by one with the disks of a named snapshot and a new UUID. 406 "
+                "while the snapshot is under way.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<InstanceUndo, InstanceView> kUndoRebuild = {
+    {.id = "undoRebuild",
+     .method = kPost,
+     .path = "/instances/{ref}/undo",
+     .summary = "Replace an instance by one with the disks and settings from before its last "
+                "replacement, and a new UUID. A second call undoes the first.",
+     .errors = {406, 409, 507}}};
+
+}  // namespace sf::endpoints
