@@ -68,10 +68,12 @@ sf_library(sf_cli
   verbs/invitation.cc
   verbs/label.cc
   verbs/login.cc
+  verbs/named_snapshots.cc
   verbs/namespace.cc
   verbs/network.cc
   verbs/node.cc
   verbs/ports.cc
+  verbs/rebuild.cc
   verbs/run.cc
   verbs/ssh.cc
   verbs/ssh_config.cc

@@ -9,6 +9,7 @@
 #include "node/base/typed_value.h"
 #include "node/cli/args/completion.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/verbs/rebuild.h"
 
 namespace sf::cli {
 namespace {
@@ -187,6 +188,9 @@ std::string DidYouMean(const Words& words, const std::string& unknown) {
   const std::string first = places.empty() ? "" : words[places[0]];
   const std::string second = places.size() < 2 ? "" : words[places[1]];
   const Noun* const noun = FindNoun(first);
+  if (first == "resize" || (first == "instance" && second == "resize"))
+    return "; to resize an instance and keep its data: " + WayToKeepData("INSTANCE") +
+           " --memory 4G --disk-size 40G";
   std::string meant;
   if (unknown.starts_with('-')) {
     meant = NearestOf(FlagsOf(VerbIn(words)), unknown);

@@ -40,6 +40,14 @@ bool Verb::TakesSeveral() const {
 
 bool Has(const Arguments& arguments, std::string_view key) { return arguments.contains(key); }
 
+Result<void> CheckLacks(const Arguments& given, std::initializer_list<const char*> flags,
+                        std::string_view why) {
+  for (const char* const flag : flags) {
+    if (Has(given, flag)) return Fail(Code::kInvalid, "--{} {}", flag, why);
+  }
+  return {};
+}
+
 const std::string& Text(const Arguments& arguments, std::string_view key) {
   static const std::string none;
   const auto& all = All(arguments, key);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -50,6 +51,9 @@ struct Parameter {
 using Arguments = std::map<std::string, std::vector<std::string>, std::less<>>;
 
 bool Has(const Arguments& arguments, std::string_view key);
+/// Returns kInvalid if one of `flags` is given. The message is the flag, followed by `why`.
+Result<void> CheckLacks(const Arguments& given, std::initializer_list<const char*> flags,
+                        std::string_view why);
 /// The key of a switch that was given as false: --nat=false is --no-nat.
 inline std::string Negated(const std::string& key) { return "no-" + key; }
 /// The last value; empty if there is none.

@@ -98,6 +98,7 @@ Cells InstanceSummary(const InstanceView& instance, const std::vector<InstancePo
           {"Disk", instance.disk_total_gb > 0 ? fmt::format("{} GB", instance.disk_total_gb) : ""},
           {"PCI devices", instance.devices},
           {"Will be deleted", instance.delete_at, Format::kTime},
+          {"Undo until", instance.undo_until, Format::kTime},
           {"UUID", instance.uuid}};
 }
 

@@ -7,8 +7,10 @@
 
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
+#include "node/cli/verbs/named_snapshots.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/restore.h"
 
 namespace sf::cli {
 namespace {
@@ -117,13 +119,40 @@ Result<void> LabelSnapshot(ApiClient& client, const Arguments& given, const std:
   return {};
 }
 
+Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
+  if (!Has(given, "name")) return {};
+  verb.run = &TakeNamedSnapshot;
+  return CheckLacks(given, {"device", "label", "delete-snapshot-after-label", "thin"},
+                    "does not go with --name, which keeps all disks in full");
+}
+
+// Programs get one kind of row, so they must ask for the named snapshots.
+Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& instance = Text(given, "instance");
+  std::string answer;
+  if (Has(given, "named")) {
+    TRY(client.Call(endpoints::kListNamedSnapshots, {instance}, {}, {.text = &answer}));
+    return Outcome{TRY(RenderNamedSnapshots(answer, style))};
+  }
+  const auto unnamed =
+      TRY(client.Call(endpoints::kListSnapshots, {instance}, {}, {.text = &answer}));
+  const std::string table = Render(SnapshotTable(), style, answer);
+  if (style != Style::kPretty) return Outcome{table};
+  const auto named = client.Call(endpoints::kListNamedSnapshots, {instance}, {}, {.text = &answer});
+  if (!named && named.error().reason != Reason::kUpgradeNeeded)
+    return tl::unexpected(named.error());
+  if (!named || named->empty()) return Outcome{table};
+  return Outcome{TRY(RenderNamedSnapshots(answer, style)) + (unnamed.empty() ? "" : "\n" + table)};
+}
+
 }  // namespace
 
 Verb SnapshotVerb() {
   Verb take = MakeVerb("snapshot", endpoints::kTakeSnapshot,
-                       "Take a snapshot of the first disk, wait for it, and list the snapshots.",
+                       "Take a snapshot, and wait for it. Without --name, it has the first disk.",
                        "snapshot web1 --all", SnapshotTable(),
                        {{"instance", "its name or UUID"},
+                        {"--name", "keep all disks under this name, for rebuild --snapshot"},
                         {"-a,--all", "all its disks", &SnapshotRequest::all, Type::kSwitch},
                         {"-d,--device", "this disk: vda, vdc, ...", &SnapshotRequest::device},
                         {"-l,--label", "label for the snapshot of the first disk"},
@@ -136,13 +165,21 @@ Verb SnapshotVerb() {
                         YesFlag()});
   take.calls.push_back({endpoints::kListSnapshots});
   take.prepare = &PrepareSnapshot;
+  take.adapt = &ChooseKindOfSnapshot;
   take.follow = &LabelSnapshot;
   return Waiting(&AwaitSnapshots, std::move(take));
 }
 
 Verb ListSnapshotsVerb() {
-  return MakeVerb("snapshots", endpoints::kListSnapshots, "List snapshots, the oldest first.",
-                  "snapshots web1", SnapshotTable(), {{"instance", "its name or UUID"}});
+  Verb verb = MakeVerb("snapshots", endpoints::kListSnapshots, "List snapshots, the oldest first.",
+                       "snapshots web1", SnapshotTable(),
+                       {{"instance", "its name or UUID"},
+                        {"--named",
+                         "only the named ones, which --json and --simple otherwise leave out",
+                         {},
+                         Type::kSwitch}});
+  verb.run = &ListAllSnapshots;
+  return verb;
 }
 
 }  // namespace sf::cli

@@ -16,8 +16,9 @@
 #include "node/cli/verbs/disk_snapshots.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/instance_waits.h"
+#include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/ports.h"
-#include "node/cli/verbs/stored_images.h"
+#include "node/cli/verbs/rebuild.h"
 #include "node/cli/verbs/streams.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
@@ -76,7 +77,8 @@ View InstanceRecord() {
               {"Side channels", &InstanceView::side_channels},
               {"SSH key", &InstanceView::ssh_key},
               {"User data", &InstanceView::user_data},
-              {"Metadata", &InstanceView::metadata}},
+              {"Metadata", &InstanceView::metadata},
+              {"Undo until", &InstanceView::undo_until, Format::kTime}},
              {{"Disks",
                &InstanceView::disk_spec,
                {{"SIZE", &DiskSpec::size_gb},
@@ -284,33 +286,6 @@ Verb CreateVerb() {
   return Waiting(&AwaitCreation, std::move(verb));
 }
 
-Verb RebuildVerb() {
-  Verb verb = MakeVerb(
-      "rebuild", endpoints::kRebuildInstance,
-      "Give an instance fresh disks. It keeps its name, addresses and ports.",
-      "rebuild web1 debian:13 --memory 2G", OnTerminal(&NewInstanceOnTerminal, InstanceRecord()),
-      {kInstance,
-       {"[image]", "for the first disk (default: the same again)", &InstanceRebuild::image},
-       {"--cpus", "how many", &InstanceRebuild::cpus, Type::kNumber},
-       {"--memory", "in MB, or with a unit: 2G", &InstanceRebuild::memory, Type::kMegabytes},
-       YesFlag()});
-
-  verb.prepare = [](ApiClient& client, const Arguments& given, json& body) -> Result<void> {
-    if (body.is_object()) TRY(UploadLocalImages(client, body));
-    if (!MayAsk(given)) return {};
-    // The dry run warns before the question if the old disks cannot stay until the new ones work.
-    json trial = body;
-    trial[KeyOf(&InstanceRebuild::dry_run)] = true;
-    const auto tried = client.CallForText(endpoints::kRebuildInstance, {Text(given, "instance")},
-                                          trial, kAtNewerNode);
-    if (!tried && tried.error().reason != Reason::kUpgradeNeeded)
-      return tl::unexpected(tried.error());
-    return Confirm(
-        fmt::format("All data on the disks of {} will be lost.", Text(given, "instance")));
-  };
-  return Waiting(&AwaitCreation, std::move(verb));
-}
-
 Result<Outcome> PrintScreenshot(ApiClient& client, const Arguments& given, Style style) {
   const std::string blob = TRY(client.Call(endpoints::kTakeScreenshot, {Text(given, "instance")}));
   const std::string picture = TRY(client.Call(endpoints::kDownloadBlob, {blob}));
@@ -327,7 +302,11 @@ std::vector<Verb> CopyVerbs() {
                "vdiconsole web1", Nothing(), {kInstance});
   viewer.prepare = &FindViewer;
   viewer.follow = &OpenViewer;
-  return {SnapshotVerb(), viewer, ListSnapshotsVerb(), screenshot,
+  return {SnapshotVerb(),
+          viewer,
+          ListSnapshotsVerb(),
+          DeleteSnapshotVerb(),
+          screenshot,
           MakeVerb("vdiconsolefile", endpoints::kGetViewerFile,
                    "Print a file for remote-viewer. Its password is valid for a few minutes.",
                    "vdiconsolefile web1 > web1.vv", RawText(), {kInstance})};
@@ -340,7 +319,8 @@ Noun InstanceNoun() {
       "instance",
       "Virtual machines",
       &ListNames<endpoints::kListInstances, &InstanceView::name>,
-      {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), CreateVerb(), RebuildVerb(),
+      {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), CreateVerb(),
+       RebuildVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        Waiting(&AwaitCreation,
                MakeVerb("await", endpoints::kGetInstance,
                         "Wait until an instance runs. Fails as soon as it is in error.",

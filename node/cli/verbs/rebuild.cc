@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/rebuild.h"
+
+#include <ctime>
+
+#include "node/base/typed_value.h"
+#include "node/cli/output/terminal.h"
+#include "node/cli/verbs/instance_waits.h"
+#include "node/cli/verbs/named_snapshots.h"
+#include "node/cli/verbs/stored_images.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/restore.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+/// The dry run refuses and warns before the question is asked.
+Result<ChangeView> TryRebuild(ApiClient& client, const Arguments& given,
+                              const endpoints::Operation& endpoint, json body) {
+  body[KeyOf(&InstanceRebuild::dry_run)] = true;
+  return ParseAnswer<ChangeView>(
+      TRY(client.CallForText(endpoint, {Text(given, "instance")}, body, kAtNewerNode)));
+}
+
+/// Asks the `question`, and adds what the `change` does to the present disks.
+Result<void> ConfirmRebuild(ApiClient& client, const Arguments& given, const ChangeView& change,
+                            std::string question) {
+  if (!change.keeps_old_disks.has_value()) return Confirm(question);
+  question +=
+      change.undo_s == 0
+          ? " This cannot be undone."
+          : fmt::format(" --undo brings the present disks back for up to {}.",
+                        AgeInWords(static_cast<double>(std::time(nullptr) - change.undo_s)));
+  if (!Has(given, "undo") &&
+      TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")})).undo_until)
+    question += " The disks from before the last rebuild are deleted for good.";
+  return Confirm(question);
+}
+
+Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& body) {
+  if (body.is_object()) TRY(UploadLocalImages(client, body));
+  if (!MayAsk(given)) return {};
+  const auto change = TryRebuild(client, given, endpoints::kRebuildInstance, body);
+  if (!change && change.error().reason != Reason::kUpgradeNeeded)
+    return tl::unexpected(change.error());
+  const std::string& instance = Text(given, "instance");
+  return ConfirmRebuild(client, given, change.value_or(ChangeView()),
+                        fmt::format("All data on the disks of {} will be lost. To keep it: {}.",
+                                    instance, WayToKeepData(instance)));
+}
+
+Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& body) {
+  if (Has(given, "disk-size"))
+    body[KeyOf(&InstanceRestore::disk_size_gb)] =
+        TRY(Size("disk-size", Text(given, "disk-size"), kGigabyte));
+  if (!MayAsk(given)) return {};
+  const ChangeView change = TRY(TryRebuild(client, given, endpoints::kRestoreInstance, body));
+  const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {Text(given, "instance")}));
+  const NamedSnapshotView& snapshot = all[TRY(PositionOfSnapshot(all, Text(given, "snapshot")))];
+  const char* const since = snapshot.has_run_since
+                                ? "The guest has run since, and loses what it wrote."
+                                : "The guest has not run since.";
+  return ConfirmRebuild(
+      client, given, change,
+      fmt::format("{} returns to the snapshot {}, taken {} ago. {}", Text(given, "instance"),
+                  snapshot.name, AgeInWords(snapshot.created_at), since));
+}
+
+Result<void> PrepareUndo(ApiClient& client, const Arguments& given, json& body) {
+  if (!MayAsk(given)) return {};
+  const ChangeView change = TRY(TryRebuild(client, given, endpoints::kUndoRebuild, body));
+  return ConfirmRebuild(client, given, change,
+                        fmt::format("{} gets the disks and settings from before its last rebuild.",
+                                    Text(given, "instance")));
+}
+
+// If a node lacks the chosen endpoint, sf fails. It never makes another call instead.
+Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
+  const bool is_undo = Has(given, "undo");
+  if (!is_undo && !Has(given, "snapshot"))
+    return CheckLacks(given, {"disk-size", "placement"},
+                      "needs a snapshot: " + WayToKeepData(Text(given, "instance")));
+  if (Has(given, "image"))
+    return Fail(Code::kInvalid, "name either an image or --{}", is_undo ? "undo" : "snapshot");
+  if (!is_undo) {
+    verb.calls.front().endpoint = endpoints::kRestoreInstance;
+    verb.prepare = &PrepareRestore;
+    return {};
+  }
+  verb.calls.front().endpoint = endpoints::kUndoRebuild;
+  verb.prepare = &PrepareUndo;
+  return CheckLacks(given, {"snapshot", "cpus", "memory", "disk-size", "placement"},
+                    "does not go with --undo, which brings back the old settings");
+}
+
+}  // namespace
+
+Verb RebuildVerb(View view) {
+  Verb verb = MakeVerb(
+      "rebuild", endpoints::kRebuildInstance,
+      "Give an instance fresh disks, or earlier ones. It keeps its name, addresses and ports.",
+      "rebuild web1 debian:13 --memory 2G", std::move(view),
+      {{"instance", "its name or UUID"},
+       {"[image]", "for the first disk (default: the same again)", &InstanceRebuild::image},
+       {"--cpus", "how many", &InstanceRebuild::cpus, Type::kNumber},
+       {"--memory", "in MB, or with a unit: 2G", &InstanceRebuild::memory, Type::kMegabytes},
+       {"--snapshot", "take the disks of this named snapshot", &InstanceRestore::snapshot},
+       {"--disk-size", "with --snapshot: a larger first disk, in GB or with a unit: 40G"},
+       {"-p,--placement", "with --snapshot: the node to run on", &InstanceRestore::placed_on},
+       {"--undo", "take the disks and settings from before the last rebuild", {}, Type::kSwitch},
+       YesFlag()});
+  verb.prepare = &PrepareFreshDisks;
+  verb.adapt = &ChooseKindOfRebuild;
+  return Waiting(&AwaitCreation, std::move(verb));
+}
+
+std::string WayToKeepData(const std::string& instance) {
+  return fmt::format(
+      "sf instance snapshot {0} --name NAME, then sf instance rebuild {0} --snapshot NAME",
+      instance);
+}
+
+}  // namespace sf::cli
