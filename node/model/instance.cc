@@ -110,6 +110,7 @@ std::vector<InstanceDisk> DisksToMake(const Instance& instance) {
   for (std::size_t i = 0; i < std::min(disks.size(), sources.size()); ++i) {
     disks[i].blob = sources[i].blob;
     disks[i].url = sources[i].url;
+    disks[i].artifact = {};
   }
   return disks;
 }
