@@ -8,15 +8,17 @@ const BASE = new URL("..", import.meta.url).href.replace(/\/$/, "");
 const PERIOD = 1500; // milliseconds between an answer and the next question
 const DEADLINE = 30000;
 const NOT_MODIFIED = 304;
+const STALE = "110"; // the code of that warning
 const FILE_DEADLINE = 300000; // for a piece of an upload by a slow line
 const NOTE_LASTS = 10000;
 const notes = new Map(); // timers, by path
 const lists = new Map(); // the last answers that had a tag, by path: { tag, data }
 
+/** `reason` and `field` are those of the API's answer. Code branches on them, and never on the message. */
 export class ApiError extends Error {
-  constructor(status, message) {
+  constructor(status, message, { reason, field } = {}) {
     super(message);
-    this.status = status;
+    Object.assign(this, { status, reason, field });
   }
 }
 
@@ -41,7 +43,7 @@ export async function logIn(namespace, key) {
 export async function call(method, path, body, as = "json") {
   const answer = await authorized(method, path, body);
   const warning = answer.headers.get("Warning");
-  noted(path, warning ? inWords(warning) : "");
+  noted(path, warning ? warningsIn(warning).join(" ") : "");
   // What is asked for only once would keep its note for ever.
   clearTimeout(notes.get(path));
   if (warning) notes.set(path, setTimeout(() => noted(path, ""), NOTE_LASTS));
@@ -54,6 +56,12 @@ export async function call(method, path, body, as = "json") {
   } catch {
     throw new ApiError(0, "This node does not answer");
   }
+}
+
+/** Makes the dry run of a POST. Returns its answer as `change`, and its `warnings` as sentences. */
+export async function dryRun(path, body) {
+  const answer = await authorized("POST", path, { ...body, dry_run: true });
+  return { change: await answer.json(), warnings: warningsIn(answer.headers.get("Warning") ?? "") };
 }
 
 /** The address of this page at `node`, or else here. */
@@ -74,9 +82,9 @@ export function openStream(at) {
 /** A path of segments that may hold anything. */
 export const path = (...segments) => `/${segments.map(encodeURIComponent).join("/")}`;
 
-function inWords(warning) {
-  if (/(^|, )110 /.test(warning)) return `The database does not answer. What you see is ${asOf(warning)}.`;
-  return [...warning.matchAll(/"([^"]*)"/g)].map(([, text]) => `Warning: ${text}.`).join(" ");
+function warningsIn(header) {
+  return [...header.matchAll(/(\d{3}) \S+ "([^"]*)"/g)].map(([, code, text]) =>
+    (code === STALE ? `The database does not answer. What you see is ${asOf(text)}.` : `Warning: ${text}.`));
 }
 
 function asOf(warning) {
@@ -116,7 +124,7 @@ async function send(method, path, body, token) {
   if (answer.ok || answer.status === NOT_MODIFIED) return answer;
   const said = await answer.json().catch(() => ({}));
   const text = typeof said.error === "string" ? said.error : JSON.stringify(said.error ?? said);
-  throw new ApiError(answer.status, text);
+  throw new ApiError(answer.status, text, said);
 }
 
 // ---- what is on screen --------------------------------------------------------------------------

@@ -6,7 +6,7 @@ import { button, h, morph } from "./dom.js";
 
 /**
  * Asks by a form of `fields`. `submit` is given the form and promises to be done; what it throws is
- * shown in the dialog, which then stays. True if it was done.
+ * shown in the dialog, which then stays. An error about one of its fields marks that field. True if it was done.
  */
 export function ask(title, fields, verb, submit, danger = false) {
   return new Promise((resolve) => {
@@ -29,6 +29,7 @@ export function ask(title, fields, verb, submit, danger = false) {
       event.preventDefault();
       doIt.disabled = true;
       morph(error);
+      for (const control of form.elements) control.removeAttribute("aria-invalid");
       try {
         await submit(form);
         done = true;
@@ -36,9 +37,17 @@ export function ask(title, fields, verb, submit, danger = false) {
       } catch (problem) {
         morph(error, problem.message);
         doIt.disabled = false;
+        pointTo(problem.field && form.elements.namedItem(problem.field));
       }
     }
   });
+}
+
+function pointTo(control) {
+  if (!(control instanceof HTMLElement)) return;
+  control.setAttribute("aria-invalid", "true");
+  control.closest("details")?.setAttribute("open", "");
+  control.focus();
 }
 
 /** Shows `content` that cannot be shown again, so a first Escape does not close it. `more` are further buttons. */

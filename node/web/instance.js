@@ -11,7 +11,8 @@ import { interfacesOf } from "./interfaces.js";
 import { metadataOf } from "./metadata.js";
 import { consoleOf, screenOf } from "./output.js";
 import { portLink, publishedPortsOf } from "./ports.js";
-import { followRebuild, menuItems, powerButton, streamLink } from "./power.js";
+import { menuItems, powerButton, streamLink } from "./power.js";
+import { followRebuild } from "./rebuild.js";
 import { session } from "./session.js";
 import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
@@ -26,7 +27,7 @@ const TABS = {
   network: { title: "Network",
     now: ({ instance, networks }, tools) => interfacesOf(instance, networks, tools),
     once: (tools, { uuid }) => [publishedPortsOf(tools, uuid)] },
-  disks: { title: "Disks", now: ({ instance }) => disks(instance), once: (tools, { uuid }) => [snapshotsOf(tools, uuid)] },
+  disks: { title: "Disks", now: ({ instance }) => disks(instance), once: (tools, instance) => [snapshotsOf(tools, instance)] },
   metadata: { title: "Metadata", now: ({ instance }, tools) => metadataOf(tools, ["instances", instance.uuid], instance) },
   events: { title: "Events" },
 };
@@ -65,7 +66,8 @@ export function showInstance(place, tools, ref, part) {
       powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
     morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message));
     morph(now, tab.now?.(found, tools));
-    if (instance.state !== "created") once.replaceChildren();
+    // A snapshot is the way out for an instance that has failed.
+    if (instance.state !== "created" && !(tab === TABS.disks && instance.state === "error")) once.replaceChildren();
     else if (!once.firstChild) morph(once, tab.once?.(tools, instance));
   }
 }
@@ -80,7 +82,7 @@ function details(instance, ports) {
     ["Group", instance.group_uuid && link(instance.name.replace(/-\d+$/, ""), "groups", instance.group_uuid)],
     ["Firmware", instance.uefi || instance.machine_type === "virt" ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
     ["TPM", instance.windows ? "2.0" : null], ["PCI devices", instance.devices.join(", ")],
-    ["Will be deleted", time(instance.delete_at)],
+    ["Will be deleted", time(instance.delete_at)], ["Undo until", time(instance.undo_until)],
     ["Namespace", session.isAdmin ? link(instance.namespace, "namespaces", instance.namespace) : null],
     ["Node", instance.node],
     ["Agent", instance.agent_state === "not ready (no contact)" ? null : instance.agent_state],

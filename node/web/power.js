@@ -7,13 +7,15 @@ import { ask, confirm } from "./dialog.js";
 import { field, h } from "./dom.js";
 import { forEach, named } from "./list.js";
 import { askNewPassword, takesPassword } from "./password.js";
+import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
 
 const UNSAVED = "Data that the guest has not written to its disks yet is lost.";
 const isBuilt = (one) => one.power_state !== "initial" && !["deleting", "deleted"].includes(one.status);
 const isOn = (one) => ["running", "paused"].includes(one.status);
+const isReplaceable = (one) => !one.group_uuid && !["starting", "deleting", "deleted"].includes(one.status);
 
-// `fits` says which instances can take the action. An action with a `loss` asks first.
+// `fits` says which instances can take the action. An action with a `loss` asks first, and a `question` makes its own calls.
 const ACTIONS = {
   start: { text: "Start", verb: "poweron", done: "Starting", fits: (one) => isBuilt(one) && !isOn(one) },
   stop: { text: "Shut down", verb: "poweroffsoft", done: "Shutting down", fits: (one) => one.status === "running" },
@@ -23,28 +25,19 @@ const ACTIONS = {
   off: { text: "Power off", verb: "poweroff", done: "Powered off", fits: isOn, loss: `This is like pulling the plug. ${UNSAVED}` },
   reset: { text: "Force a reboot", verb: "reboothard", done: "Rebooting", fits: (one) => one.status === "running",
     loss: `This is like pressing the reset button. ${UNSAVED}` },
-  rebuild: { text: "Rebuild", verb: "rebuild", done: "Rebuilding",
-    fits: (one) => !one.group_uuid && !["starting", "deleting", "deleted"].includes(one.status),
-    loss: "All data on the disks is lost, and they are made from the image again. The name, the addresses and the password stay." },
+  rebuild: { text: "Rebuild", done: "Rebuilding", fits: isReplaceable, question: askRebuild },
+  undo: { text: "Undo the rebuild", done: "Bringing back", fits: (one) => isReplaceable(one) && one.undo_until, question: askUndo },
   remove: { text: "Delete", done: "Deleting", fits: (one) => !["deleting", "deleted"].includes(one.status),
     loss: "All data on the disks is lost. This cannot be undone." },
 };
 
-/** A rebuilt instance has a new UUID, but its password and its view stay. */
-export function followRebuild(before, after) {
-  if (session.passwords.has(before)) session.passwords.set(after, session.passwords.get(before));
-  if (location.hash.startsWith(`#${path("instances", before)}`)) location.replace(`#${path("instances", after)}`);
-}
-
-async function send({ verb }, { uuid }) {
-  const answer = await (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
-  if (verb === "rebuild") followRebuild(uuid, answer.uuid);
-}
+const send = ({ verb }, { uuid }) => (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
 
 async function perform(chosen, instances, { act, changed, say }) {
   const fitting = instances.filter(chosen.fits);
   if (fitting.length === 0) return say(`${chosen.text} is not possible for any of these`);
   const names = named(fitting, "instance");
+  if (chosen.question) return await chosen.question(fitting) && changed(`${chosen.done} ${names}`);
   const run = forEach(fitting, (one) => send(chosen, one));
   if (!chosen.loss) return act(run, `${chosen.done} ${names}`);
   return await confirm(chosen.text, names, chosen.loss, run) && changed(`${chosen.done} ${names}`);
@@ -52,7 +45,7 @@ async function perform(chosen, instances, { act, changed, say }) {
 
 function buttonsFor(names, instance, tools, props) {
   return names.map((name) => ACTIONS[name]).filter(({ fits }) => fits(instance)).map((one) =>
-    action(one.text, () => perform(one, [instance], tools), { class: one.loss && "danger", ...props }));
+    action(one.text, () => perform(one, [instance], tools), { class: (one.loss || one.question) && "danger", ...props }));
 }
 
 /** Returns the button that starts or stops `instance`. It is the main one if the instance does not run. */
@@ -65,7 +58,7 @@ export function menuItems(instance, tools, inList = false) {
     ...buttonsFor([...inList ? ["start", "stop", "resume"] : [], "reboot", "pause"], instance, tools),
     takesPassword(instance) && action("New password", () => askNewPassword(instance, tools)),
     ACTIONS.remove.fits(instance) && action("Delete later", () => askEnd(instance, tools)),
-    ...buttonsFor(["off", "reset", "rebuild", "remove"], instance, tools),
+    ...buttonsFor(["off", "reset", "rebuild", "undo", "remove"], instance, tools),
   ];
 }
 

@@ -5,43 +5,52 @@ import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, morph, table, time } from "./dom.js";
+import { askRestore } from "./rebuild.js";
+
+const stateOf = ({ state, error_message: why }, copied) =>
+  [badge(state), state === "initial" && copied > 0 && ` ${bytes(copied)} so far`, why && h("span", { class: "why" }, why)];
+const imageAction = (blob, tools) => action("Make an image", () => labelBlob(blob, tools), { class: "quiet" });
 
 /** A section that keeps up with the snapshots of one instance. */
-export function snapshotsOf(tools, ref) {
+export function snapshotsOf(tools, instance) {
   const section = h("section", { class: "card" });
-  const at = path("instances", ref, "snapshot");
-  tools.live.watch(() => get(at), (snapshots) => morph(section, h("h2", null, "Snapshots"),
-    action("Take a snapshot", () => takeSnapshot(at, tools), { class: "quiet" }),
+  const look = () => Promise.all(["named-snapshots", "snapshot"].map((kind) => get(path("instances", instance.uuid, kind))));
+  tools.live.watch(look, ([named, unnamed]) => morph(section, h("h2", null, "Snapshots"),
+    action("Take a snapshot", () => takeSnapshot(instance, named, tools), { class: "quiet" }),
     table("Snapshots", [
+      ["Name", (one) => one.name],
+      ["Taken", (one) => time(one.created_at)],
+      ["Size", (one) => one.size > 0 && bytes(one.size)],
+      ["State", (one) => stateOf(one, one.copied_bytes)],
+      ["", (one) => actionsFor(instance, one, tools)],
+    ], named, (one) => one.artifact_uuid, "A snapshot is a copy of all disks. You can go back to it, also with other sizes."),
+    unnamed.length > 0 && [h("h3", null, "Without a name"), table("Snapshots without a name", [
       ["Taken", (one) => time(one.created)],
       ["Disk", (one) => one.device],
-      ["State", (one) => [badge(one.state), one.state === "initial" && ` ${bytes(one.progress.bytes)} so far`,
-        one.error_message && h("span", { class: "why" }, one.error_message)]],
-      ["", (one) => one.state === "created" && action("Make an image", () => labelBlob(one.blob_uuid, tools), { class: "quiet" })],
-    ], snapshots, (one) => one.blob_uuid, "A snapshot is a copy of the disks. You can make an image of it for other instances.")),
+      ["State", (one) => stateOf(one, one.progress.bytes)],
+      ["", (one) => one.state === "created" && imageAction(one.blob_uuid, tools)],
+    ], unnamed, (one) => one.blob_uuid)]),
   () => morph(section));
   return section;
 }
 
-/** Returns the oldest snapshot of each disk that has as many as it may keep. */
-async function findDisplaced(at) {
-  const taken = (await get(at)).filter((one) => one.state === "created");
-  const oldest = taken.filter((one) => one === taken.find(({ uuid }) => uuid === one.uuid));
-  const artifacts = await Promise.all(oldest.map(({ uuid }) => get(path("artifacts", uuid))));
-  return oldest.filter((_, index) => Object.keys(artifacts[index].blobs).length >= artifacts[index].max_versions);
+function actionsFor(instance, snapshot, tools) {
+  const restore = () => askRestore(instance.uuid, snapshot)
+    .then((done) => done && tools.changed(`Restoring ${instance.name}`), (error) => tools.say(error.message, true));
+  const remove = async () => await confirm("Delete", `the snapshot ${snapshot.name}`, "The instance keeps its disks, but cannot go back.",
+    () => call("DELETE", path("instances", instance.uuid, "named-snapshots", snapshot.name))) && tools.changed("The snapshot is deleted");
+  const [first] = snapshot.disks;
+  return [first && !instance.group_uuid && action("Restore", restore, { class: "quiet" }),
+    first && imageAction(first.blob_uuid, tools), action("Delete", remove, { class: "quiet danger" })];
 }
 
-async function takeSnapshot(at, { act, changed, say }) {
-  const [take, done] = [() => call("POST", at, { all: true }), "The snapshot is being taken"];
-  let displaced;
-  try {
-    displaced = await findDisplaced(at);
-  } catch (error) {
-    return say(error.message, true);
-  }
-  if (displaced.length === 0) return act(take, done);
-  const loss = displaced.map((one) => [`This deletes the snapshot of ${one.device} from `, time(one.created), ". "]);
-  return await confirm("Replace", "the oldest snapshot", [...loss.flat(), "To keep it, make an image of it first."], take) && changed(done);
+async function takeSnapshot({ uuid }, others, { changed }) {
+  const last = Math.max(0, ...others.map(({ name }) => Number(/^snapshot-(\d{1,9})$/.exec(name)?.[1] ?? 0)));
+  const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value: `snapshot-${last + 1}` },
+    "It counts for your quota until you delete it");
+  const done = await ask("Take a snapshot", name, "Take it", ({ elements }) =>
+    call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }));
+  if (done) changed("The snapshot is being taken");
 }
 
 /** Asks for a name for a blob, by which disks can be made from it. */
