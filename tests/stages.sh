@@ -232,6 +232,8 @@ stage_upgrade() {
   rm -rf build/released && dpkg-deb -x "$(tests/package/of 11c2b25)" build/released
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run -k older_sf test_lab_histories
+  rm -rf build/released && dpkg-deb -x "$(tests/package/of 5172b2d)" build/released
+  SF_OLDER_NODE=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset tests/functional/run -k OlderNode test_restore
   if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi
 }
 

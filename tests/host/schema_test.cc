@@ -231,6 +231,30 @@ TEST_CASE("Migrate: waits for a table that somebody reads, and lets others read 
   CHECK(done->to == NewestStep());
 }
 
+TEST_CASE("Migrate: an instance of schema 37 has no undo, and its snapshot no name", "[host]") {
+  Store store(SharedMariaDb().FreshDatabase(), sf::NodeId("n1"), {});
+  REQUIRE(store.database.OnOneConnection<void>([&](Session& session) -> Result<void> {
+    TRY(MakeTables(session, 37));
+    TRY(session.Execute("INSERT INTO schema_version VALUES (24, 0)"));
+    TRY(session.Execute("INSERT INTO schema_steps VALUES (37, 0)"));
+    TRY(session.Execute(
+        "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
+        " cpus, memory_mb, disk_gb, spec, metadata, created_at, updated_at)"
+        " VALUES ('old', 'box', 'system', 'n1', 'created', '', 'on', 1, 64, 1, ?, '{}', 1, 1)",
+        R"({"cpus": 1, "memory": 64, "disks": [{"size": 1}]})"));
+    TRY(session.Execute(
+        "INSERT INTO snapshots (blob_uuid, artifact_uuid, instance_uuid, node, device, state,"
+        " error_message, created_at) VALUES ('b', 'a', 'old', 'n1', 'vda', 'initial', '', 1)"));
+    return {};
+  }));
+  CHECK(Migrate(store.database).value().from == 37);
+  const sf::Instance box = store.instances.Find(sf::InstanceId("old")).value();
+  CHECK(box.undo.instance.empty());
+  CHECK(GuestIdOf(box) == box.uuid);
+  CHECK(store.snapshots.List(box).value().size() == 1);
+  CHECK(store.named_snapshots.List(box).value().empty());
+}
+
 TEST_CASE("Migrate: text is Unicode compared byte by byte, whatever the server's default",
           "[host]") {
   Database database(SharedMariaDb().FreshDatabase());

@@ -46,6 +46,21 @@ TEST_CASE_METHOD(LostScene, "LostFound: a damaged record does not shorten the ti
   CHECK(lost_found.List().at(0).left == LostFound::kKept);
 }
 
+TEST_CASE_METHOD(LostScene, "LostFound: an entry for an undo does not age, and is handed over") {
+  constexpr const char* kHeir = "22222222-2222-4222-8222-222222222222";
+  CHECK(lost_found.HandOver(kUuid, kHeir).error().code == Code::kNotFound);
+  const LostEntry plain = SetAside();
+  CHECK(lost_found.BytesForUndo({}) == 0);
+  REQUIRE(lost_found.PutBack(plain));
+  REQUIRE(lost_found.AddInstance(kUuid, "a reason", /*undo_until=*/1));
+  REQUIRE(lost_found.Age(200h));
+  CHECK(lost_found.List().at(0).is_for_undo);
+  CHECK(lost_found.BytesForUndo({}) > 0);
+  for (int attempt = 0; attempt < 2; ++attempt) REQUIRE(lost_found.HandOver(kUuid, kHeir));
+  CHECK(lost_found.List().empty());
+  CHECK(ListFolder(storage / "instances" / kHeir).size() == 1);
+}
+
 TEST_CASE_METHOD(LostScene, "LostFound: an export overwrites nothing") {
   const LostEntry entry = SetAside();
   REQUIRE(lost_found.Export(entry, 0, storage / "file"));

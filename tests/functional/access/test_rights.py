@@ -269,6 +269,7 @@ class Rights(ThreeNodes):
                 "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
             ("POST", "/groups/{ref}"): {"keep": 0},
             ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
+            ("POST", "/instances/{ref}/restore"): {"snapshot": "kept", "cpus": 1024},
             ("POST", "/artifacts"): {"url": self.image},
             ("POST", "/instances/{ref}/interfaces"): {
                 "network": {"network_uuid": self.objects["/networks/{ref}"]}},

@@ -19,7 +19,8 @@ OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/
           "/groups", "/authority", "/events", "/status", "/livez", "/readyz", "/healthz", "/instances/{ref}/lease",
           "/instances/{ref}/rebuild", "/dry-run", "/apply-lock", "/networks/{ref}/reach",
           "/auth/namespaces/{name}/reach", "/images/{name}", "/auth/namespaces/{name}/public-ports",
-          "/instances/{ref}/public-ports", "/instances/{ref}/password", "/devices", "/client", "/usage")
+          "/instances/{ref}/public-ports", "/instances/{ref}/password", "/devices", "/client", "/usage",
+          "/instances/{ref}/named-snapshots", "/instances/{ref}/restore", "/instances/{ref}/undo")
 WHOLE_REQUESTS = (("PUT", "/instances/{ref}"), ("PUT", "/networks/{ref}"))
 
 

@@ -130,6 +130,7 @@ class NoSurprises(SfTest):
         self.assertEqual("error", self.client.wait_snapshot(box, blob)["state"])
         self.assertIn("the last snapshot of box has failed", self.warning("instance", "rebuild", "box"))
         wait_for((self.node.storage / "lost-found" / box / "disk0.qcow2").exists, 30, "the disks are set aside")
+        self.assertIs(False, self.node.set_aside()[box])
 
     def test_the_fourth_snapshot_is_announced(self):
         box = self.box()

@@ -50,8 +50,8 @@ class Rebuild(RunTest):
             self.assertEqual(old[field], new[field])
         for field in ("uuid", "ipv4", "macaddr", "floating", "open_ports", "published"):
             self.assertEqual(old["interfaces"][0][field], new["interfaces"][0][field])
-        wait_for(lambda: not self.node.leftovers(old["uuid"]), 30, "the old disks are gone")
-        self.assertEqual([], list((self.node.storage / "lost-found").glob("*-*")))
+        wait_for(lambda: not self.node.leftovers(old["uuid"]), 30, "the old instance is gone")
+        self.assertIs(True, self.node.set_aside()[old["uuid"]])
 
     @slow
     def test_ssh_waits_for_the_boot_and_finds_fresh_disks(self):

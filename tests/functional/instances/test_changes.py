@@ -215,8 +215,8 @@ class Changes(ThreeNodes):
             there.thaw()
         self.assertEqual(("initial", there.name), (waiting["state"], waiting["waits_for_node"]))
         self.assertEqual(here.name, self.client.wait(change["uuid"], "created")["node"])
-        wait_for(lambda: not there.folder(old["uuid"]).exists(), 30, "the old disks are gone")
-        self.assertEqual([], list((there.storage / "lost-found").glob(f"{old['uuid']}*")))
+        wait_for(lambda: not there.folder(old["uuid"]).exists(), 30, "the old disks have left")
+        self.assertIs(True, there.set_aside()[old["uuid"]])
 
     def test_the_old_disks_go_to_lost_found_if_the_successor_fails(self):
         node = self.nodes[0]

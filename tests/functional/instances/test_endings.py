@@ -51,18 +51,18 @@ class SnapshotsComeFirst(ThreeNodes):
         self.give_snapshot_to(self.node)
         return answer["uuid"], self.here.wait_snapshot(self.uuid, self.blob)
 
-    def assert_only_the_snapshot_is_left(self, snapshot):
+    def assert_only_the_snapshot_is_left(self, snapshot, for_undo=None):
         self.assertEqual("created", snapshot["state"], snapshot)
         self.assertEqual(MARK, marks.mark_in(self.here.request("GET", f"/blobs/{self.blob}/data").data))
         wait_for(lambda: not self.node.leftovers(self.uuid), 30, "the old instance is gone")
-        self.assertFalse((self.node.storage / "lost-found" / self.uuid).exists())
+        self.assertIs(for_undo, self.node.set_aside().get(self.uuid))
 
     def test_a_rebuild_silences_the_guest_and_waits(self):
         self.assertIn("under way", self.here.refused(406, "POST", f"/instances/{self.uuid}/rebuild",
                                                      {"image": f"sf://snapshot/{self.artifact}"}))
         successor, snapshot = self.end_and_resume_snapshot("POST", f"/instances/{self.name}/rebuild")
         self.here.wait(successor, "created")
-        self.assert_only_the_snapshot_is_left(snapshot)
+        self.assert_only_the_snapshot_is_left(snapshot, for_undo=True)
 
     def test_a_deletion_silences_the_guest_and_waits(self):
         self.assert_only_the_snapshot_is_left(self.end_and_resume_snapshot("DELETE", f"/instances/{self.name}")[1])
@@ -75,6 +75,7 @@ class SnapshotsComeFirst(ThreeNodes):
         wait_for(lambda: "lost-found, because its last snapshot has failed" in self.here.history(self.name), 60,
                  "the owner has an event", lambda: self.here.history(successor))
         self.assertTrue((self.node.storage / "lost-found" / self.uuid / "disk0.qcow2").exists())
+        self.assertIs(False, self.node.set_aside()[self.uuid])
 
         # The namespace has no room for more of that.
         def refusal():
@@ -118,6 +119,29 @@ class NoRoomForBoth(SmallNode):
         answer = self.client.request("POST", "/instances/box/rebuild", {"image": big["source_url"]})
         self.assertIn("no room for both", answer.warning)
         self.client.wait(answer.json["uuid"], "created")
+
+
+class UndoGivesWay(SmallNode):
+    prefix, port = "yield", 22730
+
+    def test_old_disks_refuse_nobody_room_but_stay_if_their_room_would_not_help(self):
+        image = cluster().images.offer("/endings/small", disk_images.raw(MARK))
+        old = self.client.wait(self.client.create("box", image)["uuid"], "created")["uuid"]
+        self.client.call("POST", "/instances/box/poweroff")
+        self.bed.run("h1", "fallocate", "-l", "200M", f"{self.mount}/instances/{old}/disk0.qcow2")
+        self.client.wait(self.client.call("POST", "/instances/box/rebuild")["uuid"], "created")
+        entry = self.folder / "lost-found" / old
+        wait_for(entry.exists, 30, "the old disks are kept")
+        self.node.stop()  # A new daemon measures its room at once.
+        self.node.start()
+        self.assertEqual(1, self.client.call("GET", f"/nodes/{self.node.name}")["limit"]["disk_gb"])
+
+        self.client.refused(507, "POST", "/upload", {"size": 2 << 30})
+        self.assertTrue(entry.exists())
+        self.client.call("POST", "/upload", {"size": 1000 << 20})
+        self.assertFalse(entry.exists())
+        self.assertIn("needed the room of the old disks", self.client.history("box"))
+        self.client.refused(409, "POST", "/instances/box/undo")
 
 
 class FullDisk(SmallNode):

@@ -14,13 +14,14 @@ import subprocess
 import tempfile
 
 from model import ledger as rules, marks
-from model.ledger import Base, Ledger, Machine, require
+from model.ledger import Base, Ledger, Machine, Versions, require
 from support.client import DEADLINE
 from support.cluster import wait_for
 from support.held import libvirt_held
 
 # All namespaces use the same names.
 IMAGES, PLAIN, IN_LAB, GROUP, MEMBER = ("img", "data"), ("box", "db"), ("lab1", "lab2"), "pool", "pool-1"
+SNAPSHOTS = ("before", "Before")
 WEIGHTS = {}
 
 
@@ -32,7 +33,8 @@ def step(weight):
 
 
 class ByteHistory(contextlib.AbstractContextManager):
-    def __init__(self, nodes, seed, counts, sf):
+    def __init__(self, nodes, seed, counts, sf, can_return=True):
+        self.can_return = can_return  # whether the release has restores and undos
         self.nodes, self.counts, self.program = {node.name: node for node in nodes}, counts, sf
         self.rng = random.Random(seed)
         self.story = [f"SF_SEED={seed}"]
@@ -62,6 +64,12 @@ class ByteHistory(contextlib.AbstractContextManager):
             self.finish_snapshots()
             self.ledger.check()
             self.counts[method.__name__] += 1
+        if self.can_return:
+            kept = {one.predecessor.uuid: True for one in self.ledger.machines.values() if one.predecessor}
+            wait_for(lambda: self.set_aside() == kept, 30, rules.ONE_UNDO_IS_KEPT, lambda: f"{self.set_aside()} {kept}")
+
+    def set_aside(self):
+        return {uuid: for_undo for node in self.nodes.values() for uuid, for_undo in node.set_aside().items()}
 
     # ---- calls
 
@@ -111,7 +119,8 @@ class ByteHistory(contextlib.AbstractContextManager):
 
     def settings(self, word):
         """Each request has another size, so each one replaces the machine."""
-        return {"cpus": 1, "memory": next(self.sizes), "disk": [{"base": word, "size": 1}], "configdrive": "none"}
+        return {"cpus": 1, "memory": next(self.sizes), "disk": [{"base": word, "size": 1}, {"size": 1}],
+                "configdrive": "none"}
 
     def base_of_change(self, actor, owner, machine):
         """In a whole request, the same word means the same bytes."""
@@ -124,15 +133,31 @@ class ByteHistory(contextlib.AbstractContextManager):
         """Checks a new disk, and gives it a mark of its own."""
         view = self.clients[owner].wait(instance, ["created", "error"])
         require(view["state"] == "created", rules.BAD_IS_REFUSED, view["error_message"])
-        machine = Machine(owner, view["name"], instance, self.nodes[view["node"]], base, base.file.mark)
+        machine = Machine(owner, view["name"], instance, self.nodes[view["node"]], base, base.file.mark, view["memory"])
         found = marks.mark_on_disk(machine.node, instance)
         require(found == machine.mark, rules.IMAGE_IS_MEANT, base, found)
-        self.ledger.machines[owner, machine.name] = machine
+        self.enter(machine)
+
+    def welcome_back(self, instance, earlier, memory):
+        view = self.clients[earlier.owner].wait(instance, "created")
+        machine = dataclasses.replace(earlier, uuid=instance, node=self.nodes[view["node"]], memory=memory)
+        shown = view["disk_spec"][0]["base"], view["memory"], view["disk_total"]
+        require(machine.has_its_marks() and shown == (earlier.base.word, memory, 2), rules.RETURN_IS_WHOLE, earlier, view)
+        self.enter(machine)
+
+    def enter(self, machine):
+        key = machine.owner, machine.name
+        if machine.name != MEMBER and (old := self.ledger.machines.get(key)):
+            machine.predecessor, machine.snapshots = old, old.snapshots
+        self.ledger.machines[key] = machine
         self.write(machine)
 
     def write(self, machine):
         machine.mark = marks.new_mark(self.rng)
         marks.write_mark(machine.node, machine.uuid, machine.mark)
+        if self.rng.random() < 0.5:
+            machine.second_mark = marks.new_mark(self.rng)
+            marks.write_mark(machine.node, machine.uuid, machine.second_mark, disk=1)
 
     def switch_off(self, machine):
         """libvirt's test driver cannot copy the disks of a running guest."""
@@ -241,6 +266,53 @@ class ByteHistory(contextlib.AbstractContextManager):
             actor, name = self.actor_for(owner), self.rng.choice(IMAGES)
             answer = self.must(actor, "POST", f"/label/{name}", {"blob_uuid": blob})
             self.ledger.add_version(actor, f"sf://label/{actor}/{name}", file, answer.warning)
+
+    @step(9)
+    def take_or_delete_named_snapshot(self, owner):
+        if not self.can_return or not (machine := self.any_machine(owner, (*PLAIN, MEMBER))):
+            return False
+        client, name = self.clients[owner], self.rng.choice(SNAPSHOTS)
+        path = f"/instances/{machine.uuid}/named-snapshots"
+        if name in machine.snapshots:
+            self.judge(self.call(owner, "POST", path, {"name": name}).status == 200, False)
+            self.must(self.actor_for(owner), "DELETE", f"{path}/{name}")
+            del self.ledger.named[machine.snapshots.pop(name)[1]]
+            return None
+        self.switch_off(machine)
+        taken = client.take_named_snapshot(machine.uuid, name)
+        self.story.append(f"{owner}: {taken}")
+        files = [client.request("GET", f"/blobs/{disk['blob_uuid']}/data").data for disk in taken["disks"]]
+        require(list(map(marks.mark_in, files)) == [machine.mark, machine.second_mark], rules.SNAPSHOT_IS_DONE, machine)
+        url = client.call("GET", f"/artifacts/{taken['artifact_uuid']}")["source_url"]
+        self.ledger.named[url] = Versions(owner, [marks.describe("snapshot", marks.mark_in(one), one) for one in files])
+        machine.snapshots[name] = dataclasses.replace(machine), url
+        self.write(machine)
+
+    @step(14)
+    def restore(self, owner):
+        if not (machine := self.any_machine(owner, (*PLAIN, MEMBER))) or not machine.snapshots:
+            return False
+        name, memory = self.rng.choice((*machine.snapshots, *SNAPSHOTS)), self.rng.choice((None, next(self.sizes)))
+        answer = self.call_after_dry_run(
+            machine, self.actor_for(owner), "POST", f"/instances/{machine.uuid}/restore",
+            {"snapshot": name, "memory": memory, "placed_on": self.rng.choice((None, *self.nodes))})
+        self.judge(answer.status == 200, name in machine.snapshots and machine.name != MEMBER)
+        if answer.status == 200:
+            self.counts["(restored)"] += 1
+            self.welcome_back(answer.json["uuid"], machine.snapshots[name][0], memory or machine.memory)
+
+    @step(9)
+    def undo(self, owner):
+        if not self.can_return or not (machine := self.any_machine(owner, (*PLAIN, *IN_LAB, MEMBER))):
+            return False
+        earlier = machine.predecessor
+        answer = self.call_after_dry_run(machine, self.actor_for(owner), "POST", f"/instances/{machine.uuid}/undo", {})
+        self.judge(answer.status == 200, earlier is not None)
+        if earlier:
+            self.counts["(undone)"] += 1
+            self.welcome_back(answer.json["uuid"], earlier, earlier.memory)
+            if machine.name in IN_LAB:  # Its owner also takes back the change of the file.
+                self.labs[owner][machine.name].update(self.settings(earlier.base.word), memory=earlier.memory)
 
     @step(9)
     def rebuild(self, owner):

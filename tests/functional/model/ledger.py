@@ -13,6 +13,8 @@ SNAPSHOT_IS_DONE = "an accepted snapshot has the mark of its disk"
 BAD_IS_REFUSED = "nothing ends for the sake of a bad image"
 GOOD_IS_ACCEPTED = "a call with good images succeeds"
 IMAGE_IS_MEANT = "a new disk has the mark of the image that the user meant"
+RETURN_IS_WHOLE = "a restore and an undo bring back the marks of all disks, and the image's name"
+ONE_UNDO_IS_KEPT = "the nodes keep the last predecessor of each instance outside groups, and nothing else"
 DRY_RUN_IS_TRUE = "the dry run gives the verdict of the real call"
 
 
@@ -45,6 +47,13 @@ class Machine:
     node: object
     base: Base
     mark: bytes
+    memory: int
+    second_mark: bytes | None = None  # of its second disk, which begins blank
+    predecessor: "Machine | None" = dataclasses.field(default=None, repr=False)
+    snapshots: dict = dataclasses.field(default_factory=dict, repr=False)  # by name: the machine then, and the URL
+
+    def has_its_marks(self):
+        return [self.mark, self.second_mark] == [marks.mark_on_disk(self.node, self.uuid, disk) for disk in (0, 1)]
 
 
 @dataclasses.dataclass
@@ -60,6 +69,7 @@ class Ledger:
         self.clients, self.rng = clients, rng
         self.machines = {}  # by owner and name
         self.stored = {}  # by full name
+        self.named = {}  # the disks of named snapshots, by the URL of their artifact
         self.downloaded = set()
 
     def add_version(self, owner, full_name, file, warning):
@@ -89,15 +99,18 @@ class Ledger:
         for machine in self.machines.values():
             if machine.owner == owner:
                 require(states.get(machine.uuid) == "created", DISK_STAYS, machine, states)
-                require(marks.mark_on_disk(machine.node, machine.uuid) == machine.mark, DISK_STAYS, machine)
+                require(machine.has_its_marks(), DISK_STAYS, machine)
+                if machine.snapshots:
+                    listed = client.call("GET", f"/instances/{machine.uuid}/named-snapshots")
+                    require([one["name"] for one in listed] == list(machine.snapshots), SNAPSHOT_STAYS, machine, listed)
 
     def check_files(self, owner, client):
         """Each file must be listed. It is downloaded when it is new, and later by chance."""
         listed = {(artifact["source_url"], blob["sha256"]): blob["uuid"]
                   for artifact in client.call("GET", "/artifacts", {"namespace": owner})
                   for blob in artifact["blobs"].values()}
-        for full_name, versions in self.stored.items():
-            rule = SNAPSHOT_STAYS if full_name.startswith("sf://instance/") else IMAGE_STAYS
+        for full_name, versions in (self.stored | self.named).items():
+            rule = SNAPSHOT_STAYS if full_name.startswith(("sf://instance/", "sf://snapshots/")) else IMAGE_STAYS
             for file in versions.files if versions.owner == owner else ():
                 require((full_name, file.digest) in listed, rule, full_name, file)
                 if self.rng.random() < 0.05 or (owner, file) not in self.downloaded:

@@ -27,6 +27,9 @@ WITHOUT_STEP = {
         "PUT /images/{name}", "POST /auth/namespaces/{name}/invitations", "DELETE /objects"),
     "only orders the runs of sf apply: test_lab_histories": ("POST /apply-lock", "PUT /apply-lock",
                                                              "DELETE /apply-lock"),
+    "is about the content of disks: test_bytes": (
+        "POST /instances/{ref}/named-snapshots", "DELETE /instances/{ref}/named-snapshots/{snapshot}",
+        "POST /instances/{ref}/restore", "POST /instances/{ref}/undo"),
     "begins and ends each history": ("POST /auth/namespaces", "DELETE /auth/namespaces/{name}"),
 }
 ANNOTATED = {"instances": "ref", "networks": "ref", "groups": "ref", "artifacts": "ref", "interfaces": "uuid",

@@ -44,7 +44,8 @@ class Bytes(WithoutGuests):
                 except AssertionError as error:
                     self.fail("\n  ".join((*history.story, f"BROKEN with SF_SEED={seed}: {error}")))
             print(f"\nseed {seed}: {dict(self.counts)}", end=" ", flush=True)
-        self.assertTrue(self.counts["(refused)"] and self.counts["(overlaps)"], self.counts)
+        for case in ("(refused)", "(overlaps)", "(restored)", "(undone)"):
+            self.assertTrue(self.counts[case], self.counts)
 
 
 @unittest.skipUnless("SF_FAULTY" in os.environ, "a slow variant: SF_FAULTY names the build folder of commit 5172b2d")
@@ -61,7 +62,7 @@ class FaultsOfARelease(WithoutGuests):
     def test_the_rules_find_them(self):
         missing = {ledger.BAD_IS_REFUSED, ledger.SNAPSHOT_IS_DONE, ledger.SNAPSHOT_STAYS, ledger.IMAGE_IS_MEANT}
         for seed in range(100):
-            with ByteHistory(self.nodes, seed, self.counts, self.build / "node/cli/sf") as history:
+            with ByteHistory(self.nodes, seed, self.counts, self.build / "node/cli/sf", can_return=False) as history:
                 try:
                     history.play(STEPS_OF_SEED)
                 except ledger.RuleBroken as broken:

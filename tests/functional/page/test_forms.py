@@ -59,6 +59,49 @@ class Forms(InBrowser, NodeTest):
         self.browser.wait_text("1 namespace: berg-eva. Left out as a heading: Surname;First name")
         self.look_on_both("people")
 
+    def test_a_restore_an_undo_and_the_warning_before_a_rebuild(self) -> None:
+        browser, client = self.browser, self.new_namespace()
+
+        def successor_of(old):
+            client.wait(old["uuid"], "deleted")
+            new = client.wait("box", "created")
+            browser.wait_text(new["uuid"])
+            browser.wait_text("Running")
+            return new
+
+        box = client.wait(client.create("box")["uuid"], "created")
+        self.log_in(client.namespace, "secret")
+        self.view("instances", box["uuid"], "disks")
+        browser.click("Take a snapshot")
+        browser.fill("name", "no name")
+        browser.click("Take it")
+        browser.wait("document.querySelector('[name=name]').ariaInvalid === 'true'")
+        browser.fill("name", "before")
+        browser.click("Take it")
+        browser.click("Restore")
+        browser.wait_text("The guest has run since")
+        self.look_on_both("restore")
+        browser.fill("memory", "96")
+        browser.click("Restore", "dialog button")
+        box = successor_of(box)
+        self.assertEqual(96, box["memory"])
+        browser.wait_text("Undo until")
+        browser.pick("Undo the rebuild")
+        browser.click("Undo", "dialog button")
+        box = successor_of(box)
+        self.assertEqual(64, box["memory"])
+
+        # The node has room for only one disk of this size.
+        size = self.admin.call("GET", f"/nodes/{self.node.name}")["limit"]["disk_gb"] * 2 // 3
+        client.call("POST", "/instances/box/restore", {"snapshot": "before", "disk_size": size})
+        box = successor_of(box)
+        self.addCleanup(client.delete, box["uuid"])
+        browser.pick("Rebuild")
+        browser.wait_text("To keep the data, take a snapshot")
+        self.assertIn("no room for both", browser.texts("dialog .problem")[0])
+        self.look_on_both("rebuild")
+        self.assertEqual("created", client.show(box["uuid"])["state"])
+
     def test_a_group_fits_its_quota_and_has_a_health_check(self) -> None:
         browser = self.browser
         self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 2, "memory": 2048})

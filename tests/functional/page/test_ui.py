@@ -245,14 +245,10 @@ class Dashboard(InBrowser, NodeTest):
         self.assertEqual({"tags": ["web"]}, self.client.show("web1")["metadata"])
         browser.click("Disks")
         browser.click("Take a snapshot")
+        browser.click("Take it")
         browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Make an image')")
-        first, *_ = self.client.call("GET", "/instances/web1/snapshot")
-        self.client.call("POST", f"/artifacts/{first['uuid']}/versions", {"max_versions": 1})
-        wait_for(lambda: "snapshot taken" in self.client.history("web1"), 30, "the first snapshot is over")
-        browser.click("Take a snapshot")
-        browser.wait_text("This deletes the snapshot of vda from")
-        browser.click("Replace", "dialog button")
-        browser.wait_text("Warning: this deletes the oldest snapshot of vda")
+        self.assertEqual(["snapshot-1"],
+                         [one["name"] for one in self.client.call("GET", "/instances/web1/named-snapshots")])
         browser.click("Overview")
         browser.wait("!!document.querySelector('svg[aria-label^=\"CPUs: now\"] path')?.getAttribute('d')")
 

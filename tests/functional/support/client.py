@@ -200,6 +200,17 @@ class Client:
             pause_after(began)
         raise WrongAnswer(f"the snapshot {blob} does not end\n{self.history(uuid)}\n{self.explain()}")
 
+    def take_named_snapshot(self, uuid, name, seconds=60):
+        """Returns the snapshot when it is done or has failed."""
+        path, began = f"/instances/{uuid}/named-snapshots", time.monotonic()
+        snapshot = self.call("POST", path, {"name": name})
+        while snapshot["state"] == "initial":
+            if time.monotonic() - began > patience(seconds):
+                raise WrongAnswer(f"not done: {snapshot}\n{self.history(uuid)}\n{self.explain()}")
+            pause_after(began)
+            snapshot, = (one for one in self.call("GET", path) if one["name"] == name)
+        return snapshot
+
     def begin_upload(self, data):
         """Returns the UUID of an upload that has these bytes."""
         uuid = self.call("POST", "/upload")["uuid"]

@@ -8,6 +8,7 @@ for tests that break things: its node belongs to a separate cluster.
 
 import atexit
 import concurrent.futures
+import contextlib
 import ctypes
 import functools
 import http.client
@@ -373,6 +374,14 @@ class Node:
             left += [f"{kind} {row}"
                      for row in self.bed.sql(self.database, f"SELECT * FROM {rows}")]
         return left
+
+    def set_aside(self):
+        """Maps each entry of lost-found to whether it is there only for an undo."""
+        entries = {}
+        for record in (self.storage / "lost-found").glob("*/lost.json"):
+            with contextlib.suppress(FileNotFoundError):
+                entries[record.parent.name] = "undo_until" in json.loads(record.read_text())
+        return entries
 
     def services(self):
         """The last report of the node's sf-services. An empty report if it never ran."""

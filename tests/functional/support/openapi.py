@@ -107,6 +107,7 @@ def one_of_everything(owner, image, node, other_namespace, sql):
     instance = owner.create("web1", image, placed_on=node,
                             network=[{"network_uuid": network}])["uuid"]
     owner.wait(instance, "created")
+    owner.take_named_snapshot(instance, "kept")
     artifact = owner.call("POST", "/artifacts", {"url": image})["uuid"]
     blob = owner.wait(artifact, "created", kind="artifacts")["blob_uuid"]
     for label in ("mine", "there"):
@@ -136,6 +137,6 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "to be published": owner.call("POST", "/upload")["uuid"],
         "/truncate/{offset}": 0, "/artifacts/upload/{name}": "new", "/label/{name}": "mine",
         "/label/{namespace}": owner.namespace, "/label/{namespace}/{name}": "there",
-        "/images/{name}": "mine",
+        "/images/{name}": "mine", "{snapshot}": "kept",
         "/route/{address}": routed.json if routed.status == 200 else "192.168.20.7"
     }

@@ -32,7 +32,8 @@ def screens(leader, process):
     raise AssertionError(f"{process.args} does not end. Its terminal shows {shown[-2000:]!r}")
 
 
-class SfTest(NodeTest):
+class SfCommands:
+    """Runs sf for a test case that has a `node` and a `client`."""
 
     def environment(self, client=None, **more):
         """An environment with the test's settings only. Files in HOME or /etc/sf have no effect."""
@@ -89,3 +90,7 @@ class SfTest(NodeTest):
                     interrupt = False
         os.close(leader)
         return process.returncode, shown.decode()
+
+
+class SfTest(SfCommands, NodeTest):
+    """Tests of sf with one node."""

@@ -57,6 +57,28 @@ TEST_CASE("Plan: old disks stay until the successor has started, and the old gue
         std::vector<Action>{RemoveInstance{.id = old, .has_row = false, .successor_failed = true}});
 }
 
+TEST_CASE("Plan: disks for an undo stay while they are offered or asked for") {
+  const InstanceId old("22222222-2222-4222-8222-222222222222");
+  const std::vector<Action> ends = {EndUndo{old}};
+  Actual actual;
+  actual.set_aside = actual.for_undo = {old};
+  Desired desired;
+  CHECK(Plan(desired, actual) == ends);
+  desired.undos = {{.instance = old, .until = 100}};
+  CHECK(Plan(desired, actual).empty());
+  CHECK(Plan(desired, {}) == ends);
+  desired.now = 100;
+  CHECK(Plan(desired, actual) == ends);
+
+  desired.undos.clear();
+  desired.instances = {InState(InstanceState::kInitial)};
+  desired.instances[0].disks_from = old;
+  CHECK(Plan(desired, actual) == std::vector<Action>{BuildInstance{kId}});  // It needs no image.
+  actual = {};
+  actual.folders = {old};
+  CHECK(Plan(desired, actual) == std::vector<Action>{RemoveInstance{old}});
+}
+
 TEST_CASE("Plan: an empty node without rows needs no actions") { CHECK(Plan({}, {}).empty()); }
 
 TEST_CASE("Plan: a snapshot is taken of a running domain, and also planned for a missing one") {

@@ -1,0 +1,301 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests named snapshots, restores and undos by the marks on the disks. test_restore_guests.py has real guests."""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import random
+import re
+import signal
+import time
+import unittest
+
+from model import marks
+from support import disk_images
+from support.cluster import cluster, slow, wait_for
+from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
+from support.three_nodes import ThreeNodes
+
+
+class MarkedBox(SfCommands, ThreeNodes):
+    hosts = ("h1", "h2")
+    options = {"LIBVIRT_URI": "test+unix:///default", "NODE_LOST_GRACE": "30"}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.make_team()
+        cls.node, cls.other, cls.client = cls.nodes[0], cls.nodes[-1], cls.here
+        cls.image = cluster().images.offer(f"/{cls.prefix}/image", disk_images.raw())
+
+    def setUp(self):
+        super().setUp()
+        self.wait_well()
+        self.request = {"name": "box", "image": self.image, "memory": 64, "spare_disk": 1, "disk": [{"size": 1}],
+                        "network": [], "placed_on": self.node.name}
+        self.first = self.client.wait(self.client.call("POST", "/instances", self.request)["uuid"], "created")
+
+    def tearDown(self):
+        for uuid in self.client.call("DELETE", "/instances", {"confirm": True}):
+            self.client.wait(uuid, "deleted")
+        self.client.call("DELETE", "/artifacts", {"confirm": True})
+        self.limit(disk=None, memory=None)
+        self.wait_kept({})
+
+    def limit(self, **limits):
+        self.admin.call("PUT", "/auth/namespaces/team/limits", limits)
+
+    def wait_kept(self, expected):
+        def kept():
+            return self.node.set_aside() | self.other.set_aside()
+        wait_for(lambda: kept() == expected, 30, f"lost-found has {expected}", lambda: f"{kept()}\n{self.node.tail()}")
+
+    def place(self):
+        box = self.client.wait("box", "created")
+        return self.node_named(box["node"]), box["uuid"]
+
+    def write(self):
+        self.client.call("POST", "/instances/box/poweroff")
+        written = [marks.new_mark(random), marks.new_mark(random)]
+        for disk, mark in enumerate(written):
+            marks.write_mark(*self.place(), mark, disk)
+        return written
+
+    def read(self):
+        return [marks.mark_on_disk(*self.place(), disk) for disk in (0, 1)]
+
+    def sizes(self):
+        node, uuid = self.place()
+        return [int.from_bytes((node.folder(uuid) / f"disk{disk}.qcow2").read_bytes()[24:32]) for disk in (0, 1)]
+
+    def snapshot(self, name="before"):
+        written = self.write()
+        self.assertRegex(self.sf("instance", "snapshot", "box", "--name", name), f"{name} +created .* vda, ?vdc")
+        return written
+
+    def rebuild(self, *flags):
+        return json.loads(self.sf("--json", "instance", "rebuild", "box", *flags))
+
+    def change(self, **fields):
+        return self.client.call("PUT", "/instances/box", {**self.request, "replace": True, **fields})
+
+
+class Returns(MarkedBox):
+    prefix, port = "returns", 22700
+
+    def test_ten_returns_leave_sizes_and_quota_as_they_were(self):
+        written, sizes = self.snapshot(), self.sizes()
+        used = self.client.call("GET", "/auth/namespaces/team")["used"]
+        self.assertEqual(3, used["disk"])
+        self.limit(disk=3)
+        for _ in range(10):
+            box = self.rebuild("--snapshot", "before")
+            self.assertEqual((written, sizes, used),
+                             (self.read(), self.sizes(), self.client.call("GET", "/auth/namespaces/team")["used"]))
+        self.wait_kept({box["replaces"]: True})
+        self.assertEqual(0, self.node.figure("lost_found_entries"))
+        self.assertEqual(("unchanged", self.first["disks"]), (self.change(dry_run=True)["verdict"], box["disks"]))
+        self.rebuild()
+        self.assertEqual((None, sizes), (self.read()[1], self.sizes()))
+        self.assertIn("before", self.sf("instance", "snapshots", "box"))
+        self.sf("instance", "delete", "box")
+        self.assertRegex(self.sf("image", "list"), r"sf://snapshot/.* snapshot before of box, \d{4}-\d\d-\d\d")
+
+    def test_a_larger_machine_on_another_node_and_two_undos(self):
+        before, later, sizes = self.snapshot(), self.write(), self.sizes()
+        box = self.rebuild("--snapshot", "before", "--memory", "128", "--disk-size", "3G", "-p", self.other.name)
+        self.assertEqual((before, [3 << 30, 1 << 30], self.other.name), (self.read(), self.sizes(), box["node"]))
+        self.assertAlmostEqual(time.time() + 86400, box["undo_until"], delta=600)
+        self.assertIn(self.first["uuid"].encode(), (self.other.folder(box["uuid"]) / "config.iso").read_bytes())
+        self.sf("instance", "delete-snapshot", "box", "before")
+
+        box = self.rebuild("--undo")
+        self.assertEqual((later, sizes, 64, self.node.name), (self.read(), self.sizes(), box["memory"], box["node"]))
+        self.limit(memory=100)
+        self.assertIn("limit for MB of memory", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
+        self.limit(memory=None)
+        self.assertEqual((128, before), (self.rebuild("--undo")["memory"], self.read()))
+
+    def test_questions_and_refusals_change_nothing(self):
+        def question(*flags):
+            return self.typed("instance", "rebuild", "box", *flags, keys="n\n")[1]
+
+        self.snapshot()
+        self.assertRegex(question("--snapshot", "before"), r"taken \d+ \w+ ago. The guest has not run since")
+        for verb in ("poweron", "poweroff"):
+            self.client.call("POST", f"/instances/box/{verb}")
+        self.assertIn("The guest has run since", question("--snapshot", "before"))
+        self.assertRegex(question(), "rebuild box --snapshot NAME.* for up to 1 day")
+        for status, words, text in ((USAGE, "resize box", "--snapshot NAME"),
+                                    (USAGE, "rebuild box --disk-size 9", "needs a snapshot"),
+                                    (USAGE, "rebuild box --undo --cpus 2", "does not go with --undo"),
+                                    (USAGE, "rebuild box other --snapshot before", "either an image"),
+                                    (NOT_FOUND, "rebuild box --snapshot after", "box has before"),
+                                    (NOT_FOUND, "rebuild fox --snapshot before", "instance fox not found"),
+                                    (REFUSED, "rebuild box --snapshot before --disk-size 1", "at least 2 GB"),
+                                    (REFUSED, "rebuild box --undo", "no rebuild to undo"),
+                                    (REFUSED, "snapshot box --name before", "already"),
+                                    (REFUSED, "snapshot box --name a/b", "letters")):
+            self.assertIn(text, self.fails(status, "instance", *words.split()))
+        self.assertNotEqual(0, self.run_sf("instance", "rebuild", "box", "--snapshot", "").returncode)
+        self.client.refused(400, "POST", "/instances/box/rebuild", {"snapshot": "before"})
+        taken, = json.loads(self.sf("--json", "instance", "snapshots", "box", "--named"))
+        self.client.refused(409, "POST", f"/artifacts/{taken['artifact_uuid']}/versions", {"max_versions": 1})
+        self.client.refused(409, "DELETE", f"/artifacts/{taken['artifact_uuid']}/versions/1")
+
+        self.limit(disk=2)
+        self.assertIn("its limit", self.fails(REFUSED, "instance", "snapshot", "box", "--name", "more"))
+        self.assertIn("has failed", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "more"))
+        self.assertEqual([], self.client.call("GET", "/instances/box/snapshot"))
+        self.limit(disk=None)
+        self.snapshot("more")
+        self.assertEqual(self.first["uuid"], self.place()[1])
+
+    def test_an_undo_passes_over_successors_that_have_failed(self):
+        written = self.write()
+        short = self.client.call("POST", "/artifacts/upload/short", {"upload_uuid": self.client.begin_upload(b"short")})
+        for _ in range(2):
+            failed = self.change(uefi=True, nvram_template=f"sf://blob/{short['blob_uuid']}")
+            self.assertGreater(self.client.wait(failed["uuid"], "error")["undo_until"], time.time() + 6 * 86400)
+        self.wait_kept({self.first["uuid"]: False})
+        box = self.rebuild("--undo")
+        self.assertEqual((written, False, None), (self.read(), box["uefi"], box.get("undo_until")))
+
+    @slow
+    def test_an_undo_that_cannot_start_keeps_both_sets_of_disks(self):
+        self.rebuild()
+        written = self.write()
+        self.wait_kept({self.first["uuid"]: True})
+        (self.node.storage / "lost-found" / self.first["uuid"] / "disk1.qcow2").unlink()
+        self.assertIn("an undo of the rebuild", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
+        self.wait_kept({self.rebuild("--undo")["replaces"]: True})
+        self.assertEqual(written, self.read())
+
+    @slow
+    def test_an_undo_brings_back_the_interfaces(self):
+        def move_to(name):
+            self.sf("network", "create", name)
+            uuid = self.change(network=[{"network_uuid": name}], cpus=2)["uuid"]
+            return self.client.wait(uuid, "created")["interfaces"][0]
+
+        old, _ = move_to("front"), move_to("back")
+        new, = self.rebuild("--undo")["interfaces"]
+        for field in ("network_uuid", "macaddr", "ipv4"):
+            self.assertEqual(old[field], new[field])
+
+    @slow
+    def test_the_offer_ends_with_its_time_or_its_disks(self):
+        self.rebuild()
+        self.wait_kept({self.first["uuid"]: True})
+        self.node.tool("lost-found", "delete", "--all").check_returncode()
+        wait_for(lambda: "no longer has the old disks" in self.client.history("box"), 60, "the owner is told")
+        self.addCleanup(self.node.stop)
+        for seconds in (3, 0):
+            self.node.stop()
+            self.node.start({"UNDO_TIME": str(seconds)})
+            box = self.client.call("POST", "/instances/box/rebuild")
+            self.assertEqual(seconds > 0, "undo_until" in box)
+            wait_for(lambda box=box: not self.node.folder(box["replaces"]).exists(), 30, "the old disks have left")
+            self.wait_kept({})
+            self.client.refused(409, "POST", "/instances/box/undo")
+
+    @slow
+    def test_the_instance_of_a_lost_node_returns_elsewhere(self):
+        before = self.snapshot()
+        self.rebuild("--snapshot", "before", "-p", self.other.name)
+        later = self.write()
+        self.client.call("POST", "/instances/box/poweron")
+        self.other.kill()
+        self.client.wait("box", "error", 120)
+        self.assertIn("name another one", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "before"))
+        done = self.run_sf("instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name)
+        self.assertIn("stops the old guest only when it is back", done.stderr)
+        self.assertEqual(before, self.read())
+        self.assertIn("does not answer", self.fails(REFUSED, "instance", "rebuild", "box", "--undo"))
+        self.other.start()
+        self.wait_well()
+        self.rebuild("--undo")
+        self.assertEqual(later, self.read())
+
+
+@slow
+class Kills(MarkedBox):
+    """The guests are real QEMUs, which outlive the daemon."""
+
+    prefix, port, hosts, options = "kills", 22710, ("h1",), {}
+
+    def steps_of(self, *flags):
+        """The metrics name the steps, so that a new one is not forgotten. libvirt_* are parts of one step."""
+        self.node.stop()
+        self.node.start()
+        self.wait_kept({self.rebuild(*flags)["replaces"]: True})
+        text = wait_for(lambda: 'step="files"' in (text := self.client.bare("GET", "/metrics").text) and text, 30,
+                        "the last step is counted")
+        steps = re.findall(r'_count{operation="(retire|build|remove)",step="(?!libvirt_)(\w+)"', text)
+        self.assertGreater(len(steps), 12, steps)
+        return ["replace:record", "lost_found:record", *map(":".join, steps)]
+
+    def crash_at(self, step, verb, body):
+        old = self.place()[1]
+        self.client.call("POST", "/instances/box/poweron")
+        self.node.kill()
+        self.node.start(SF_CRASH_AT=step)
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            self.client.call("POST", f"/instances/{old}/{verb}", body)
+        self.assertEqual(-signal.SIGKILL, self.node.ended(), step)
+        self.node.start()
+        self.wait_kept({old: True})
+        self.assertEqual([self.node.domain(self.place()[1])], self.node.domains(), step)
+
+    def test_a_restore_loses_no_mark(self):
+        before = self.snapshot()
+        for step in self.steps_of("--snapshot", "before"):
+            later = self.write()
+            self.crash_at(step, "restore", {"snapshot": "before"})
+            self.assertEqual(before, self.read(), step)
+            self.wait_kept({self.rebuild("--undo")["replaces"]: True})
+            self.assertEqual(later, self.read(), step)
+
+    def test_an_undo_loses_no_mark(self):
+        self.rebuild()
+        kept = self.write()
+        for step in ("lost_found:move_out", *self.steps_of("--undo")):
+            present = self.write()
+            self.crash_at(step, "undo", {})
+            self.assertEqual(kept, self.read(), step)
+            kept = present
+        self.rebuild("--undo")
+        self.assertEqual(kept, self.read())
+
+
+@unittest.skipUnless("SF_OLDER_NODE" in os.environ, "a slow variant: SF_OLDER_NODE names the sf-node of commit 5172b2d")
+class OlderNode(MarkedBox):
+    prefix, port, options = "older", 22720, {}  # The test driver would forget its domains.
+
+    @classmethod
+    def make(cls, host, name):
+        node = super().make(host, name)
+        node.program = pathlib.Path(os.environ["SF_OLDER_NODE"])
+        return node
+
+    def test_sf_never_falls_back_and_all_works_after_the_upgrade(self):
+        written = self.write()
+        for node in self.nodes:
+            for words in ("rebuild box --snapshot before", "rebuild box --undo", "snapshot box --name before"):
+                for asked in self.nodes:
+                    self.assertIn("older release",
+                                  self.fails(REFUSED, "instance", *words.split(), SHAKENFIST_API_URL=asked.url))
+            self.assertEqual((self.first["uuid"], written, []),
+                             (self.place()[1], self.read(), self.client.call("GET", "/instances/box/snapshot")))
+            self.assertNotIn("before", self.sf("instance", "snapshots", "box"))
+            node.stop()
+            node.program = "node/sf-node"
+            node.start()
+            self.wait_well()
+        before, later = self.snapshot(), self.write()
+        self.rebuild("--snapshot", "before")
+        self.assertEqual(before, self.read())
+        self.rebuild("--undo")
+        self.assertEqual(later, self.read())

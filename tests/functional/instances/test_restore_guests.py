@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Real guests stay the same guests through a restore and an undo."""
+
+import re
+
+from instances import test_nvram, test_windows
+from support import disk_images
+from support.case import guest, user_data
+from support.cluster import BOOT, slow, wait_for
+from support.debian_case import DebianTest
+from support.sf_program import SfTest
+
+
+@slow
+class Machines(SfTest):
+    def rebuild(self, name, *flags):
+        self.sf("instance", "rebuild", name, *flags)
+        return self.client.show(name)["uuid"]
+
+    def test_the_tpm_returns(self):
+        def starts(uuid, boot=1):
+            return int(wait_for(lambda: re.findall(r"STARTS= *(\d+)\.", self.client.console(uuid))[boot - 1:], BOOT,
+                                "the guest has asked its TPM", lambda: self.client.console(uuid))[0])
+
+        uuid = self.client.create("tpm", memory=128, windows=True, user_data=user_data(test_windows.COUNT_STARTS),
+                                  disk=[{"base": self.offer("tiny", guest("tiny")), "bus": "virtio"}])["uuid"]
+        first = starts(uuid)
+        self.assertIn("lacks the TPM", self.run_sf("instance", "snapshot", "tpm", "--name", "running").stderr)
+        self.assertIn("a new TPM", self.client.request("POST", "/instances/tpm/restore",
+                                                       {"snapshot": "running", "dry_run": True}).warning)
+        self.sf("instance", "stop", "tpm")
+        self.sf("instance", "snapshot", "tpm", "--name", "stopped")
+        self.sf("instance", "poweron", "tpm")
+        self.assertEqual(first + 1, starts(uuid, 2))
+        self.assertEqual(first + 1, starts(self.rebuild("tpm", "--snapshot", "stopped")))
+        self.assertEqual(first + 2, starts(self.rebuild("tpm", "--undo")))
+        self.sf("instance", "delete", "tpm")
+
+    def test_the_uefi_variables_return(self):
+        def variables(uuid):
+            return self.node.folder(uuid) / "nvram.fd"
+
+        def mark_with(mark):
+            variables(uuid).write_bytes(test_nvram.VARIABLES.read_bytes()[:-len(mark)] + mark)
+
+        uuid = self.client.wait(self.client.create("uefi", memory=128, uefi=True)["uuid"], "created")["uuid"]
+        self.sf("instance", "poweroff", "uefi")
+        mark_with(b"first")
+        self.sf("instance", "snapshot", "uefi", "--name", "before")
+        mark_with(b"later")
+        self.assertEqual(b"first", variables(self.rebuild("uefi", "--snapshot", "before")).read_bytes()[-5:])
+        self.assertEqual(b"later", variables(self.rebuild("uefi", "--undo")).read_bytes()[-5:])
+        self.sf("instance", "delete", "uefi")
+
+    def test_a_cd_returns_from_its_image_and_is_blank_without_that(self):
+        disks = [{"base": self.offer("cd", disk_images.raw(b"a CD")), "type": "cdrom"}, {"size": 1}]
+        made = self.client.wait(self.client.create("cd", disk=disks)["uuid"], "created")
+        self.sf("instance", "snapshot", "cd", "--name", "before")
+        box = self.client.show(self.rebuild("cd", "--snapshot", "before", "--disk-size", "2"))
+        self.assertEqual((made["disks"][0], 2), (box["disks"][0], box["disks"][1]["size"]))
+        self.bed.sql(self.node.database, f"DELETE FROM blobs WHERE uuid = '{made['disks'][0]['blob_uuid']}'")
+        done = self.run_sf("instance", "rebuild", "cd", "--snapshot", "before")
+        self.assertEqual((0, True), (done.returncode, "is blank" in done.stderr), done)
+
+
+@slow
+class Debian13(DebianTest):
+    def look(self):
+        """Returns the file, the host key, the number of first boots, and the GB of the file system."""
+        self.wait_login("box", boot="complete")
+        *facts, size = self.shell("""sf ssh box 'cat mine /etc/ssh/ssh_host_ed25519_key.pub
+            ls /var/lib/cloud/instances | wc -l; df -BG --output=size / | tail -1'""").splitlines()[-4:]
+        return facts, int(size.strip(" G"))
+
+    def test_it_keeps_a_file_and_its_host_key_and_grows_its_file_system(self):
+        self.shell(f"""sf instance create box --disk 4G@{self.debian} --memory 512
+            sf ssh box 'echo before >mine; sync'""")
+        (_, key, _), size = self.look()
+        self.shell("""sf instance snapshot box --name before
+            sf ssh box 'echo later >mine; sync'
+            sf instance rebuild box --snapshot before --memory 768 --disk-size 7G""")
+        self.assertEqual((["before", key, "1"], size + 3), self.look())
+        self.shell("sf instance rebuild box --undo")
+        self.assertEqual((["later", key, "1"], size), self.look())
