@@ -40,8 +40,8 @@ function actionsFor(instance, snapshot, tools) {
   const remove = async () => await confirm("Delete", `the snapshot ${snapshot.name}`, "The instance keeps its disks, but cannot go back.",
     () => call("DELETE", path("instances", instance.uuid, "named-snapshots", snapshot.name))) && tools.changed("The snapshot is deleted");
   const [first] = snapshot.disks;
-  return [first && !instance.group_uuid && action("Restore", restore, { class: "quiet" }),
-    first && imageAction(first.blob_uuid, tools), action("Delete", remove, { class: "quiet danger" })];
+  return [first && !instance.group_uuid && action("Restore", restore, { class: "quiet" }), " ",
+    first && imageAction(first.blob_uuid, tools), " ", action("Delete", remove, { class: "quiet danger" })];
 }
 
 async function takeSnapshot({ uuid }, others, { changed }) {
