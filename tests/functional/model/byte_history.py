@@ -142,7 +142,8 @@ class ByteHistory(contextlib.AbstractContextManager):
         view = self.clients[earlier.owner].wait(instance, "created")
         machine = dataclasses.replace(earlier, uuid=instance, node=self.nodes[view["node"]], memory=memory)
         shown = view["disk_spec"][0]["base"], view["memory"], view["disk_total"]
-        require(machine.has_its_marks() and shown == (earlier.base.word, memory, 2), rules.RETURN_IS_WHOLE, earlier, view)
+        require(machine.has_its_marks() and shown == (earlier.base.word, memory, 2), rules.RETURN_IS_WHOLE,
+                earlier, view)
         self.enter(machine)
 
     def enter(self, machine):
