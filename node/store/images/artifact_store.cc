@@ -429,6 +429,8 @@ Result<std::int64_t> ArtifactStore::Reap(double age_s, int limit) {
       return {};
     }));
   }
+  TRY(database_.Execute(
+      "DELETE FROM named_snapshots WHERE artifact_uuid NOT IN (SELECT uuid FROM artifacts)"));
   // Versions without an artifact do not count: older releases remove the artifact alone.
   const std::string unused =
       " FROM blobs WHERE last_used < UNIX_TIMESTAMP(NOW(6)) - ?"

@@ -1,14 +1,14 @@
 -- SPDX-License-Identifier: Apache-2.0
 -- A named snapshot is an artifact. lineage: the first instance in its row of replacements. instance_record: the instance at
 -- that moment, as in picture.json. parts: the UUID of the blob of each device, as JSON.
+-- It has no foreign key, because `sf-node restore` of all releases drops the tables in the order of their names.
 CREATE TABLE named_snapshots (
   artifact_uuid   CHAR(36)    NOT NULL PRIMARY KEY,
   lineage         CHAR(36)    NOT NULL,
   name            VARCHAR(63) NOT NULL,
   instance_record LONGTEXT    NOT NULL,
   parts           TEXT        NOT NULL,
-  KEY by_lineage (lineage),
-  FOREIGN KEY (artifact_uuid) REFERENCES artifacts (uuid) ON DELETE CASCADE
+  KEY by_lineage (lineage)
 );
 ALTER TABLE snapshots ADD COLUMN is_named BOOLEAN NOT NULL DEFAULT FALSE;
 
