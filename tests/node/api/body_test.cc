@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "node/types/codec.h"
 #include "tests/catch.h"
 
 namespace sf::api {
@@ -48,55 +49,57 @@ TEST_CASE("ParseBody: deep nesting is refused, but brackets in strings do not co
   CHECK(ParseBody("{\"a\":\"" + deep + "\\\"[\"}"));
 }
 
-TEST_CASE("Fields: the error for a wrong type names the field") {
+TEST_CASE("ReadField: the error for a wrong type names the field") {
   const json body = {
       {"name", 1}, {"cpus", "many"}, {"flag", "perhaps"}, {"big", 18446744073709551615U}};
-  const Fields fields(body, "disk[0].");
-  CHECK(fields.Text("name").error().message == "disk[0].name is not a string");
-  CHECK(fields.Integer("cpus", 1, 9).error().message == "disk[0].cpus is not a whole number");
-  CHECK(fields.Integer("big", 1, 9).error().message == "disk[0].big is not a whole number");
-  CHECK(fields.Flag("flag", false).error().message == "disk[0].flag is neither true nor false");
-  CHECK(fields.Required("absent").error().message == "disk[0].absent is missing");
+  const std::string in = "disk[0]";
+  CHECK(ReadField<std::string>(body, "name", {}, in).error().message ==
+        "disk[0].name is not a string");
+  CHECK(ReadField<std::int64_t>(body, "cpus", {}, in).error().message ==
+        "disk[0].cpus is not a whole number");
+  CHECK(ReadField<std::int64_t>(body, "big", {}, in).error().message ==
+        "disk[0].big is not a whole number");
+  CHECK(ReadField<bool>(body, "flag", {}, in).error().message ==
+        "disk[0].flag is neither true nor false");
+  CHECK(ReadField<std::string>(body, "absent", {.required = true}, in).error().message ==
+        "disk[0].absent is missing");
 }
 
-TEST_CASE("Fields: numbers and flags may be text, as some clients send them") {
+TEST_CASE("ReadField: numbers and flags may be text, as some clients send them") {
   const json body = {{"limit", "5"}, {"yes", "true"}, {"no", ""}, {"high", 10}};
-  const Fields fields(body);
-  CHECK(fields.Integer("limit", 1, 9).value() == 5);
-  CHECK(fields.Flag("yes", false).value());
-  CHECK_FALSE(fields.Flag("no", true).value());
-  CHECK(fields.Integer("high", 1, 9).error().message == "high is 10, and must be from 1 to 9");
-  CHECK_FALSE(fields.Integer("absent", 1, 9).value());
+  const FieldRules digit{.least = 1, .most = 9};
+  CHECK(ReadField<std::int64_t>(body, "limit", digit).value() == 5);
+  CHECK(ReadField<bool>(body, "yes").value());
+  CHECK(ReadField<std::optional<bool>>(body, "no").value() == false);
+  CHECK(ReadField<std::int64_t>(body, "high", digit).error().message ==
+        "high is 10, and must be from 1 to 9");
+  CHECK_FALSE(ReadField<std::optional<std::int64_t>>(body, "absent", digit).value());
 }
 
-TEST_CASE("Fields: a number like 2048.0 is whole") {
+TEST_CASE("ReadField: a number like 2048.0 is whole") {
   const json body = json::parse(
       R"({"memory": 2048.0, "cpus": 1e0, "half": 0.5, "huge": 1e300, "edge": 9223372036854775808.0})");
-  const Fields fields(body);
-  CHECK(fields.Integer("memory", 1, 9999).value() == 2048);
-  CHECK(fields.Integer("cpus", 1, 9).value() == 1);
+  CHECK(ReadField<std::int64_t>(body, "memory").value() == 2048);
+  CHECK(ReadField<std::int64_t>(body, "cpus").value() == 1);
   for (const char* key : {"half", "huge", "edge"}) {
     CAPTURE(key);
-    CHECK_THAT(fields.Integer(key, 0, INT64_MAX).error().message, Catch::EndsWith("whole number"));
+    CHECK_THAT(ReadField<std::int64_t>(body, key).error().message, Catch::EndsWith("whole number"));
   }
 }
 
-TEST_CASE("Fields: trailing blanks are removed from names, because SQL ignores them") {
+TEST_CASE("ReadField: trailing blanks are removed from names, because SQL ignores them") {
   const json body = {{"name", "front \r\n"}, {"inner", " a b"}, {"blank", "  "}};
-  const Fields fields(body);
-  CHECK(fields.RequiredName("name").value() == "front");
-  CHECK(fields.RequiredName("inner").value() == " a b");
-  CHECK_FALSE(fields.ObjectName("blank").value());
-  CHECK(fields.RequiredName("blank").error().message == "blank is missing");
+  const FieldRules required{.required = true, .is_name = true};
+  CHECK(ReadField<std::string>(body, "name", required).value() == "front");
+  CHECK(ReadField<std::string>(body, "inner", required).value() == " a b");
+  CHECK_FALSE(ReadField<std::optional<std::string>>(body, "blank", {.is_name = true}).value());
+  CHECK(ReadField<std::string>(body, "blank", required).error().message == "blank is missing");
 }
 
 TEST_CASE("WithQuery: the query only sets fields that the body does not have") {
   const std::map<std::string, std::string> query{{"limit", "3"}, {"all", "true"}, {"odd", "a\xff"}};
-  const json body = WithQuery(query, {{"limit", 5}});
-  const Fields fields(body);
-  CHECK(fields.Integer("limit", 1, 9).value() == 5);
-  CHECK(fields.Flag("all", false).value());
-  CHECK(fields.Text("odd").value() == "a\uFFFD");
+  CHECK(WithQuery(query, {{"limit", 5}}) ==
+        json{{"limit", 5}, {"all", "true"}, {"odd", "a\uFFFD"}});
   CHECK(WithQuery({}, {{"a", 1}}) == json({{"a", 1}}));
 }
 

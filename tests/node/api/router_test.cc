@@ -46,7 +46,7 @@ TEST_CASE("SplitPath: broken escapes and control characters are refused") {
 
 TEST_CASE("Router: the labels of metrics only have values from the route table") {
   TestRouter test;
-  const auto fine = [](const Call&) -> Result<http::Response> { return Json({}); };
+  const auto fine = [](const Call&) -> Result<http::Response> { return http::Response(); };
   test.router.Add({{.method = "GET", .path = "/things/{name}", .access = Access::kPublic}}, fine);
   test.router.Add({{.method = "POST", .path = "/things/{name}", .access = Access::kUser}}, fine);
   const auto ask = [&](const std::string& method, const std::string& path) {
@@ -89,7 +89,7 @@ TEST_CASE("Router: the last name of a folder is the rest of the path") {
 
 TEST_CASE("Router: only routes for raw data stream their body, and not from another node") {
   TestRouter test;
-  const auto fine = [](const Call&) -> Result<http::Response> { return Json({}); };
+  const auto fine = [](const Call&) -> Result<http::Response> { return http::Response(); };
   test.router.Add({{.method = "POST", .path = "/upload", .access = Access::kUser}}, fine);
   test.router.Add(
       {{.method = "POST", .path = "/upload/{uuid}", .access = Access::kUser, .form = Form::kBytes}},
