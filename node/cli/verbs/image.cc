@@ -119,8 +119,12 @@ Result<void> CheckIsDisk(const ArtifactView& artifact, const std::string& url) {
 Result<void> AddFromFile(ApiClient& client, const std::string& name, const std::string& file) {
   const std::string origin = "file " + std::filesystem::path(file).filename().string();
   const auto add = [&](const std::string& upload) {
-    return NameImage(client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}},
-                     IsPacked(file));
+    auto named = NameImage(
+        client, name, {.upload_uuid = upload, .metadata = {{kOriginKey, origin}}}, IsPacked(file));
+    if (!named && named.error().code == Code::kNotFound)
+      named.error().message +=
+          "; if an answer was lost, it has become the image: see sf image show " + name;
+    return named;
   };
   auto added = WithUpload(client, file, name, {.name_space = client.name_space()}, add);
   if (!added && added.error().field == KeyOf(&ImageAdd::upload_uuid))

@@ -69,6 +69,7 @@ Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAd
   constexpr std::chrono::minutes kLongestRestart{1};
   const client::CallOptions waiting_here{.caller_waits = [](const Error&) { return true; }};
   Elapsed answered{};
+  bool is_first = true;
   Progress progress;
   TRY(HeldInterruption::Check());
   return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
@@ -79,7 +80,9 @@ Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAd
       TRY(AddImageOnOlderNode(client, name, request, is_packed));
       return true;
     }
-    if (error.code == Code::kNotReady) {
+    // The first answer may tell of an earlier inspection, which the call has started again.
+    const bool is_retried = std::exchange(is_first, false) && error.reason == Reason::kInError;
+    if (error.code == Code::kNotReady || is_retried) {
       answered = waited;
     } else if (error.code != Code::kUnavailable || waited - answered > kLongestRestart) {
       return tl::unexpected(error);

@@ -12,9 +12,10 @@
 namespace sf::control {
 namespace {
 
-Result<void> CheckIsDiskImage(Context& context, const NamespaceId& owner, const Blob& known) {
-  // The node that has fetched a URL has looked at its file already.
-  if (!known.stored && known.virtual_size > 0) return {};
+Result<void> CheckIsDiskImage(Context& context, const NamespaceId& owner, const Blob& known,
+                              bool is_upload) {
+  // The node that has fetched a URL or taken a snapshot has looked at its file already.
+  if (!is_upload && known.virtual_size > 0 && known.inspection != Inspection::kNoDisk) return {};
   if (!known.stored)
     return Fail(Code::kConflict,
                 "the file is no disk image, or is cut off, or refers to other files");
@@ -25,25 +26,23 @@ Result<void> CheckIsDiskImage(Context& context, const NamespaceId& owner, const 
   // Inspect() tries again after a failure, which a client that repeats the call must still learn.
   for (const Blob* const state : {&blob, &known}) {
     if (state->inspection == Inspection::kFailed)
-      return Fail(Code::kConflict, "the file could not be inspected: {}", state->inspection_error);
+      return Because(Reason::kInError, Fail(Code::kConflict, "the file could not be inspected: {}",
+                                            state->inspection_error));
   }
   return Fail(Code::kNotReady, "the file is being inspected");
 }
 
-/// A new name is a label. But if the name means an upload of `owner`, that gets the version,
-/// because groups and rebuilds follow its full name.
-Result<store::Publication> PublicationFor(Context& context, const NamespaceId& owner,
-                                          const std::string& name) {
+Result<void> WarnOfHiddenUpload(Context& context, const Request& request, const NamespaceId& owner,
+                                const std::string& name) {
   const auto present = FindImageByName(context, owner, name);
   if (!present && present.error().code != Code::kNotFound) return tl::unexpected(present.error());
-  const bool is_upload =
-      present && present->kind == ImageKind::kUpload && present->name_space == owner.value;
-  return store::Publication{
-      .name_space = owner,
-      .type = is_upload ? "image" : "label",
-      .source_url = is_upload ? present->url : fmt::format("sf://label/{}/{}", owner, name),
-      .blob = {},
-      .message = is_upload ? "uploaded as " + name : "label set"};
+  if (present && present->kind == ImageKind::kUpload && present->name_space == owner.value) {
+    request.warnings.push_back(
+        fmt::format("{} has meant {} until now, which stays as it is for the groups, instances and "
+                    "namespaces that use it",
+                    name, present->url));
+  }
+  return {};
 }
 
 }  // namespace
@@ -63,9 +62,16 @@ Result<ImageView> AddImage(Context& context, const Request& request, const Names
     return OnlyOne(TRY(in.store.blobs.List({.uuid = file.blob, .reader = owner})), "blob",
                    file.blob.value);
   };
-  if (const auto is_disk = CheckIsDiskImage(context, owner, TRY(find(context)).blob); !is_disk)
+  if (const auto is_disk =
+          CheckIsDiskImage(context, owner, TRY(find(context)).blob, file.upload.has_value());
+      !is_disk)
     return InField(file.upload ? "upload_uuid" : "blob_uuid", tl::unexpected(is_disk.error()));
-  const store::Publication wanted = TRY(PublicationFor(context, owner, name));
+  TRY(WarnOfHiddenUpload(context, request, owner, name));
+  const store::Publication wanted{.name_space = owner,
+                                  .type = "label",
+                                  .source_url = fmt::format("sf://label/{}/{}", owner, name),
+                                  .blob = {},
+                                  .message = "label set"};
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     TRY(PublishFile(within, request, wanted, file));
     const StoredBlob stored = TRY(find(within));
