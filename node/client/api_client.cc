@@ -274,7 +274,8 @@ Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
   for (std::size_t attempt = 1;; ++attempt) {
     hurried_ = nodes > 1 && attempt <= nodes;
     auto answer = CallHere(call, arrived);
-    if (!answer && call.needs_newer_node && older_ && !token_.empty() && attempt < nodes) {
+    // A 409 that asks for an upgrade is final, because an older node might ignore its rule.
+    if (!answer && lacks_call_ && attempt < nodes) {
       NextNode();
       continue;
     }
@@ -287,10 +288,12 @@ Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
 }
 
 Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
+  lacks_call_ = false;
   const bool fresh = token_.empty();
   if (fresh) TRY(LogIn());
   if (call.endpoint == nullptr) return "";
-  if (call.needs_newer_node && older_) return TooOld(settings_.url);
+  lacks_call_ = call.needs_newer_node && older_;
+  if (lacks_call_) return TooOld(settings_.url);
   if (arrived && !call.idempotency_key.empty() && !idempotent_)
     return Fail(Code::kUnavailable,
                 "a node stopped answering, and may have created the instance; {} has an older "
@@ -305,7 +308,11 @@ Result<std::string> ApiClient::CallHere(const Outgoing& call, bool& arrived) {
   }
   arrived = arrived || http_.WasSent();
   if (!response) return tl::unexpected(response.error());
-  if (response->head.status != 200) return Refusal(settings_.url, *response);
+  if (response->head.status != 200) {
+    auto refusal = Refusal(settings_.url, *response);
+    lacks_call_ = refusal.value().reason == Reason::kUpgradeNeeded && response->head.status != 409;
+    return refusal;
+  }
   // A verb sends one body with all of its calls, so those that read or delete get unknown fields.
   // Of these, only a list of events has a warning of its own.
   const std::string_view method = call.endpoint->method;

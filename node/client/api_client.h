@@ -168,7 +168,8 @@ class ApiClient {
   std::set<std::string> looked_up_;  ///< by NameForeignOwner()
   std::string token_;
   std::vector<std::string> nodes_;
-  bool older_ = false;  ///< the present node has release 0.2.0 or before
+  bool older_ = false;       ///< the present node has release 0.2.0 or before
+  bool lacks_call_ = false;  ///< the present node has no endpoint for the last call
 
   bool idempotent_ = false;  ///< the present node obeys Idempotency-Key
   bool hurried_ = false;     ///< other nodes have not been tried yet

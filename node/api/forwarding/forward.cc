@@ -6,11 +6,13 @@
 
 #include "node/base/netblock.h"
 #include "node/protocols/http_tunnel.h"
+#include "node/types/error.h"
 
 namespace sf::api {
 namespace {
 
 constexpr int kUnauthorizedStatus = 401;
+constexpr int kUnknownMethodStatus = 405;
 
 /// The message in an error's body, or the beginning of a body in another format.
 std::string ErrorText(const std::string& body) {
@@ -179,6 +181,11 @@ Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
   if (answer.head.status == kUnauthorizedStatus) {
     return Fail(Code::kUnavailable, "node {} rejected this node's credentials: {}", node,
                 ErrorText(answer.body));
+  }
+  if (answer.head.status == kUnknownMethodStatus) {
+    return Because(Reason::kUpgradeNeeded,
+                   Fail(Code::kConflict,
+                        "node {} has an older release, which cannot do this: upgrade it", node));
   }
   return ToResponse(std::move(answer));
 }
