@@ -48,6 +48,7 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   const std::string& name = Text(given, "namespace");
   InvitationRequest request;
   if (Has(given, "keyname")) request.key_name = Text(given, "keyname");
+  if (request.key_name == "") return Fail(Code::kInvalid, "--keyname is empty");
   if (Has(given, "read-only") || Has(given, Negated("read-only")))
     request.read_only = Has(given, "read-only");
   if (Has(given, "expires")) request.expires_in = TRY(Seconds("--expires", Text(given, "expires")));

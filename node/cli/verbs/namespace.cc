@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <unistd.h>
 
+#include "node/base/line_end.h"
 #include "node/base/number.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
@@ -123,7 +124,7 @@ Verb DeleteKeyVerb() {
 /// failed.
 Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
   constexpr std::size_t kMostNamed = 20;
-  const std::string& name = Text(given, "namespace");
+  const std::string name = WithoutBlankEnd(Text(given, "namespace"));
   std::vector<std::string> lost;
   for (const InstanceView& instance :
        TRY(client.Call(endpoints::kListInstances, {}, In<InstanceQuery>(name)))) {
@@ -138,6 +139,7 @@ Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
     lost.push_back(artifact.artifact_type == "snapshot" ? "sf://snapshot/" + artifact.uuid
                                                         : artifact.source_url);
   }
+  if (Has(given, "with-content")) lost.insert(lost.begin(), "all groups and networks of " + name);
   if (lost.empty()) return {};
   if (const std::size_t all = lost.size(); all > kMostNamed) {
     lost.resize(kMostNamed);
@@ -146,23 +148,21 @@ Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
   return Confirm(fmt::format("This also deletes {}.", fmt::join(lost, ", ")));
 }
 
-CleanRequest DeletionOf(const std::string& name) {
-  return {{.confirm = true, .name_space = name}, /*with_namespace=*/true};
-}
-
-Result<void> PrepareDeletion(ApiClient& client, const Arguments& given, json& body) {
-  if (Has(given, "with-content")) body = ToApi(DeletionOf(Text(given, "namespace")));
+Result<void> PrepareDeletion(ApiClient& client, const Arguments& given, json& /*body*/) {
   return MayAsk(given) ? ConfirmContent(client, given) : Result<void>();
 }
 
 /// Repeats the call until the namespace is gone, because its nodes need time for the instances.
-Result<void> FinishDeletion(ApiClient& client, const Arguments& given, const std::string& answer) {
+Result<Outcome> DeleteWithContent(ApiClient& client, const Arguments& given, Style style) {
+  if (MayAsk(given)) TRY(ConfirmContent(client, given));
   const std::string& name = Text(given, "namespace");
-  auto cleaned = TRY(ParseAnswer<CleanView>(answer));
+  const CleanRequest request{{.confirm = true, .name_space = name}, /*with_namespace=*/true};
+  CleanView cleaned = TRY(client.Call(endpoints::kCleanNamespace, {}, request));
   Progress progress;
-  return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+  TRY(WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
     if (!cleaned.namespace_deleted)
-      cleaned = TRY(client.Call(endpoints::kCleanNamespace, {}, DeletionOf(name)));
+      cleaned.namespace_deleted =
+          TRY(client.Call(endpoints::kCleanNamespace, {}, request)).namespace_deleted;
     if (cleaned.namespace_deleted) return true;
     if (waited >= client.patience()) {
       return Fail(Code::kNotReady,
@@ -172,7 +172,8 @@ Result<void> FinishDeletion(ApiClient& client, const Arguments& given, const std
     }
     progress.Show(name, "deleting its instances");
     return false;
-  });
+  }));
+  return Outcome{Render(Nothing(), style, JsonText(ToApi(cleaned)))};
 }
 
 Verb DeleteNamespaceVerb() {
@@ -187,7 +188,7 @@ Verb DeleteNamespaceVerb() {
   verb.adapt = [](Verb& chosen, const Arguments& given) -> Result<void> {
     if (!Has(given, "with-content")) return {};
     chosen.calls = {Call{endpoints::kCleanNamespace}};
-    chosen.follow = &FinishDeletion;
+    chosen.run = &DeleteWithContent;
     return {};
   };
   return verb;
@@ -202,7 +203,12 @@ Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
   if (!cleaned && cleaned.error().reason == Reason::kUpgradeNeeded)
     cleaned = CleanOnOlderNode(client, request);
   if (!cleaned) return tl::unexpected(cleaned.error());
-  if (client.patience().count() > 0) TRY(AwaitDeletionOf(client, cleaned->instances));
+  if (client.patience().count() > 0 && !cleaned->instances.empty()) {
+    TRY(AwaitDeletionOf(client, cleaned->instances));
+    // A node finishes the snapshots of an instance before it deletes that.
+    const auto late = TRY(client.Call(endpoints::kDeleteAllArtifacts, {}, request));
+    cleaned->artifacts.insert(cleaned->artifacts.end(), late.begin(), late.end());
+  }
   // Scripts expect --json to list the artifacts.
   return Outcome{Render(Nothing(), style, JsonText(cleaned->artifacts))};
 }

@@ -10,7 +10,7 @@ import uuid
 
 from support import disk_images
 from support.cluster import wait_for
-from support.sf_program import NOT_ALLOWED, REFUSED, UNREACHABLE, SfTest
+from support.sf_program import NOT_ALLOWED, REFUSED, UNREACHABLE, USAGE, SfTest
 
 
 class Images(SfTest):
@@ -31,11 +31,14 @@ class Images(SfTest):
         self.sf("image", "add", "labelled", str(file))
         self.client.call("POST", "/artifacts/upload/uploaded", {"upload_uuid": self.upload(file.read_bytes())})
         newer = file.read_bytes() + bytes(65536)
-        for name in ("labelled", "uploaded"):
-            before = self.client.call("GET", f"/images/{name}")
-            self.assertEqual(200, self.add(name, self.upload(newer)).status)
+        for name, versions in (("labelled", 2), ("uploaded", 1)):
+            answer = self.add(name, self.upload(newer))
             now = self.client.call("GET", f"/images/{name}")
-            self.assertEqual((before["url"], 2, len(newer)), (now["url"], now["versions"], now["size"]))
+            self.assertEqual(("label", versions, len(newer)), (now["kind"], now["versions"], now["size"]))
+        hidden = f"sf://upload/{self.client.namespace}/uploaded"
+        self.assertIn(f"uploaded has meant {hidden} until now", answer.headers["Warning"])
+        sizes = {image["name"]: image.get("size") for image in self.client.call("GET", "/images")}
+        self.assertEqual(file.stat().st_size, sizes[hidden])
 
     def test_a_refusal_leaves_the_name_as_it_was(self) -> None:
         before = self.add("kept", self.upload(disk_images.qcow2())).json
@@ -63,6 +66,7 @@ class Namespaces(SfTest):
         name = f"ann-{uuid.uuid4().hex[:6]}"
         path = f"/auth/namespaces/{name}"
         self.fails(NOT_ALLOWED, "namespace", "invite", name)
+        self.fails(USAGE, "namespace", "invite", name, "--keyname", "", client=self.admin)
         self.assertEqual(400, self.admin.request("POST", f"{path}/invitations", {"key_name": "a b"}).status)
         self.assertEqual(404, self.admin.request("GET", path).status)
 
@@ -81,11 +85,22 @@ class Namespaces(SfTest):
         owner.wait(instance, "created")
         self.fails(NOT_ALLOWED, "namespace", "delete", name, "--with-content", client=owner)
         self.fails(REFUSED, "namespace", "delete", name, client=self.admin)
+        _, asked = self.typed("namespace", "delete", f"{name}\r", "--with-content", keys="n\n", client=self.admin)
+        self.assertIn("the instance box", asked)
         self.assertEqual("created", owner.show(instance)["state"])
 
-        self.sf("namespace", "delete", name, "--with-content", client=self.admin)
+        done = json.loads(self.sf("--json", "namespace", "delete", name, "--with-content", client=self.admin))
+        self.assertEqual(([instance], True), (done["instances"], done["namespace_deleted"]))
         for path in (f"/auth/namespaces/{name}", f"/instances/{instance}", f"/networks/{network}"):
             self.assertEqual("deleted", self.admin.call("GET", path)["state"], path)
+
+    def test_clean_leaves_no_snapshot_that_was_under_way(self) -> None:
+        owner = self.new_namespace()
+        instance = owner.create("box", self.empty)["uuid"]
+        owner.wait(instance, "created")
+        owner.call("POST", f"/instances/{instance}/snapshot")
+        self.sf("namespace", "clean", "--confirm", client=owner)
+        self.assertEqual([], [one for one in owner.call("GET", "/artifacts") if one["namespace"] == owner.namespace])
 
 
 class Stranger(http.server.BaseHTTPRequestHandler):
