@@ -110,7 +110,7 @@ class Debian13(DebianTest):
     def test_cp_and_scp_copy_both_ways(self):
         (self.folder / "owner/site").mkdir()
         (self.folder / "owner/site/data").write_bytes(os.urandom(COPIED))
-        proxy = manual.examples("scp, rsync and Ansible")[0]
+        proxy = "Host *.sf\n  ProxyCommand sf instance forward $(basename %h .sf) 22 -\n"
         (self.folder / "owner/config").write_text(proxy)
         self.shell("""sf cp site box:/tmp
             scp -q -F config -i .ssh/work -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \\
