@@ -194,9 +194,10 @@ class Sessions(ThreeNodes):
     @slow
     def test_logging_in_and_the_agent(self):
         self.prepare("sf instance create box tiny", boots=True)
-        self.follow(manual.page("logging-in.md"))
+        logins, agent = manual.page("logging-in.md").split("\n## The agent\n")
+        self.follow(logins)
         wait_for(lambda: self.admin.show("box")["agent_state"] == "ready", PATIENCE, "the agent is ready")
-        self.follow(manual.page("agent.md"))
+        self.follow(agent)
         self.assertEqual("hello\n", (self.folder / "fetched").read_text())
 
     @slow
