@@ -203,7 +203,7 @@ class Sessions(ThreeNodes):
     @slow
     def test_run(self):
         self.prepare(boots=True)
-        self.follow(manual.page("run.md"))
+        self.follow(manual.page("ci.md"))
 
     @slow
     def test_images(self):
