@@ -231,13 +231,13 @@ class Sessions(ThreeNodes):
 
     def test_sharing(self):
         self.forget_namespaces("ops", "team1")
-        self.follow(manual.page("sharing.md"))
+        self.follow(manual.page("sharing.md").replace(manual.section("A class with prepared labs"), ""))
 
     @slow
     def test_a_class(self):
         self.prepare()
         self.forget_namespaces("ann")
-        self.follow(manual.page("class.md"))
+        self.follow(manual.section("A class with prepared labs"))
 
     def test_watching_and_draining(self):
         self.prepare("sf instance create box tiny -p h3")
