@@ -242,9 +242,10 @@ class Sessions(ThreeNodes):
     def test_watching_and_draining(self):
         self.prepare("sf instance create box tiny -p h3")
         self.addCleanup(self.type, "sf node undrain h3")
-        self.follow(manual.page("nodes.md"))
+        draining = manual.section("Draining a node")
+        self.follow(draining)
         self.type("sf instance delete box")
-        self.follow(manual.page("operating.md"))
+        self.follow(manual.page("operating.md").replace(draining, ""))
 
     @slow
     def test_a_failure(self):
