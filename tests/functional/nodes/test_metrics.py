@@ -264,6 +264,6 @@ class Metrics(NodeTest):
             self.assertIn(f"\n| {row} |", rows)
 
     def test_the_manual_names_only_metrics_that_exist(self):
-        named = set(re.findall(r"`([a-z_]+_total)\b", (ROOT / "docs/limits.md").read_text()))
+        named = set(re.findall(r"`([a-z_]+_total)\b", page("options.md")))
         self.assertIn("logins_total", named)
         self.assertEqual(set(), named - {name.removeprefix("shakenfist_") for name in self.families})
