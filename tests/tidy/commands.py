@@ -10,7 +10,6 @@ SESSIONS = "tests/functional/command_line/test_manual_sessions.py"
 FOLLOWED = {
     "Try it": "tests/package/quickstart",
     "A first instance with curl": "tests/functional/command_line/test_manual.py",
-    "A day with sf": "tests/functional/command_line/test_sf.py",
     "sf-client": "tests/functional/command_line/test_manual.py",
     "Its modules for Ansible": "tests/functional/command_line/test_manual.py",
     "Ansible": "tests/functional/command_line/test_apply.py",

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the examples of the manual as they are printed there, except for the URL of the image.
-test_sf.py runs the script on the page about sf, and test_manual_sessions.py the examples that show output."""
+test_manual_sessions.py runs the examples that show output."""
 
 import os
 import pathlib
@@ -14,6 +14,7 @@ from support.manual import examples
 
 IMAGE = "http://example.com/debian.qcow2"
 STAND_IN = SUPPORT / "sf_client_stand_in.py"
+TERRAFORM = SUPPORT.parent / "clients/example.tf"  # the manual links to it
 
 
 class Manual(NodeTest):
@@ -58,7 +59,7 @@ class Manual(NodeTest):
 
     def resources(self):
         """The values and the blocks of each resource, by kind. Each kind occurs once."""
-        text = "".join(examples("Terraform and Go"))
+        text = TERRAFORM.read_text()
         found = {}
         for kind, body in re.findall(r'(?ms)^resource "shakenfist_(\w+)" "\w+" \{\n(.*?)^\}', text):
             blocks = {}

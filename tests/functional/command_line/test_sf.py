@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sf, the command line: a user's day as the manual describes it, and what scripts rely on."""
+"""sf, the command line: a user's day, and what scripts rely on."""
 
 import base64
 import json
@@ -15,8 +15,27 @@ from support.case import guest
 from support.client import DEADLINE, SSH_KEY
 from support.cluster import SF
 from support.image_server import Held
-from support.manual import examples
 from support.sf_program import NOT_ALLOWED, NOT_FOUND, REFUSED, UNREACHABLE, USAGE, SfTest
+
+# The script begins with the key of system.
+DAY = """\
+sf namespace create team1
+echo "a long secret" | sf namespace add-key team1 deploy -
+export SHAKENFIST_NAMESPACE=team1 SHAKENFIST_KEY="a long secret"
+sf network create front 10.0.0.0/24
+sf instance create web1 1 256 -d 2@http://example.com/debian.qcow2 -n front@10.0.0.20 -m 'tags=["web"]'
+sf instance list
+sf instance events web1 --limit 3
+sf instance consoledata web1 1000
+sf instance reboot web1 --hard
+sf instance snapshot web1 --all
+sf instance screenshot web1 > web1.png
+sf instance vdiconsolefile web1 > web1.vv    # for remote-viewer
+sf --json instance show web1
+sf instance delete web1
+sf network delete front
+sf namespace clean --confirm
+"""
 
 
 class CommandLine(SfTest):
@@ -60,9 +79,9 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                                                              PATH=f"{folder}:/bin"))
         self.client.delete(uuid)
 
-    def test_a_day_as_the_manual_has_it(self):
+    def test_a_day_of_a_user_as_a_script(self):
         url = self.images.offer(self.path("debian.qcow2"), guest("tiny"))
-        script = examples("A day with sf")[0].replace("http://example.com/debian.qcow2", url)
+        script = DAY.replace("http://example.com/debian.qcow2", url)
         self.assertGreater(script.count("\n"), 10)
         with tempfile.TemporaryDirectory() as folder:  # the script saves a picture there
             done = subprocess.run(["bash", "-euxc", script], env=self.environment(self.admin),
