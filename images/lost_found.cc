@@ -261,6 +261,10 @@ Result<void> LostFound::Export(const LostEntry& entry, int disk, const fs::path&
   return written;
 }
 
+Result<void> LostFound::Keep(const LostEntry& entry, const std::string& reason) const {
+  return WriteRecord(root_ / entry.id, reason, kKept);
+}
+
 // The record is deleted last, so that the remains of an interrupted deletion are still listed.
 Result<void> LostFound::Delete(const LostEntry& entry) const {
   for (const fs::path& file : ListFolder(root_ / entry.id)) {

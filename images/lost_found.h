@@ -72,6 +72,8 @@ class LostFound {
   /// Writes a new file that refers to no other: a disk or a snapshot as qcow2, an upload as it
   /// came. `disk` counts from 0.
   Result<void> Export(const LostEntry& entry, int disk, const std::filesystem::path& to) const;
+  /// Makes an entry for an undo an ordinary one, with seven days from now.
+  Result<void> Keep(const LostEntry& entry, const std::string& reason) const;
   Result<void> Delete(const LostEntry& entry) const;
   /// Subtracts `elapsed` from the time of each entry, and deletes the entries whose time is over.
   /// It leaves those for an undo alone.

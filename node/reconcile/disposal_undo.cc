@@ -5,6 +5,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/reconcile/disposal.h"
+#include "node/store/tombstones.h"
 
 namespace sf::reconcile {
 
@@ -23,10 +24,15 @@ Result<void> Disposal::EndUndo(const InstanceId& old) {
     return store_.undos.Withdraw(old, fmt::format("node {} no longer has the old disks", self_));
   if (TRY(store_.undos.AreDisksWanted(old)))
     return Fail(Code::kNotReady, "the disks of instance {} are still wanted", old);
+  // An offer also vanishes with the restore of a backup, or with an undo that has not finished.
+  const bool was_wished = TRY(store::HasTombstone(store_.database, old.value));
+  const std::string reason = "no undo can bring them back any more";
   for (const images::LostEntry& entry : entries) {
-    if (entry.is_for_undo) TRY(lost_found_.Delete(entry));
+    if (!entry.is_for_undo) continue;
+    TRY(was_wished ? lost_found_.Delete(entry) : lost_found_.Keep(entry, reason));
+    if (!was_wished) Announce(entry, "set aside in lost-found, because " + reason);
   }
-  return {};
+  return was_wished ? Result<void>() : RecordLostDisks();
 }
 
 Result<void> Disposal::EvictUndoDisks(const store::FreshRows& /*rows*/,

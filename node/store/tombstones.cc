@@ -8,6 +8,11 @@ Result<void> AddTombstone(Session& session, const std::string& object) {
   return {};
 }
 
+Result<void> RemoveTombstone(Session& session, const std::string& object) {
+  TRY(session.Execute("DELETE FROM tombstones WHERE object = ?", object));
+  return {};
+}
+
 Result<bool> HasTombstone(Database& database, const std::string& object, double age_s) {
   const auto rows = TRY(database.Query(
       "SELECT 1 FROM tombstones WHERE object = ? AND ended_at > UNIX_TIMESTAMP(NOW(6)) - ?", object,

@@ -17,6 +17,7 @@ inline constexpr int kSecondsInLostFound = 7 * 86400;
 
 /// Records that an instance or a stored blob, by UUID or SHA-256, has ended at its owner's wish.
 Result<void> AddTombstone(Session& session, const std::string& object);
+Result<void> RemoveTombstone(Session& session, const std::string& object);
 /// Returns whether a tombstone was recorded within the last `age_s` seconds.
 Result<bool> HasTombstone(Database& database, const std::string& object, double age_s = 1e10);
 Result<std::int64_t> PruneTombstones(Database& database, double age_s, int limit);

@@ -178,6 +178,8 @@ void AddDisksOf(const InstanceView& instance, std::vector<std::string>& lines) {
     lines.push_back(
         fmt::format("loses disk {} of {} ({})", disk.device, instance.name, Joined(facts)));
   }
+  if (instance.undo_until && instance.state != InstanceState::kError)
+    lines.push_back(fmt::format("ends the undo of the last rebuild of {}", instance.name));
 }
 
 /// A group that shrinks keeps the members from NAME-1 on.

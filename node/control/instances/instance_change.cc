@@ -17,6 +17,7 @@
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
@@ -158,6 +159,10 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
   return placement;
 }
 
+bool IsUnfinishedUndo(const Instance& instance) {
+  return !instance.was_built() && !instance.disks_from.empty();
+}
+
 /// Adds to `wanted` what each successor gets from `old`.
 Result<void> Inherit(Context& context, const Instance& old, const ChangeView& change,
                      Instance& wanted) {
@@ -171,6 +176,8 @@ Result<void> Inherit(Context& context, const Instance& old, const ChangeView& ch
   if (wanted.disks_from.empty()) {
     wanted.devices = old.devices;
     if (!old.was_built()) wanted.undo = old.undo;
+  } else if (IsUnfinishedUndo(old)) {
+    wanted.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
   }
   KeepOpenPorts(old, wanted);
   if (!HasNewLifetime(change.differences)) {
@@ -227,6 +234,12 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
     request.warnings.push_back(fmt::format(
         "the old disks of {} are deleted before the new instance starts, because {}", old.spec.name,
         all_nodes_know ? "there is no room for both" : "some nodes have an older release"));
+  }
+  if (IsUnfinishedUndo(old)) {
+    request.warnings.push_back(
+        fmt::format("the last undo of {} has not finished; the disks that it was to bring back {}",
+                    old.spec.name,
+                    wanted.disks_from.empty() ? store::kGoToLostFound : "stay for another undo"));
   }
   if (!context.store.database.rehearses()) change.uuid = made->uuid.value;
   WakeFor(context, old);
@@ -365,8 +378,10 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   }
   const Instance is = AsRequested(instance);
   Succession succession{.predecessor = instance, .is_rebuild = true};
-  if (const auto image = TRY(ReadField<std::optional<std::string>>(request.body, "image")))
+  if (const auto image = TRY(ReadField<std::optional<std::string>>(request.body, "image"))) {
     succession.named_anew = DiskForImage(context, request, instance, *image);
+    TRY(WarnIfNamedSnapshot(context, request, instance, *image));
+  }
   Instance wanted =
       TRY(ParseInstanceRequest(TRY(RebuildRequest(request.body, succession)), request.caller));
   wanted.spec.interfaces = is.spec.interfaces;

@@ -193,9 +193,14 @@ Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
   wanted.disks_from = then.uuid;
   wanted.disk_gb = then.disk_gb;
   wanted.devices = then.devices;
-  TRY(UseInterfacesOf(context, then, wanted));
-  return ReturnTo(context, request, instance, then, std::move(wanted),
-                  "rebuild undone: the instance gets the disks of " + then.uuid.value);
+  const std::string message = "rebuild undone: the instance gets the disks of " + then.uuid.value;
+  Instance with_old_interfaces = wanted;
+  TRY(UseInterfacesOf(context, then, with_old_interfaces));
+  auto undone = ReturnTo(context, request, instance, then, std::move(with_old_interfaces), message);
+  if (undone || undone.error().reason != Reason::kAddressInUse) return undone;
+  request.warnings.push_back(fmt::format("{}, so {} keeps its present interfaces",
+                                         undone.error().message, instance.spec.name));
+  return ReturnTo(context, request, instance, then, std::move(wanted), message);
 }
 
 }  // namespace sf::control

@@ -96,6 +96,18 @@ Result<NamedSnapshot> FindNamedSnapshot(Context& context, const Instance& instan
                       instance.spec.name, fmt::to_string(fmt::join(others, ", "))));
 }
 
+Result<void> WarnIfNamedSnapshot(Context& context, const Request& request, const Instance& instance,
+                                 const std::string& image) {
+  for (const NamedSnapshot& snapshot : TRY(context.store.named_snapshots.List(instance))) {
+    if (image != "sf://snapshot/" + snapshot.artifact.value) continue;
+    request.warnings.push_back(
+        fmt::format("this image is only the first disk of snapshot {0}; a restore (sf: --snapshot "
+                    "{0}) brings back the same guest with all disks",
+                    snapshot.name));
+  }
+  return {};
+}
+
 Result<void> DeleteNamedSnapshot(Context& context, const Instance& instance,
                                  const std::string& name) {
   const ArtifactId artifact = TRY(FindNamedSnapshot(context, instance, name)).artifact;

@@ -24,6 +24,11 @@ Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
 Result<NamedSnapshot> FindNamedSnapshot(Context& context, const Instance& instance,
                                         const std::string& name);
 
+/// Points to the restore if `image` is a named snapshot of `instance`, because an image is one
+/// disk.
+Result<void> WarnIfNamedSnapshot(Context& context, const Request& request, const Instance& instance,
+                                 const std::string& image);
+
 /// Instances that were restored from it keep their disks.
 Result<void> DeleteNamedSnapshot(Context& context, const Instance& instance,
                                  const std::string& name);

@@ -294,7 +294,8 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
           Fail(Code::kNotFound, "node {} not found among those that are up: it {}", *node, down));
     }
     if (candidates[0].node->drained) {
-      return Fail(Code::kConflict, "node {} is drained: it takes no new instances", *node);
+      return InField("placed_on",
+                     Fail(Code::kConflict, "node {} is drained: it takes no new instances", *node));
     }
   }
   Filtered filtered = ApplyFilters(wanted, affinity, std::move(candidates));

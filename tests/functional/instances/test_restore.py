@@ -99,7 +99,9 @@ class Returns(MarkedBox):
         self.assertEqual(("unchanged", self.first["disks"]), (self.change(dry_run=True)["verdict"], box["disks"]))
         self.rebuild()
         self.assertEqual((None, sizes), (self.read()[1], self.sizes()))
+        taken, = json.loads(self.sf("--json", "instance", "snapshots", "box", "--named"))
         self.assertIn("before", self.sf("instance", "snapshots", "box"))
+        self.warns("--snapshot before", "instance", "rebuild", "box", f"sf://snapshot/{taken['artifact_uuid']}")
         self.sf("instance", "delete", "box")
         self.assertRegex(self.sf("image", "list"), r"sf://snapshot/.* snapshot before of box, \d{4}-\d\d-\d\d")
 
@@ -184,6 +186,49 @@ class Returns(MarkedBox):
         new, = self.rebuild("--undo")["interfaces"]
         for field in ("network_uuid", "macaddr", "ipv4"):
             self.assertEqual(old[field], new[field])
+
+        self.rebuild("--undo")
+        taken = [{"network_uuid": "front", "address": old["ipv4"]}]
+        self.client.call("POST", "/instances", {**self.request, "name": "other", "network": taken})
+        self.warns("keeps its present interfaces", "instance", "rebuild", "box", "--undo")
+
+    def interrupt_undo(self, step):
+        """Returns the marks that the undo was to bring back, and those that it was to replace."""
+        self.change(placed_on=self.other.name)
+        kept = self.place()[1]
+        wanted = self.write()
+        self.change()
+        self.wait_kept({kept: True})
+        present = self.write()
+        self.other.stop()
+        self.other.start(SF_CRASH_AT=step)
+        self.wait_well()
+        self.client.call("POST", "/instances/box/undo")
+        self.other.ended()
+        self.client.wait("box", "error", 120)
+        return wanted, present
+
+    @slow
+    def test_the_undo_of_an_interrupted_undo_can_be_undone(self):
+        wanted, present = self.interrupt_undo("build:claim")
+        self.warns("stay for another undo", "instance", "rebuild", "box", "--undo")
+        self.assertEqual(present, self.read())
+        self.other.start()
+        self.wait_well()
+        self.rebuild("--undo")
+        self.assertEqual(wanted, self.read())
+
+    @slow
+    def test_a_replacement_sets_the_disks_of_an_interrupted_undo_aside(self):
+        self.snapshot()
+        for step in ("build:claim", "build:take_over"):
+            self.interrupt_undo(step)
+            self.warns("go to lost-found", "instance", "rebuild", "box", "--snapshot", "before", "-p", self.node.name)
+            self.other.start()
+            wait_for(lambda: list(self.other.set_aside().values()) == [False], 30, "the disks stay for seven days")
+            for node in self.nodes:
+                node.tool("lost-found", "delete", "--all").check_returncode()
+            self.wait_well()
 
     @slow
     def test_the_offer_ends_with_its_time_or_its_disks(self):

@@ -52,6 +52,11 @@ class SfCommands:
         self.assertEqual((0, ""), (done.returncode, done.stderr), f"{words}\n{done.stdout}")
         return done.stdout
 
+    def warns(self, warning, *words, **options):
+        done = self.run_sf(*words, **options)
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertIn(warning, done.stderr)
+
     def fails(self, status, *words, **options):
         """Runs sf, which must fail with this status and one line on stderr. Returns that line."""
         done = self.run_sf(*words, **options)
