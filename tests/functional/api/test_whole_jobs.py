@@ -37,7 +37,7 @@ class Images(SfTest):
             self.assertEqual(("label", versions, len(newer)), (now["kind"], now["versions"], now["size"]))
         hidden = f"sf://upload/{self.client.namespace}/uploaded"
         self.assertIn(f"uploaded has meant {hidden} until now", answer.headers["Warning"])
-        sizes = {image["name"]: image.get("size") for image in self.client.call("GET", "/images")}
+        sizes = {image["name"]: image.get("size") for image in self.client.call("GET", "/images?all=true")}
         self.assertEqual(file.stat().st_size, sizes[hidden])
 
     def test_a_refusal_leaves_the_name_as_it_was(self) -> None:

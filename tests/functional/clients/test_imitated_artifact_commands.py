@@ -88,7 +88,7 @@ class Artifacts(CommandTest):
         self.assertTrue(blobs)
         for blob in blobs:
             print_blob(blob)
-        here = [blob for blob in blobs if blob["locations"]]
+        here = [blob for blob in blobs if blob["locations"] and blob["size"]]  # Other tests upload empty files.
         self.assertTrue(here)
         for blob in here[:3]:
             print_blob(backup("GET", f"/blobs/{blob['uuid']}"))

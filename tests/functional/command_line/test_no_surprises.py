@@ -186,7 +186,7 @@ class NoSurprises(SfTest):
 
     def test_a_word_keeps_its_meaning_and_a_new_word_gets_its_own(self):
         self.sf("artifact", "upload", self.file(), "img")
-        self.sf("image", "add", "img", labelled := self.file())
+        self.warns("has meant sf://upload/", "image", "add", "img", labelled := self.file())
         group = {"name": "web", "keep": 0, "instance": {**BLANK, "disk": [{"base": f"sf://upload/{self.own}/img"}]}}
         self.apply(groups=[group])
         group["instance"]["disk"] = [{"base": "img"}]

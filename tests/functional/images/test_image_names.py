@@ -42,11 +42,12 @@ class ImageNames(SfTest):
         self.addCleanup(self.as_system, "artifact", "delete", f"sf://upload/system/{name}")
         self.addCleanup(self.as_system, "label", "delete", name)
         self.as_system("artifact", "upload", self.file(), name, "--shared")
-        self.as_system("image", "add", name, self.file())
+        self.warns("has meant sf://upload/", "image", "add", name, self.file(), client=self.admin)
         steps = ((lambda: None, f"sf://upload/system/{name}"),
                  (lambda: self.as_system("image", "share", name), f"sf://label/system/{name}"),
                  (lambda: self.sf("artifact", "upload", self.file(), name), f"sf://upload/{own}/{name}"),
-                 (lambda: self.sf("image", "add", name, self.file()), f"sf://label/{own}/{name}"))
+                 (lambda: self.warns("has meant sf://upload/", "image", "add", name, self.file()),
+                  f"sf://label/{own}/{name}"))
         for step, meaning in steps:
             step()
             image = self.listed()[name]
@@ -136,7 +137,7 @@ class ImageNames(SfTest):
         group = self.client.call("POST", "/groups", request)
         full_name = f"sf://upload/{self.client.namespace}/base"
         self.assertEqual(full_name, group["instance"]["disk"][0]["base"])
-        self.sf("image", "add", "base", self.file())
+        self.warns("has meant sf://upload/", "image", "add", "base", self.file())
         self.assertEqual("unchanged", self.client.call("PUT", "/groups/web", request)["verdict"])
         self.assertEqual([["web"], []], [self.listed()[name]["groups"] for name in (full_name, "base")])
 
