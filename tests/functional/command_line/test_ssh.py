@@ -91,7 +91,7 @@ class LikeCirros(ShellTest):
                          self.shell("sf ssh box ln -s /etc/passwd site/bad; sf cp box:site guarded"))
 
     def test_run_finds_the_user_and_a_refused_login_is_its_own_failure(self):
-        run = f"sf run -it --rm {self.cirros} --memory 128"
+        run = f"sf run -it --rm {self.cirros} --memory 128 --boot-timeout 5m"  # sf then shows the console.
         self.assertEqual((0, "cirros\n2\n"), self.shell(
             f"{run} -i ~/.ssh/colleague.pub sh -c 'id -un; grep -c ^ssh- ~/.ssh/authorized_keys'"))
         self.assertEqual((FAILED, "sf: the guest runs no command for root; name its user with -l. It says: Log in as "

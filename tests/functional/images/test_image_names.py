@@ -150,7 +150,7 @@ class ImageNames(SfTest):
         self.assertEqual(REFUSED, self.typed("image", "rm", "base", keys="n\n")[0])
         self.assertEqual(0, self.typed("image", "rm", "base", keys="y\n")[0])
         self.assertEqual(full_name, self.listed()["base"]["url"])
-        self.sf("image", "add", "base", self.file())
+        self.warns("has meant sf://upload/", "image", "add", "base", self.file())
         done = self.run_sf("image", "rm", "base", "--yes")
         self.assertEqual((0, f"sf: warning: base now means {full_name}\n"), (done.returncode, done.stderr))
         self.assertEqual(full_name, self.listed()["base"]["url"])

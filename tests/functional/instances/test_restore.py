@@ -101,6 +101,7 @@ class Returns(MarkedBox):
         self.assertEqual((None, sizes), (self.read()[1], self.sizes()))
         taken, = json.loads(self.sf("--json", "instance", "snapshots", "box", "--named"))
         self.assertIn("before", self.sf("instance", "snapshots", "box"))
+        self.limit(disk=None)
         self.warns("--snapshot before", "instance", "rebuild", "box", f"sf://snapshot/{taken['artifact_uuid']}")
         self.sf("instance", "delete", "box")
         self.assertRegex(self.sf("image", "list"), r"sf://snapshot/.* snapshot before of box, \d{4}-\d\d-\d\d")

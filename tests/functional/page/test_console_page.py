@@ -125,9 +125,9 @@ class Consoles(InBrowser, NodeTest):
         self.assertEqual(rows, len(self.rows()))
         self.assertTrue(browser.js("""(({right, bottom}) => right <= innerWidth && bottom <= innerHeight)(
           document.querySelector(".xterm-screen").getBoundingClientRect())"""))
-        self.look("console-fitted", "light", 1440)
         browser.press_keys("stty cols 80 rows 24\nfactor 77\n")
         self.wait_surface("77: 7 11")
+        self.look("console-fitted", "light", 1440)
 
     @slow
     def test_phones_get_the_keys_that_they_lack(self):
