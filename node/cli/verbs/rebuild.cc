@@ -3,6 +3,7 @@
 
 #include <ctime>
 
+#include "node/base/number.h"
 #include "node/base/typed_value.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/instance_waits.h"

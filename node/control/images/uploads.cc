@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "images/image_ref.h"
+#include "node/base/number.h"
 #include "node/base/typed_value.h"
 #include "node/base/uuid.h"
 #include "node/control/images/disk_bases.h"
