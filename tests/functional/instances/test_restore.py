@@ -267,6 +267,38 @@ class Returns(MarkedBox):
 
 
 @slow
+class Backups(MarkedBox):
+    prefix, port, hosts, options = "undone", 22790, ("h1",), {}
+
+    def back_up(self, name):
+        self.node.tool("backup", f"/srv/{self.prefix}-{name}").check_returncode()
+        return f"/srv/{self.prefix}-{name}"
+
+    def restore(self, file):
+        self.node.stop()
+        wait_for(lambda: self.node.tool("restore", "--replace", file).returncode == 0, 10, "the backup is restored")
+        self.node.start()
+        self.wait_well()
+
+    def test_an_older_backup_deletes_no_disks_of_an_undo(self):
+        before = self.snapshot()
+        older = self.back_up("older")
+        kept = self.rebuild()["uuid"]
+        written = self.write()
+        last = self.rebuild()["uuid"]
+        self.wait_kept({kept: True})
+        newer = self.back_up("newer")
+        self.restore(older)
+        self.wait_kept({kept: False, last: False})
+        self.restore(newer)
+        self.wait_kept({kept: False})
+        self.rebuild("--undo")
+        self.assertEqual(written, self.read())
+        self.rebuild("--snapshot", "before")
+        self.assertEqual(before, self.read())
+
+
+@slow
 class Kills(MarkedBox):
     """The guests are real QEMUs, which outlive the daemon."""
 
