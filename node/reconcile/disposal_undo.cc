@@ -45,7 +45,8 @@ Result<void> Disposal::EvictUndoDisks(const store::FreshRows& /*rows*/,
     if (!TRY(needs_room())) break;
     const InstanceId old(entry.object);
     TRY(store_.undos.Withdraw(old, fmt::format("node {} needed the room of the old disks", self_)));
-    if (TRY(store_.undos.AreDisksWanted(old))) continue;  // An undo came first.
+    if (TRY(store_.undos.AreDisksWanted(old))) continue;                  // An undo came first.
+    if (!TRY(store::HasTombstone(store_.database, old.value))) continue;  // EndUndo() keeps them.
     TRY(lost_found_.Delete(entry));
     log::Info("disks for an undo evicted id={} name={} bytes={}", entry.id, entry.plate.name,
               entry.bytes);
