@@ -151,6 +151,7 @@ struct Instance {
   std::int64_t power_ons = 0;  ///< how often its owner has switched it on again
 
   bool was_built() const { return power_state != "initial"; }
+  bool is_unfinished_undo() const { return !was_built() && !disks_from.empty(); }
 };
 
 /// The first instance in its row of replacements. Named snapshots belong to that row.

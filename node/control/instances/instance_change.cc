@@ -159,10 +159,6 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
   return placement;
 }
 
-bool IsUnfinishedUndo(const Instance& instance) {
-  return !instance.was_built() && !instance.disks_from.empty();
-}
-
 /// Adds to `wanted` what each successor gets from `old`.
 Result<void> Inherit(Context& context, const Instance& old, const ChangeView& change,
                      Instance& wanted) {
@@ -176,7 +172,7 @@ Result<void> Inherit(Context& context, const Instance& old, const ChangeView& ch
   if (wanted.disks_from.empty()) {
     wanted.devices = old.devices;
     if (!old.was_built()) wanted.undo = old.undo;
-  } else if (IsUnfinishedUndo(old)) {
+  } else if (old.is_unfinished_undo()) {
     wanted.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
   }
   KeepOpenPorts(old, wanted);
@@ -235,7 +231,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
         "the old disks of {} are deleted before the new instance starts, because {}", old.spec.name,
         all_nodes_know ? "there is no room for both" : "some nodes have an older release"));
   }
-  if (IsUnfinishedUndo(old)) {
+  if (old.is_unfinished_undo()) {
     request.warnings.push_back(
         fmt::format("the last undo of {} has not finished; the disks that it was to bring back {}",
                     old.spec.name,

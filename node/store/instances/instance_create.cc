@@ -240,8 +240,7 @@ Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wan
     TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
     // Without a tombstone, the old disks are never deleted, but at most set aside. After an
     // unfinished undo, the disks that their owner wanted back may have either UUID.
-    if (!old.was_built() && !old.disks_from.empty())
-      return RemoveTombstone(session, old.disks_from.value);
+    if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);
     return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
   });
 }
