@@ -35,5 +35,9 @@ inline constexpr int kPasswordSchema = 36;
 inline constexpr int kDeviceSchema = 36;
 /// Named snapshots, restores and undos.
 inline constexpr int kRestoreSchema = 38;
+/// The network node keeps its role through a restart.
+inline constexpr int kRestartSchema = 39;
+/// Nodes take new secrets while they run.
+inline constexpr int kRotationSchema = 39;
 
 }  // namespace sf::store
