@@ -150,11 +150,18 @@ export function copyable(text, called = text) {
     copyButton("Copy", text, { class: "quiet", "aria-label": `Copy ${called}` }));
 }
 
+// A refresh makes the buttons anew, and must not take their answer away.
+const justCopied = new Set();
+
 export function copyButton(label, text, props) {
-  return button(label, async ({ target }) => {
+  return button(justCopied.has(text) ? "Copied" : label, async ({ target }) => {
     await copy(text);
+    justCopied.add(text);
     target.textContent = "Copied";
-    setTimeout(() => { target.textContent = label; }, 1500);
+    setTimeout(() => {
+      justCopied.delete(text);
+      if (target.textContent === "Copied") target.textContent = label;
+    }, 1500);
   }, props);
 }
 

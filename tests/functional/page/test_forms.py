@@ -46,6 +46,17 @@ class Forms(InBrowser, NodeTest):
         answer = self.client.bare("GET", "/", headers={"Accept": "text/html"})
         self.assertEqual((200, True), (answer.status, "instance-execute" in answer.text))
 
+    def test_a_refresh_leaves_the_answer_of_a_copy_button(self) -> None:
+        self.log_in("system", SYSTEM_KEY)
+        self.browser.js("""import("/ui/dom.js").then(async ({ copyButton, h, morph }) => {
+          const view = () => [copyButton("Copy", "one"), copyButton("Copy", "another")];
+          const place = h("p", null, view());
+          await place.firstChild.onclick({ target: place.firstChild });
+          morph(place, view());
+          window.labels = [...place.children].map((one) => one.textContent);
+        })""")
+        self.assertEqual(["Copied", "Copy"], self.browser.wait("window.labels"))
+
     def test_lists_of_people_are_read_as_they_are_typed_and_saved(self) -> None:
         self.log_in("system", SYSTEM_KEY)
         self.browser.click("Namespaces")

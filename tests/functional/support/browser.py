@@ -30,6 +30,18 @@ KEYS = {"Tab": (9, ""), "Enter": (13, "\r"), "Escape": (27, "")}
 FIND = """((selector, text) => [...document.querySelectorAll(selector)].find((one) =>
   one.checkVisibility() && (one.getAttribute("aria-label") ?? one.textContent).trim() === text))"""
 
+# Notices vanish after some seconds, which may pass between two polls. This records those that appear from now on.
+RECORD_NOTICES = """(() => {
+  const shown = () => [...document.querySelectorAll("#said, .copyable button")].map((one) => one.innerText);
+  const before = shown();
+  window.notices = new Set();
+  window.noticeObserver?.disconnect();
+  window.noticeObserver = new MutationObserver(() => {
+    for (const text of shown()) if (!before.includes(text)) window.notices.add(text);
+  });
+  window.noticeObserver.observe(document.body, {subtree: true, childList: true, characterData: true});
+})()"""
+
 
 def pipe():
     """A pipe whose descriptors are above those that a shell uses."""
@@ -139,7 +151,9 @@ class Browser:
         return wait_for(lambda: self.js(expression), seconds, expression, self.text)
 
     def wait_text(self, text, seconds=60):
-        wait_for(lambda: text in self.text(), seconds, f"the page says {text!r}", self.story)
+        """Waits until the page shows `text`, or has shown it in a notice since the last click."""
+        wait_for(lambda: any(text in said for said in [self.text(), *self.js("[...window.notices ?? []]")]),
+                 seconds, f"the page says {text!r}", self.story)
 
     def story(self):
         return "\n".join(map(str, [self.text(), "asked for:", *self.requests, "failed:", *self.failures,
@@ -185,6 +199,7 @@ class Browser:
             while (now := self.wait(where)) != place:
                 place = now
             self.js(guard)
+            self.js(RECORD_NOTICES)
             for kind in ("mousePressed", "mouseReleased"):
                 self.call("Input.dispatchMouseEvent", type=kind, x=place[0], y=place[1], button="left",
                           clickCount=1)
