@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::size_t kRowsAtOnce = 100;
 constexpr std::size_t kBytesAtOnce = 1 << 20;  // beyond which no row is added to a statement
+// Galera refuses a transaction of more than 2 GiB.
+constexpr std::size_t kStatementsPerCommit = 50;
 // A node whose last heartbeat is older is gone: it has missed three.
 constexpr int kNodeSilence = 30;
 
@@ -218,7 +220,15 @@ class Filler {
     TRY(session_.ExecuteBound(sql, values_));
     values_.clear();
     rows_ = bytes_ = 0;
+    ++statements_;
     return {};
+  }
+
+  Result<void> CommitIfDue() {
+    if (statements_ < kStatementsPerCommit) return {};
+    statements_ = 0;
+    TRY(session_.ExecuteScript("COMMIT"));
+    return session_.ExecuteScript("START TRANSACTION");
   }
 
  private:
@@ -255,7 +265,13 @@ class Filler {
   std::vector<Parameter> values_;
   std::size_t rows_ = 0;
   std::size_t bytes_ = 0;
+  std::size_t statements_ = 0;  // since the last commit
 };
+
+/// No daemon starts without the schema's version, and none that runs acts without the cluster's id.
+bool IsFilledLast(const DumpPart& table) {
+  return table.at("table") == "schema_version" || table.at("table") == "cluster";
+}
 
 Result<void> Fill(Session& session, int schema, const DumpSource& next) {
   TRY(MakeTables(session, schema));
@@ -263,7 +279,18 @@ Result<void> Fill(Session& session, int schema, const DumpSource& next) {
   TRY(session.ExecuteScript("SET SESSION foreign_key_checks = 0"));
   TRY(session.ExecuteScript("START TRANSACTION"));
   Filler filler(session);
-  for (auto part = TRY(next()); part; part = TRY(next())) TRY(filler.Take(*std::move(part)));
+  std::vector<DumpPart> last;
+  bool is_last = false;
+  while (auto part = TRY(next())) {
+    if (part->is_object()) is_last = IsFilledLast(*part);
+    if (is_last) {
+      last.push_back(*std::move(part));
+    } else {
+      TRY(filler.Take(*std::move(part)));
+      TRY(filler.CommitIfDue());
+    }
+  }
+  for (DumpPart& part : last) TRY(filler.Take(std::move(part)));
   TRY(filler.Flush());
   TRY(session.ExecuteScript("COMMIT"));
   return session.ExecuteScript("SET SESSION foreign_key_checks = 1");

@@ -28,7 +28,7 @@ using DumpPart = nlohmann::json;
 ///
 /// This does not use mariadb-dump, whose output is an SQL program. If that fails in the middle,
 /// half a database is left, because each CREATE TABLE commits. Here, values are only values, the
-/// tables come from our own schema, and one transaction inserts all rows. Also, no client of a
+/// tables come from our own schema, and no daemon uses half a database. Also, no client of a
 /// matching version is needed, and no other program gets the password.
 Result<void> Dump(Database& database, const std::function<Result<void>(const DumpHead&)>& begin,
                   const std::function<Result<void>(const DumpPart&)>& take);
@@ -36,9 +36,9 @@ Result<void> Dump(Database& database, const std::function<Result<void>(const Dum
 /// Returns the next part, or nothing at the end. The names in the parts must have been checked.
 using DumpSource = std::function<Result<std::optional<DumpPart>>()>;
 
-/// Creates the tables up to step `schema`, and fills them in one transaction. No daemon can use the
-/// database before that is committed. If it fails, no table is left. kConflict, without any change,
-/// if the database is in use, or if it has tables and `drop_tables` is false.
+/// Creates the tables up to step `schema`, and fills them in small transactions. No daemon can use
+/// the database before the last one is committed. If it fails, no table is left. kConflict, without
+/// any change, if the database is in use, or if it has tables and `drop_tables` is false.
 Result<void> Load(Database& database, int schema, bool drop_tables, const DumpSource& next);
 
 }  // namespace sf::store

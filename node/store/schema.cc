@@ -31,7 +31,7 @@ constexpr char kVersionTable[] =
     "CREATE TABLE IF NOT EXISTS schema_version (version INT NOT NULL PRIMARY KEY,"
     " applied_at DOUBLE NOT NULL)";
 // The comment of the table of versions. While that table is empty, it marks an unfinished restore,
-// because a restore fills all tables in one commit.
+// because a restore fills it in its last commit.
 constexpr char kRestoring[] = "made by a restore";
 
 Result<std::string> LockNameOf(Session& session) {
