@@ -10,13 +10,14 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
-#include <memory>
+#include <map>
 #include <string_view>
 #include <vector>
 
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/release.h"
+#include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/one_architecture.h"
 #include "node/store/dump.h"
@@ -27,11 +28,6 @@ namespace sf {
 namespace {
 
 using namespace std::chrono_literals;
-
-struct Close {
-  void operator()(std::FILE* file) const { std::fclose(file); }
-};
-using Stream = std::unique_ptr<std::FILE, Close>;
 
 /// A single connection, with a long timeout for statements with many rows.
 store::DatabaseOptions ToPatientOptions(const Config& config) {
@@ -72,8 +68,8 @@ Result<void> CheckOutputIsPrivate() {
 }
 
 /// Copies standard input to a private file, which can be read twice.
-Result<Stream> SpoolInput() {
-  Stream spool(std::tmpfile());
+Result<BackupStream> SpoolInput() {
+  BackupStream spool(std::tmpfile());
   std::array<char, 1 << 16> piece;
   std::size_t got = 1;
   while (spool && got > 0) {
@@ -85,13 +81,6 @@ Result<Stream> SpoolInput() {
   }
   std::rewind(spool.get());
   return spool;
-}
-
-Result<Stream> OpenBackup(const std::string& source) {
-  if (source == "-") return SpoolInput();
-  Stream file(std::fopen(source.c_str(), "re"));
-  if (file) return file;
-  return Fail(Code::kNotFound, "cannot read {}: {}", source, std::strerror(errno));
 }
 
 /// Reads the architecture of the cluster from a checked backup, and rewinds the file.
@@ -112,21 +101,52 @@ Result<Architecture> ArchitectureOf(std::FILE* file) {
   return ReadArchitecture(name).value_or(Architecture::kAmd64);
 }
 
-/// The rows about the database itself, such as the hosts of its copies.
-constexpr std::string_view kOwnRows = "FROM cluster WHERE name LIKE 'database\\_%'";
+/// Settings that do not come from the backup, by their names.
+using KeptSettings = std::map<std::string, std::string>;
 
-/// They stay those of the database, and do not come from the backup.
-Result<void> KeepOwnRows(store::Database& database, const std::vector<store::Row>& rows) {
-  if (!rows.empty()) TRY(store::Migrate(database));  // An older schema has no room for them.
+/// The rows about the database itself, such as the hosts of its copies.
+constexpr std::string_view kOwnRows = "name LIKE 'database\\_%'";
+/// A restore must not undo a rotation of these.
+constexpr std::string_view kSecretRows = "name IN ('gossip_keys', 'token_secret', 'authority')";
+/// The state of a rotation. That of the backup is out of date.
+constexpr std::string_view kRotationRows = "(name = 'secrets_version' OR name LIKE '%\\_spare')";
+
+KeptSettings ReadKeptSettings(const Config& config, store::Database& database,
+                              const std::string& cluster_id) {
+  KeptSettings kept;
+  if (const auto known = RecallSecrets(config); known && known->cluster_id == cluster_id) {
+    kept["token_secret"] = known->token_secret;
+    if (config.gossip_key_file.empty()) kept["gossip_keys"] = ToString(known->keys);
+  }
+  // The database may have no tables.
+  const auto rows = database.Query(
+      fmt::format("SELECT name, value FROM cluster WHERE {} OR (({} OR {}) AND EXISTS"
+                  " (SELECT 1 FROM cluster c WHERE c.name = 'id' AND c.value = ?))",
+                  kOwnRows, kSecretRows, kRotationRows),
+      cluster_id);
+  for (const store::Row& row : rows.value_or(std::vector<store::Row>()))
+    kept[row.Text(0)] = row.Text(1);
+  return kept;
+}
+
+Result<void> WriteKeptSettings(const Config& config, store::Database& database,
+                               const KeptSettings& kept) {
+  // An older schema has no room for the rows about the database.
+  if (IsOwnDatabase(config)) TRY(store::Migrate(database));
+  // A host without a copy has no file with the database's identity, but can recognise it.
+  const std::string trusted = ReadWhole(DatabaseAuthorityPath(config)).value_or("");
   return database.Transaction<void>([&](store::Session& session) -> Result<void> {
-    TRY(session.Execute(fmt::format("DELETE {}", kOwnRows)));
+    TRY(session.Execute(
+        fmt::format("DELETE FROM cluster WHERE {}"
+                    " AND NOT (name = 'database_identity' AND ? AND LOCATE(?, value) > 0)",
+                    kOwnRows),
+        !trusted.empty(), trusted));
+    TRY(session.Execute(fmt::format("DELETE FROM cluster WHERE {}", kRotationRows)));
     // Without this row, each node stays as it is. With it, a later encryption would be undone.
     TRY(session.Execute("DELETE FROM cluster WHERE name = ? AND value < '3'",
                         store::kMeshEncryption));
-    for (const store::Row& row : rows) {
-      TRY(session.Execute("INSERT INTO cluster (name, value) VALUES (?, ?)", row.Text(0),
-                          row.Text(1)));
-    }
+    for (const auto& [name, value] : kept)
+      TRY(session.Execute("REPLACE INTO cluster (name, value) VALUES (?, ?)", name, value));
     return {};
   });
 }
@@ -140,13 +160,15 @@ Result<BackupDone> TakeBackup(const Config& config, const std::string& target) {
   }
   std::error_code none;
   if (std::filesystem::exists(target, none) && !std::filesystem::is_regular_file(target, none)) {
-    return Fail(Code::kInvalid, "{} is no file; to write to standard output, say -", target);
+    return Fail(Code::kInvalid,
+                "{} is no file; to write to standard output, say -. For a folder, use --to",
+                target);
   }
   // The file that a link leads to is replaced, and not the link.
   const std::string place = std::filesystem::weakly_canonical(target, none).string();
   BackupDone done;
   const auto fill = [&](File& file) -> Result<void> {
-    const Stream stream(::fdopen(::fcntl(file.descriptor(), F_DUPFD_CLOEXEC, 0), "w"));
+    const BackupStream stream(::fdopen(::fcntl(file.descriptor(), F_DUPFD_CLOEXEC, 0), "w"));
     if (!stream) return FailErrno("write", target);
     done = TRY(WriteTo(stream.get(), config));
     return {};
@@ -155,30 +177,42 @@ Result<BackupDone> TakeBackup(const Config& config, const std::string& target) {
   return done;
 }
 
-Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace) {
-  const Stream file = TRY(OpenBackup(source));
-  BackupHead head = TRY(CheckBackup(file.get()));
+Result<BackupStream> OpenBackup(const std::string& source) {
+  if (source == "-") return SpoolInput();
+  BackupStream file(std::fopen(source.c_str(), "re"));
+  if (file) return file;
+  return Fail(Code::kNotFound, "cannot read {}: {}", source, std::strerror(errno));
+}
+
+Result<BackupHead> CheckRestorable(const Config& config, std::FILE* file) {
+  BackupHead head = TRY(CheckBackup(file));
   if (head.schema > store::NewestStep()) {
     return Fail(Code::kConflict,
                 "the backup has schema version {}, but this sf-node knows {}: restore it with "
                 "the newest release that the cluster had (release {} made the backup)",
                 head.schema, store::NewestStep(), head.release);
   }
-  const Architecture architecture = TRY(ArchitectureOf(file.get()));
+  const Architecture architecture = TRY(ArchitectureOf(file));
   if (architecture != config.guest_architecture) {
     return Fail(Code::kConflict,
                 "the backup is of a cluster with {0} guests, and this node runs {1} guests: "
                 "restore it on an {0} machine",
                 ToString(architecture), ToString(config.guest_architecture));
   }
+  return head;
+}
+
+Result<BackupHead> RestoreBackup(const Config& config, const std::string& source, bool replace) {
+  const BackupStream file = TRY(OpenBackup(source));
+  BackupHead head = TRY(CheckRestorable(config, file.get()));
   store::Database database(ToPatientOptions(config));
-  const auto own_rows = database.Query(fmt::format("SELECT name, value {}", kOwnRows));
+  const KeptSettings kept = ReadKeptSettings(config, database, head.cluster_id);
   BackupReader reader(file.get());
   TRY(reader.Begin());
   const auto loaded =
       store::Load(database, head.schema, replace, [&reader] { return reader.Next(); });
   if (!loaded) return tl::unexpected(loaded.error());
-  TRY(KeepOwnRows(database, own_rows.value_or(std::vector<store::Row>())));
+  TRY(WriteKeptSettings(config, database, kept));
   return head;
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdio>
+#include <memory>
 #include <string>
 
 #include "node/base/result.h"
@@ -18,6 +20,17 @@ struct BackupDone {
 /// Writes the whole database, as of one moment, to the file `target`, which only its owner can
 /// read. "-" is standard output, which must not be readable by others.
 Result<BackupDone> TakeBackup(const Config& config, const std::string& target);
+
+struct CloseBackup {
+  void operator()(std::FILE* file) const { std::fclose(file); }
+};
+using BackupStream = std::unique_ptr<std::FILE, CloseBackup>;
+
+/// Opens a file, or a copy of standard input if `source` is "-".
+Result<BackupStream> OpenBackup(const std::string& source);
+
+/// Checks that a backup is whole, and that this node can use it. Rewinds the file.
+Result<BackupHead> CheckRestorable(const Config& config, std::FILE* file);
 
 /// Restores a backup from a file or standard input. Checks the whole backup before anything is
 /// changed, then calls store::Load(). `replace`: existing tables may be deleted.
