@@ -127,6 +127,7 @@ struct StatusView {
   std::optional<Limits> used = {};
   std::optional<std::vector<NodeStatus>> nodes = {};
   std::optional<bool> own_database = {};
+  std::optional<double> saved_at = {};
 };
 
 void ListApiFields(StatusView& view, auto field) {
@@ -137,6 +138,9 @@ void ListApiFields(StatusView& view, auto field) {
   field("nodes", view.nodes, {.about = "Only for administrators", .omitted_if_unset = true});
   field("own_database", view.own_database,
         {.about = "Whether setup has made the database", .omitted_if_unset = true});
+  field("saved_at", view.saved_at,
+        {.about = "The time of the last complete backup to a folder; 0: never",
+         .omitted_if_unset = true});
 }
 
 }  // namespace sf

@@ -8,6 +8,7 @@
 #include "node/api/api.h"
 #include "node/api/resources.h"
 #include "node/api/views.h"
+#include "node/base/number.h"
 #include "node/protocols/http_client.h"
 #include "node/types/endpoints/service.h"
 #include "node/types/error.h"
@@ -184,6 +185,7 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
     const auto reported = api.rows.Read(store::Heartbeats::kNeeded).picture;
     status.nodes = DescribeNodes(api, reported->nodes, problems);
     status.own_database = !rows.cluster.database_hosts.empty();
+    status.saved_at = ToNumber<double>(rows.cluster.saved_at).value_or(0);
   }
   if (call.rows.stale) problems.Add("DatabaseAway", "the database does not answer");
   status.problems = problems.View();

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <optional>
 #include <set>
 #include <thread>
 
@@ -34,7 +35,15 @@ void ListApiFields(ListedNode& node, auto field) {
   field("room", node.room, {});
 }
 
-std::string DescribeCluster(const std::vector<NodeStatus>& nodes, bool own_database, Style style) {
+/// An older node does not report the time.
+std::string DescribeLastSave(std::optional<double> saved_at) {
+  if (!saved_at) return "";
+  if (*saved_at == 0) return "Saved:      never; run sudo sf-node backup --to FOLDER\n";
+  return fmt::format("Saved:      {} ago, with all files\n", AgeInWords(*saved_at));
+}
+
+std::string DescribeCluster(const std::vector<NodeStatus>& nodes, const StatusView& status,
+                            Style style) {
   constexpr double kGib = 1 << 30;
   double hosts = 0, copies = 0, missing = 0, encrypted = 1;
   std::vector<ListedNode> listed;
@@ -62,12 +71,13 @@ std::string DescribeCluster(const std::vector<NodeStatus>& nodes, bool own_datab
                             {"FREE DISK", &ListedNode::disk},
                             {"ROOM FOR INSTANCES", &ListedNode::room}});
   const std::string backups =
-      !own_database ? "none by the cluster, because the database is your own"
+      !status.own_database.value_or(false) ? "none by the cluster, because the database is your own"
       : missing > 0 ? fmt::format("today's is missing on {} of {} machines", missing, hosts)
                     : "daily, on each machine with a copy";
-  return fmt::format("{}\nDatabase:   {} of {} {}\nBackups:    {}\nMesh:       {}\n",
+  return fmt::format("{}\nDatabase:   {} of {} {}\nBackups:    {}\n{}Mesh:       {}\n",
                      Render(table, style, JsonText(ToApi(listed))), copies, hosts,
                      hosts == 1 ? "copy answers" : "copies answer", backups,
+                     DescribeLastSave(status.saved_at),
                      encrypted > 0 ? "encrypted" : "not encrypted");
 }
 
@@ -81,8 +91,7 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
   Outcome outcome{.status = problems.empty() ? 0 : kExitFailed};
   if (style == Style::kJson) return Outcome{Render(Json(), style, answer), outcome.status};
   std::string& text = outcome.text;
-  if (status.nodes)
-    text = DescribeCluster(*status.nodes, status.own_database.value_or(false), style);
+  if (status.nodes) text = DescribeCluster(*status.nodes, status, style);
   text += fmt::format("Instances:  {}\n", status.instances);
   Limits used = status.used.value_or(Limits());
   for (const auto& [resource, most] : status.limits.value_or(Limits())) {

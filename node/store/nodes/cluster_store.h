@@ -19,6 +19,8 @@ inline constexpr const char* kDatabaseAuthority = "database_authority";
 inline constexpr const char* kMeshEncryption = "mesh_encryption";
 /// The answer to a join has the text of the file SQL_TLS_CA under this name.
 inline constexpr const char* kServerAuthority = "server_authority";
+/// The setting with the time of the last complete `sf-node backup --to`, in seconds since 1970.
+inline constexpr const char* kSavedAt = "saved_at";
 /// The setting with the ports that may be public, as PortRanges reads them.
 inline constexpr const char* kPublicPorts = "public_ports";
 /// The setting that closes that database. It lists, with commas, the word "nodes", the addresses of
