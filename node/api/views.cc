@@ -299,6 +299,7 @@ GossipView View(const MemberView& member, const ClusterView& cluster) {
   view.ready_to_serve = advert->role.ready;
   view.release = IfSet(advert->identity.version);
   view.api_port = IfSet(advert->identity.api_port);
+  view.api_tls = advert->identity.api_tls;
   view.instances = advert->capacity.instances;
   if (advert->capacity.limit != gossip::Amounts()) {
     view.limit = RoomOf(advert->capacity.limit);

@@ -71,6 +71,7 @@ struct GossipView {
   bool ready_to_serve = false;
   std::optional<std::string> release = {};
   std::optional<std::int64_t> api_port = {};
+  std::optional<bool> api_tls = {};
   std::optional<double> round_trip_ms = {};
   std::optional<RoomView> limit = {};
   std::optional<RoomView> used = {};
@@ -92,6 +93,7 @@ void ListApiFields(GossipView& view, auto field) {
   field("ready_to_serve", view.ready_to_serve, {});
   field("release", view.release, {});
   field("api_port", view.api_port, {});
+  field("api_tls", view.api_tls, {.about = "Whether its API speaks HTTPS"});
   field("round_trip_ms", view.round_trip_ms, {});
   field("limit", view.limit, {});
   field("used", view.used, {});
