@@ -16,6 +16,8 @@
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/key_rotation.h"
 #include "node/cluster/own_backups.h"
+#include "node/commands/backup/restore.h"
+#include "node/commands/backup/save.h"
 #include "node/commands/clear_host.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
@@ -33,7 +35,6 @@
 #include "node/daemon/storage_checks.h"
 #include "node/options/config.h"
 #include "node/store/schema.h"
-#include "node/store/tombstones.h"
 
 namespace sf {
 namespace {
@@ -104,30 +105,11 @@ Result<void> RotateKey(const Config& config) {
 }
 
 Result<void> Backup(const Invocation& invocation) {
+  if (!invocation.backup_folder.empty()) return SaveCluster(invocation);
   const BackupDone done = TRY(TakeBackup(invocation.config, invocation.backup_file));
   // Not to standard output, which may get the backup.
   fmt::print(stderr, "The cluster {} is backed up, as of {}: {} lines, schema version {}.\n",
              done.head.cluster_id, done.head.taken_at, done.lines, done.head.schema);
-  return {};
-}
-
-Result<void> Restore(const Invocation& invocation) {
-  const BackupHead head =
-      TRY(RestoreBackup(invocation.config, invocation.backup_file, invocation.replace));
-  const auto store = OpenStore(invocation.config);
-  const bool has_deadlines = head.schema >= store::kSharingSchema;
-  if (has_deadlines) TRY(store::DistrustDeadlines(store->database));
-  if (head.schema >= store::kGroupSchema) TRY(store->groups.DistrustMembers());
-  const std::string older =
-      has_deadlines ? TRY(store->nodes.OlderThan(store::kLostFoundSchema)) : "all";
-  if (!older.empty()) {
-    fmt::print(stderr,
-               "Warning: these nodes had an older release at that time: {}. Such a release deletes "
-               "the disks of all newer instances. Upgrade each node before you start it.\n",
-               older);
-  }
-  fmt::print("The cluster {} is as it was at {}; schema version {}. Start its nodes.\n",
-             head.cluster_id, head.taken_at, head.schema);
   return {};
 }
 
@@ -152,7 +134,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kRotateClusterKey: return RotateKey(invocation.config);
     case Command::kEncrypt: return Encrypt(invocation);
     case Command::kBackup: return Backup(invocation);
-    case Command::kRestore: return Restore(invocation);
+    case Command::kRestore: return RestoreDatabase(invocation);
     case Command::kCheck: return Check(invocation.config);
     case Command::kDatabase: return ShowDatabase(invocation.config);
     case Command::kAddDatabase: return AddDatabaseCopy(invocation.config);

@@ -17,5 +17,12 @@ sf_library(sf_commands
   public_ports.cc
   setup.cc
   systemd_unit.cc
-  user_settings.cc)
+  user_settings.cc
+  backup/checked_copy.cc
+  backup/contents.cc
+  backup/folder.cc
+  backup/node_files.cc
+  backup/restore.cc
+  backup/revive.cc
+  backup/save.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

@@ -77,7 +77,7 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
 constexpr const char* kMemories[] = {
     "secrets.json",  "local_api.json", "picture.json",   "role.json",      "peers",
     "certificates",  "node_name",      "database_hosts", "moved_database", "database_authority.pem",
-    "wireguard.key", "wireguard.conf", "api.sock"};
+    "wireguard.key", "wireguard.conf", "api.sock",       "reviving"};
 
 Result<void> AskForName(const Config& config) {
   fmt::print(

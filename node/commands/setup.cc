@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <iostream>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "node/base/uuid.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
+#include "node/commands/backup/revive.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/own_database.h"
@@ -59,11 +61,11 @@ Result<void> CheckCanBegin(const Config& config) {
 }
 
 /// Prints the values that were detected, with the flags that change them.
-void PrintPlan(const Config& config) {
+void PrintPlan(const Config& config, const std::string& cluster) {
   const auto line = [](const char* what, const std::string& is, const char* flag) {
     fmt::print("  {:<9} {:<44} {}\n", what, is, flag);
   };
-  fmt::print("This machine becomes the first node of a new cluster:\n\n");
+  fmt::print("This machine becomes the first node of {}:\n\n", cluster);
   line("name", config.node_name, "--node-name");
   line("address", fmt::format("{} ({})", config.node_ip, config.node_mesh_nic), "--node-ip");
   line("storage", config.storage_path.string(), "--storage-path");
@@ -160,6 +162,44 @@ Result<Config> ReadBack(const std::string& file) {
   return config;
 }
 
+/// Starts this host's database, unless the operator has named another one.
+Result<void> ProvideDatabase(Config& config, OptionTexts& options, const std::string& config_file,
+                             bool is_node) {
+  // The service may not see the file that has the URL, and the file may be temporary.
+  if (options.contains("SQL_URL")) options["SQL_URL"] = ToText(config.sql);
+  if (config.sql.hosts.empty()) {
+    config.sql = TRY(PlanOwnDatabase(config));
+    options["SQL_URL"] = ToText(config.sql);
+    // Before the database is created, so that its password cannot be lost.
+    TRY(WriteOptions(config_file, options));
+  }
+  const bool is_new =
+      !is_node && HasOwnDatabase(config) && !Exists(config.storage_path / "database");
+  if (is_new) TRY(MakeFolders(config.storage_path));
+  if (is_new) TRY(AdmitOnly(config, ParseDatabaseClients(config.node_ip)));
+  if (HasOwnDatabase(config)) TRY(StartOwnDatabase(config));
+  return {};
+}
+
+/// Returns nothing without --from, or if the backup's cluster is on this machine already.
+Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
+                                           const Result<ClusterSecrets>& known) {
+  if (invocation.backup_folder.empty()) {
+    if (!known) TRY(CheckNotReviving(invocation.config));
+    return std::nullopt;
+  }
+  Revival revival = TRY(PlanRevival(invocation));
+  if (!known) return std::optional(std::move(revival));
+  if (known->cluster_id != revival.head.cluster_id) {
+    return Fail(Code::kConflict,
+                "this machine is a node of another cluster, {}: first run sudo sf-node clear-host "
+                "--all",
+                known->cluster_id);
+  }
+  fmt::print("This machine is a node of that cluster already, so nothing is restored.\n");
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<void> SetUp(const Invocation& invocation) {
@@ -174,28 +214,25 @@ Result<void> SetUp(const Invocation& invocation) {
                 " of another node, or join the cluster again",
                 known->cluster_id, invocation.config_file);
   }
+  const std::optional<Revival> revival = TRY(FindRevival(invocation, known));
   if (known && invocation.dry_run) {
     fmt::print("This machine is a node. Setup would complete what is missing, and check it.\n");
   } else if (!known) {
-    PrintPlan(config);
+    PrintPlan(config, revival ? "the cluster " + revival->head.cluster_id : "a new cluster");
+    if (revival) PrintRevival(config, *revival);
   }
   if (invocation.dry_run) return {};
   if (!known && !invocation.yes && !Agrees()) {
     return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
   }
   OptionTexts options = invocation.given;
-  // The service may not see the file that has the URL, and the file may be temporary.
-  if (options.contains("SQL_URL")) options["SQL_URL"] = ToText(config.sql);
-  if (config.sql.hosts.empty()) {
-    config.sql = TRY(PlanOwnDatabase(config));
-    options["SQL_URL"] = ToText(config.sql);
-    // Before the database is created, so that its password cannot be lost.
+  if (revival) options.insert(revival->options.begin(), revival->options.end());
+  TRY(ProvideDatabase(config, options, invocation.config_file, known.has_value()));
+  if (revival) {
     TRY(WriteOptions(invocation.config_file, options));
+    config = TRY(ReadBack(invocation.config_file));
+    TRY(Revive(config, *revival));
   }
-  const bool is_new = !known && HasOwnDatabase(config) && !Exists(config.storage_path / "database");
-  if (is_new) TRY(MakeFolders(config.storage_path));
-  if (is_new) TRY(AdmitOnly(config, ParseDatabaseClients(config.node_ip)));
-  if (HasOwnDatabase(config)) TRY(StartOwnDatabase(config));
   config = TRY(MakeNode(config, options, invocation));
   const auto store = OpenStore(config);
   if (invocation.public_ports) TRY(OfferPublicPorts(*store, public_ports));

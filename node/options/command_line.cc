@@ -94,7 +94,9 @@ void AddSetupCommands(CLI::App& app, CommandLine& line) {
       "for\nsf. Print the command for the next machine. Options are written to the configuration "
       "file.\nWithout SQL_URL the host gets a MariaDB of its own for the cluster. May be "
       "repeated.\n--publish 80,443,20000-29999 names the ports that guests may get on the nodes' "
-      "own addresses.");
+      "own addresses.\n--from FOLDER revives the cluster of a backup, after all its machines were "
+      "lost.");
+  setup->add_option("--from", line.backup_folder)->check(CLI::ExistingPath);
   setup->add_flag("--yes", line.yes, "Do not ask.");
   setup->add_flag("--dry-run", line.dry_run, "Print what would be done, and change nothing.");
   setup->add_flag("--open-ports", line.open_ports, kOpenPorts);
@@ -144,6 +146,25 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
       ->required();
 }
 
+void AddBackupCommands(CLI::App& app, CommandLine& line) {
+  auto* const backup = app.add_subcommand(
+      "backup",
+      "backup --to FOLDER saves the database, and all uploads, named images and snapshots. With "
+      "--prune,\nit then deletes earlier backups there. backup FILE writes only the database, and "
+      "- "
+      "is standard\noutput. A backup contains secrets. It does not contain the disks of "
+      "instances.");
+  auto* const folder = backup->add_option("--to", line.backup_folder);
+  backup->add_option("FILE", line.backup_file)->excludes(folder);
+  backup->add_flag("--prune", line.prune)->needs(folder);
+  auto* const restore = app.add_subcommand(
+      "restore",
+      "Restore a backup from FILE, or from standard input if FILE is -, while no node runs. "
+      "The\ndatabase must be empty; with --replace, all its tables are dropped first.");
+  restore->add_option("FILE", line.backup_file)->required();
+  restore->add_flag("--replace", line.replace);
+}
+
 void AddLostFoundCommands(CLI::App& app, CommandLine& line) {
   auto* const list =
       app.add_subcommand("lost-found",
@@ -181,18 +202,7 @@ void AddCommands(CLI::App& app, CommandLine& line) {
       ->required()
       ->check(CLI::IsMember({"mesh", "database"}));
   encrypt->add_flag("--off", line.off);
-  app.add_subcommand(
-         "backup",
-         "Write a backup of the database to FILE, or to standard output if FILE is -. The "
-         "backup\ncontains secrets. It does not contain the disks of instances, nor blobs.")
-      ->add_option("FILE", line.backup_file)
-      ->required();
-  auto* const restore = app.add_subcommand(
-      "restore",
-      "Restore a backup from FILE, or from standard input if FILE is -, while no node runs. "
-      "The\ndatabase must be empty; with --replace, all its tables are dropped first.");
-  restore->add_option("FILE", line.backup_file)->required();
-  restore->add_flag("--replace", line.replace);
+  AddBackupCommands(app, line);
   AddDatabaseCommands(app, line);
   AddLostFoundCommands(app, line);
   app.add_subcommand("check",
@@ -273,6 +283,8 @@ Result<CommandLine> ReadCommandLine(const std::vector<std::string>& arguments) {
   TRY(CheckSecrets(line.settings));
   const auto within = given.front()->get_subcommands();
   line.command = kCommands.at((within.empty() ? given : within).front()->get_name());
+  if (line.command == Command::kBackup && line.backup_file.empty() && line.backup_folder.empty())
+    return Fail(Code::kInvalid, "--to FOLDER or FILE is required; see sf-node --help");
   if (line.defaults) line.text = DefaultFile();
   return line;
 }

@@ -149,6 +149,8 @@ struct Invocation {
   std::string text;                         ///< kPrint: help, version or the settings in force.
   bool json = false;                        ///< kMembers
   std::string backup_file;                  ///< kBackup, kRestore; "-" is standard output or input.
+  std::string backup_folder;                ///< kBackup: --to; kSetup: --from
+  bool prune = false;                       ///< kBackup
   bool replace = false;                     ///< kRestore
   bool yes = false;                         ///< kSetup, kRecoverDatabase: ask nothing
   bool dry_run = false;                     ///< kSetup

@@ -49,6 +49,7 @@ sf_library(sf_store
   sql/server_gate.cc
   sql/server_settings.cc
   store.cc
-  tombstones.cc)
+  tombstones.cc
+  revival.cc)
 target_include_directories(sf_store PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_store PUBLIC sf_model sf_base PRIVATE mysqlcppconn PkgConfig::SODIUM OpenSSL::Crypto)

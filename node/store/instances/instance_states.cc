@@ -40,6 +40,11 @@ const TransitionRule& RuleOf(Transition transition) {
        {{kInitial, kCreating, kCreated}, kError, "lost_from = state, error_message = ?"}},
       {Transition::kTakeBack,
        {{kError}, std::nullopt, "lost_from = '', error_message = ''", "lost_from <> ''"}},
+      {Transition::kLoseDisks,
+       {{kInitial, kCreating, kCreated, kError},
+        kError,
+        "error_message = ?, node = '', power_state = 'initial', lost_from = '', disks_from = '',"
+        " waits_for_node = '', devices = NULL, agent_state = DEFAULT"}},
       // The member of a group with published ports stays for 5 s, because clients still use it.
       {Transition::kBeginDeletion,
        {{kInitial, kCreating, kCreated, kError},

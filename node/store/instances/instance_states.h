@@ -23,8 +23,9 @@ enum class Transition : std::uint8_t {
   kRevive,           ///< Its owner switches it on after a failure.
   kLose,             ///< Its node is lost. The argument is the message.
   kTakeBack,         ///< Its lost node is back.
-  kBeginDeletion,    ///< Its deletion begins. The argument is the id of the request.
-  kEnd,              ///< Its node has removed it, or will do that later.
+  kLoseDisks,      ///< All machines are lost. It is as if never built. The argument is the message.
+  kBeginDeletion,  ///< Its deletion begins. The argument is the id of the request.
+  kEnd,            ///< Its node has removed it, or will do that later.
 };
 
 /// This is the only function that changes the state of an instance. Returns false, and changes

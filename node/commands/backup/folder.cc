@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/backup/folder.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <system_error>
+
+#include "node/base/file.h"
+#include "node/base/json_text.h"
+#include "node/cluster/backup.h"
+
+namespace sf {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kFolderLabel = "cluster.json";
+constexpr const char* kFileFolders[] = {"blobs", "images"};
+
+nlohmann::json ReadLabel(const fs::path& root) {
+  return nlohmann::json::parse(ReadWhole(root / kFolderLabel).value_or(""), nullptr,
+                               /*allow_exceptions=*/false);
+}
+
+/// Whether a folder with this entry still counts as empty. A first run may have been interrupted.
+bool IsInNewFolder(const fs::path& entry) {
+  return entry.filename() == "lost+found" || entry.filename() == "lock" ||
+         entry.stem() == kFolderLabel;
+}
+
+/// Whether BackupFolder::Finish() has named it.
+bool IsBackupOfRun(const fs::path& path) {
+  return ::fnmatch("*-[0-9]*T[0-9]*Z.backup", path.filename().c_str(), 0) == 0;
+}
+
+}  // namespace
+
+bool IsSha256(std::string_view text) {
+  constexpr std::size_t kDigits = 64;
+  return text.size() == kDigits &&
+         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+Result<void> BackupFolder::CheckBelongsTo(const std::string& cluster_id) const {
+  const std::string owner = TextAt(ReadLabel(root_), "cluster");
+  if (owner == cluster_id) return {};
+  if (!owner.empty()) {
+    return Fail(Code::kConflict, "{} has the backups of another cluster, {}: name another folder",
+                root_.string(), owner);
+  }
+  if (std::ranges::all_of(ListFolder(root_), IsInNewFolder)) return {};
+  return Fail(Code::kConflict,
+              "{} has other files, and a backup needs a private folder: name a new one, such as {}",
+              root_.string(), (root_ / "shakenfist").string());
+}
+
+Result<StorageLock> BackupFolder::Begin(const Config& config, const std::string& cluster_id) const {
+  TRY(CheckBelongsTo(cluster_id));
+  TRY(MakeFolder(root_, Readable::kByOwner));
+  auto lock = StorageLock::Take(root_);
+  if (!lock && lock.error().code == Code::kConflict)
+    return Fail(Code::kConflict, "another backup writes to {}: wait for its end", root_.string());
+  if (!lock) return lock;
+
+  OptionTexts options = SharedOptions(config);
+  std::erase_if(options, [](const auto& option) { return option.first.starts_with("SQL_"); });
+  const nlohmann::json label = {{"cluster", cluster_id}, {"options", options}};
+  TRY(WriteWhole(root_ / kFolderLabel, JsonText(label) + "\n", Readable::kByOwner,
+                 Durability::kLasting));
+  for (const char* const name : kFileFolders) {
+    TRY(MakeFolder(root_ / name, Readable::kByOwner));
+    for (const fs::path& file : ListFolder(root_ / name)) {
+      if (file.extension() == ".partial") TRY(RemoveAll(file));
+    }
+  }
+  return lock;
+}
+
+Result<fs::path> BackupFolder::Finish(const BackupHead& head) const {
+  std::string name = fmt::format("{:.8}-{}.backup", head.cluster_id, head.taken_at);
+  std::erase(name, ':');  // rsync and scp would take the name for a host.
+  TRY(ReplaceFile(Unfinished(), root_ / name));
+  File folder = TRY(File::OpenForReading(root_ / "."));
+  TRY(folder.Sync());
+  return root_ / name;
+}
+
+// The backups go first, so that an interruption leaves none without its files.
+Result<std::size_t> BackupFolder::Prune(const fs::path& backup,
+                                        const std::vector<NeededFile>& needed) const {
+  std::set<fs::path> kept = {backup};
+  for (const NeededFile& file : needed) {
+    if (const auto saved = Find(file.blob)) kept.insert(saved->path);
+  }
+  std::vector<fs::path> old;
+  for (const fs::path& file : ListFolder(root_)) {
+    if (IsBackupOfRun(file) && !kept.contains(file)) old.push_back(file);
+  }
+  for (const char* const name : kFileFolders) {
+    for (const fs::path& file : ListFolder(root_ / name)) {
+      if (IsSha256(file.stem().string()) && !kept.contains(file)) old.push_back(file);
+    }
+  }
+  for (const fs::path& file : old) TRY(RemoveAll(file));
+  return old.size();
+}
+
+fs::path BackupFolder::PathOf(const Blob& blob, const std::string& file_sha256) const {
+  if (blob.stored) return root_ / "blobs" / blob.sha256;
+  return root_ / "images" / fmt::format("{}.{}", blob.sha256, file_sha256);
+}
+
+std::optional<SavedFile> BackupFolder::Find(const Blob& blob) const {
+  if (blob.stored) {
+    const fs::path path = PathOf(blob, blob.sha256);
+    std::error_code absent;
+    if (std::cmp_not_equal(fs::file_size(path, absent), blob.size)) return std::nullopt;
+    return SavedFile{path, blob.sha256};
+  }
+  for (const fs::path& path : ListFolder(root_ / "images")) {
+    const std::string digest = path.extension().string().erase(0, 1);
+    if (path.stem() == blob.sha256 && IsSha256(digest)) return SavedFile{path, digest};
+  }
+  return std::nullopt;
+}
+
+Result<fs::path> BackupFolder::NewestBackup() const {
+  fs::path newest;
+  std::string newest_time;
+  std::set<std::string> clusters;
+  for (const fs::path& path : ListFolder(root_)) {
+    if (path.extension() != ".backup") continue;
+    const BackupStream file = TRY(OpenBackup(path));
+    const auto head = BackupReader(file.get()).Begin();
+    if (!head) {
+      return Fail(Code::kCorrupt, "{}: {}. Name another file in place of the folder", path.string(),
+                  head.error().message);
+    }
+    clusters.insert(head->cluster_id);
+    if (head->taken_at < newest_time) continue;
+    newest = path;
+    newest_time = head->taken_at;
+  }
+  if (clusters.size() == 1) return newest;
+  return Fail(Code::kNotFound, "{} has {}: name the file of a backup", root_.string(),
+              clusters.empty() ? "no file *.backup" : "backups of several clusters");
+}
+
+OptionTexts BackupFolder::Options(const std::string& cluster_id) const {
+  const nlohmann::json label = ReadLabel(root_);
+  OptionTexts options;
+  if (TextAt(label, "cluster") != cluster_id || !label.contains("options")) return options;
+  for (const auto& option : label.at("options").items()) {
+    if (option.value().is_string()) options[option.key()] = option.value().get<std::string>();
+  }
+  return options;
+}
+
+}  // namespace sf

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/backup/revive.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "images/blob_files.h"
+#include "images/image_index.h"
+#include "node/base/file.h"
+#include "node/cluster/backup.h"
+#include "node/cluster/cluster_secrets.h"
+#include "node/commands/backup/checked_copy.h"
+#include "node/commands/backup/folder.h"
+#include "node/daemon/settings.h"
+#include "node/daemon/storage_lock.h"
+#include "node/store/revival.h"
+#include "node/store/schema.h"
+#include "node/store/store.h"
+
+namespace sf {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The file names the database that a revival has found empty. Only there may it drop tables.
+fs::path RevivalMark(const Config& config) { return config.storage_path / "reviving"; }
+
+fs::path PlaceOfBlob(const Config& config, const Blob& blob) {
+  if (blob.stored) return config.storage_path / "blobs" / blob.sha256;
+  return images::ImageIndex(config.storage_path / "images").ImagePath(blob.sha256);
+}
+
+Result<void> ClaimEmptyDatabase(const Config& config) {
+  const std::string database = WithoutPassword(config.sql);
+  if (ReadWhole(RevivalMark(config)) == database) return {};
+  if (TRY(store::HasTables(OpenStore(config)->database))) {
+    return Fail(Code::kConflict,
+                "the database {} is not empty: name an empty one with --sql-url, or first run sudo "
+                "sf-node clear-host --all",
+                database);
+  }
+  return WriteWhole(RevivalMark(config), database, Readable::kByOwner, Durability::kLasting);
+}
+
+Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const Blob& blob,
+                        images::ImageIndex& cache) {
+  const fs::path place = PlaceOfBlob(config, blob);
+  if (Exists(place)) return {};
+  const auto saved = folder.Find(blob);
+  if (!saved) return Fail(Code::kNotFound, "it is not in {}", folder.root().string());
+  TRY(CopyChecked(SourceOfFile(saved->path), saved->sha256, place, Readable::kByAll));
+  if (blob.stored) return {};
+  const File file = TRY(File::OpenForReading(place));
+  const std::uint64_t bytes = TRY(file.Size());
+  return cache.PutImage({.sha256 = blob.sha256,
+                         .sha512 = blob.sha512,
+                         .fetched_bytes = static_cast<std::uint64_t>(blob.fetched_size),
+                         .file_sha256 = saved->sha256,
+                         .file_bytes = bytes,
+                         .virtual_bytes = static_cast<std::uint64_t>(blob.virtual_size),
+                         .source_format = blob.source_format,
+                         .fetched_at = blob.fetched_at});
+}
+
+Result<void> ReviveFiles(const Config& config, const Revival& revival) {
+  TRY(images::BlobFiles(config.storage_path / "blobs").Recover());
+  images::ImageIndex cache(config.storage_path / "images");
+  TRY(cache.Load());
+  const BackupFolder folder(revival.backup.parent_path());
+  for (const NeededFile& file : revival.files) {
+    const auto done = ReviveFile(config, folder, file.blob, cache);
+    if (done) continue;
+    const Error& error = done.error();
+    if (error.code != Code::kNotFound && error.code != Code::kCorrupt)
+      return Fail(error.code, "{}. Mend that, and repeat this command", error.message);
+    fmt::print(stderr, "Not restored: {}: {}\n", file.name, error.message);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Revival> PlanRevival(const Invocation& invocation) {
+  // The rebuild of such an instance would delete its disks.
+  const fs::path instances = invocation.config.storage_path / "instances";
+  if (!RecallSecrets(invocation.config) && !ListFolder(instances).empty())
+    return Fail(Code::kConflict, "{} has disks of instances: move them away first",
+                instances.string());
+  Revival revival;
+  std::error_code unknown;
+  revival.backup = fs::absolute(invocation.backup_folder, unknown);
+  if (fs::is_directory(revival.backup, unknown))
+    revival.backup = TRY(BackupFolder(revival.backup).NewestBackup());
+  const BackupStream file = TRY(OpenBackup(revival.backup));
+  const auto head = CheckRestorable(invocation.config, file.get());
+  if (!head)
+    return Fail(head.error().code, "{}: {}", revival.backup.string(), head.error().message);
+  revival.head = *head;
+  BackupContents contents = TRY(ReadContents(revival.backup));
+  revival.files = std::move(contents.files);
+
+  OptionTexts saved = std::move(contents.options);
+  saved.merge(BackupFolder(revival.backup.parent_path()).Options(head->cluster_id));
+  for (const auto& [name, own] : SharedOptions(invocation.config)) {
+    if (saved.contains(name) && saved[name] != own && !invocation.given.contains(name))
+      revival.options[name] = saved[name];
+  }
+  return revival;
+}
+
+void PrintRevival(const Config& config, const Revival& revival) {
+  const BackupFolder folder(revival.backup.parent_path());
+  std::size_t found = 0;
+  std::int64_t bytes = 0;
+  for (const NeededFile& file : revival.files) {
+    if (!folder.Find(file.blob) && !Exists(PlaceOfBlob(config, file.blob))) continue;
+    ++found;
+    bytes += file.blob.size;
+  }
+  fmt::print("  backup    {}, as of {}\n", revival.backup.string(), revival.head.taken_at);
+  fmt::print("  files     {} of {} are there, with {} MB\n", found, revival.files.size(),
+             bytes >> 20);
+  for (const auto& [name, value] : revival.options) fmt::print("  option    {}={}\n", name, value);
+  fmt::print("\nAll earlier nodes are deleted from the cluster. Their machines must stay off.\n\n");
+}
+
+Result<void> Revive(const Config& config, const Revival& revival) {
+  TRY(MakeFolders(config.storage_path));
+  const StorageLock lock = TRY(StorageLock::Take(config.storage_path));
+  TRY(ClaimEmptyDatabase(config));
+  fmt::print("Restoring the files and the database.\n");
+  std::fflush(stdout);
+  TRY(ReviveFiles(config, revival));
+  TRY(RestoreBackup(config, revival.backup, /*replace=*/true));
+  const auto store = OpenStore(config);
+  TRY(store::Migrate(store->database));
+  const std::size_t without_disks = TRY(store::ForgetMachines(*store));
+  TRY(FetchSecrets(config, *store));
+  fmt::print("The cluster {} is as it was at {}.\n", revival.head.cluster_id,
+             revival.head.taken_at);
+  if (without_disks > 0) {
+    fmt::print(
+        "Instances that have lost their disks: {}. For each: sf instance rebuild NAME --snapshot "
+        "SNAPSHOT\n",
+        without_disks);
+  }
+  return RemoveAll(RevivalMark(config));
+}
+
+Result<void> CheckNotReviving(const Config& config) {
+  if (!Exists(RevivalMark(config))) return {};
+  return Fail(Code::kConflict,
+              "sf-node setup --from was interrupted on this machine: repeat it, or undo it with "
+              "sudo sf-node clear-host --all");
+}
+
+}  // namespace sf

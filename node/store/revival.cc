@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/store/revival.h"
+
+#include <limits>
+#include <string>
+
+#include "node/store/instances/instance_states.h"
+
+namespace sf::store {
+namespace {
+
+constexpr const char* kForgetStatements[] = {
+    // The first node makes these again, as in a new cluster.
+    "DELETE FROM cluster WHERE name IN ('gossip_keys', 'mesh_encryption', 'saved_at')"
+    " OR name = 'token_secret' OR name LIKE 'database\\_%'",
+    "DELETE FROM join_tokens",
+    "DELETE FROM ports",
+    "DELETE FROM blob_locations",
+    "UPDATE blobs SET inspect_node = ''",
+    "UPDATE instances SET undo_uuid = '', undo_node = '', undo_until = 0",
+    "UPDATE nodes SET state = 'stopped', heartbeat = 0 WHERE state <> 'deleted'"};
+
+/// Leaves the instance without a node, so that it is not deleted with that.
+Result<void> LoseDisks(Store& store, const InstanceId& id, const std::string& node) {
+  const std::string message = fmt::format(
+      "its disks were lost with node {}: rebuild it, from a snapshot if it has one", node);
+  return store.database.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(ChangeState(session, id, Transition::kLoseDisks, message));
+    return store.events.Add(
+        session,
+        {.object_type = "instance", .object = id.value, .message = "instance failed: " + message});
+  });
+}
+
+/// A backup has no file for these, so they would count as lost.
+Result<void> ReapUnusedBlobs(Store& store) {
+  constexpr int kLongestChain = 4;  // A thin snapshot has up to three bases.
+  for (int round = 0; round < kLongestChain; ++round)
+    TRY(store.artifacts.Reap(/*age_s=*/0, std::numeric_limits<int>::max()));
+  return {};
+}
+
+}  // namespace
+
+Result<bool> HasTables(Database& database) {
+  const auto tables = TRY(
+      database.Query("SELECT 1 FROM information_schema.tables WHERE table_schema = DATABASE()"));
+  return !tables.empty();
+}
+
+Result<std::size_t> ForgetMachines(Store& store) {
+  Database& database = store.database;
+  for (const char* const statement : kForgetStatements) TRY(database.Execute(statement));
+  for (const Row& row : TRY(database.Query("SELECT DISTINCT instance_uuid FROM snapshots")))
+    TRY(store.snapshots.Fail(InstanceId(row.Text(0)), "its node was lost"));
+  const auto kept =
+      TRY(database.Query("SELECT uuid, node FROM instances WHERE group_uuid = ''"
+                         " AND state NOT IN ('delete-wait', 'deleted')"));
+  for (const Row& row : kept) TRY(LoseDisks(store, InstanceId(row.Text(0)), row.Text(1)));
+  for (const NodeRecord& node : TRY(store.nodes.List())) TRY(store.nodes.Delete(node.name));
+  TRY(database.Execute("UPDATE instances SET node = ? WHERE node = ''", store.self));
+  TRY(ReapUnusedBlobs(store));
+  return kept.size();
+}
+
+}  // namespace sf::store
