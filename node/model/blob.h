@@ -45,6 +45,7 @@ struct BlobCopies {
   std::int64_t bytes = 0;
   std::set<NodeId> holders;
   std::set<NodeId> coming = {};  ///< nodes that are copying its file
+  bool is_used = true;           ///< false: its loss would concern nobody
 };
 
 }  // namespace sf

@@ -89,6 +89,7 @@ TEST_CASE("BlobCopyStore: only nodes that are up count", "[host]") {
     REQUIRE(
         store.database.Execute("UPDATE nodes SET heartbeat = heartbeat - 31 WHERE name = 'n3'"));
   }
+  SECTION("not one that is drained") { REQUIRE(store.nodes.SetDrained(n3, true)); }
   SECTION("not one that has stopped") { REQUIRE(store.nodes.SetState(n3, "stopped")); }
   SECTION("not one that was deleted") {
     REQUIRE(store.nodes.SetState(n3, "stopped"));

@@ -55,7 +55,9 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
 }
 
 Result<void> SetDrained(Context& context, const NodeId& name, bool drained) {
-  return context.store.nodes.SetDrained(name, drained);
+  TRY(context.store.nodes.SetDrained(name, drained));
+  WakeAll(context);
+  return {};
 }
 
 Result<void> DeleteNode(Context& context, const NodeId& name) {

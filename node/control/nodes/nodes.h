@@ -15,7 +15,7 @@ namespace sf::control {
 Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
                               const std::string& source);
 
-/// A drained node gets no new instances.
+/// A drained node gets no new instances, and others copy the files that no undrained node has.
 Result<void> SetDrained(Context& context, const NodeId& name, bool drained);
 
 /// Deletes a node that is gone for good, with its instances. If it does come back, it counts as a

@@ -28,7 +28,7 @@ std::vector<CopyNode> ToCopyNodes(std::vector<NodeRecord> rows, const ClusterVie
   for (NodeRecord& row : rows) {
     CorrectState(row, view);
     const std::int64_t room_gb = row.limit.disk_gb - row.used.disk_gb;
-    nodes.push_back({row.name, row.state == "created", room_gb << 30});
+    nodes.push_back({row.name, row.state == "created", room_gb << 30, row.drained});
   }
   return nodes;
 }
@@ -203,6 +203,13 @@ Result<CopyPlan> BlobShelf::Plan() {
   auto blobs = TRY(store_.blob_copies.List());
   TRY(ForgetEnded(blobs));
   return PlanCopies({blobs, nodes, settings_.self, settings_.copies});
+}
+
+std::map<NodeId, bool> BlobShelf::DrainedByNode() const {
+  const auto rows = rows_.Last();
+  std::map<NodeId, bool> drained;
+  for (const NodeRecord& node : rows->nodes) drained[node.name] = node.drained;
+  return drained;
 }
 
 // If a crash ended a copy, or its end could not be recorded, the other nodes would wait for it for

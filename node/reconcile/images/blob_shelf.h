@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -70,6 +71,8 @@ class BlobShelf {
 
   /// Decides which blobs to copy, and which files may be deleted now.
   Result<CopyPlan> Plan();
+  /// A change of this calls for a new plan. Thread: any.
+  std::map<NodeId, bool> DrainedByNode() const;
 
   /// The bytes that no image, upload or snapshot may take: the reserve, and the room that disks
   /// were promised and have not used yet.

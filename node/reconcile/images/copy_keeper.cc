@@ -42,6 +42,10 @@ void CopyKeeper::Wake() {
 void CopyKeeper::Tick() {
   ++ticks_;
   if (store_.blobs.stores() != stores_ || shelf_.late_digests() != digests_) looking_.BeginIn(1);
+  if (auto drained = shelf_.DrainedByNode(); drained != drained_) {
+    drained_ = std::move(drained);
+    looking_.BeginIn(1);
+  }
   looking_.Tick();
 }
 
@@ -64,9 +68,10 @@ void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
   std::string error = plan ? "" : plan.error().message;
   if (plan && plan->without_room > 0) error = "no node has room for more copies of some blobs";
   if (error_.Changes(error)) log::Warn("blobs lack copies error={}", error);
-  if (!plan || plan->too_few > 0) looking_.BeginIn(kCopyTicks);
+  // A new file may not be in use yet, and then it does not count as lacking copies.
+  if (!plan || stored_here || !plan->too_few.empty()) looking_.BeginIn(kCopyTicks);
   if (!plan) return;
-  too_few_ = plan->too_few;
+  too_few_ = plan->too_few.size();
   out_of_reach_ = plan->out_of_reach;
   if (stored_here) std::ranges::for_each(plan->others, wake_other_);
   std::erase_if(failed_, [&](const auto& one) {

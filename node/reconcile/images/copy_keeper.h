@@ -77,6 +77,7 @@ class CopyKeeper {
   int looked_at_ = 0;                       ///< in ticks
   std::atomic<std::uint64_t> stores_ = 0;   ///< blobs stored here when it last looked
   std::atomic<std::uint64_t> digests_ = 0;  ///< likewise, of images
+  std::map<NodeId, bool> drained_;          ///< at the last tick
   std::set<BlobId> copying_;
   std::map<BlobId, Failure> failed_;
   LastError error_;

@@ -11,19 +11,25 @@ namespace sf::reconcile {
 namespace {
 
 struct Tally {
-  std::size_t kept = 0;    ///< on nodes that are not lost
-  std::size_t givers = 0;  ///< of these, on nodes that are up
+  std::size_t kept = 0;     ///< on nodes that are not lost
+  std::size_t givers = 0;   ///< of these, on nodes that are up
+  std::size_t staying = 0;  ///< of the kept ones, on undrained nodes
+  std::size_t spare = 0;    ///< on other nodes that are up and undrained
   std::size_t coming = 0;
   std::size_t full = 0;  ///< nodes that could take one if they had room
   std::vector<NodeId> takers = {};
 };
 
-Tally CountCopies(const BlobCopies& blob, const std::vector<CopyNode>& nodes) {
+Tally CountCopies(const BlobCopies& blob, const CopyScene& scene) {
   Tally count;
-  for (const CopyNode& node : nodes) {
+  for (const CopyNode& node : scene.nodes) {
     if (blob.holders.contains(node.name)) {
       ++count.kept;
       if (node.up) ++count.givers;
+      if (!node.drained) ++count.staying;
+      if (node.up && !node.drained && node.name != scene.self) ++count.spare;
+    } else if (node.drained) {
+      continue;
     } else if (node.up && blob.coming.contains(node.name)) {
       ++count.coming;
     } else if (node.up && node.room_bytes < blob.bytes) {
@@ -57,16 +63,19 @@ CopyPlan PlanCopies(const CopyScene& scene) {
   CopyPlan plan;
   std::vector<std::pair<std::size_t, BlobId>> to_copy;
   std::vector<std::pair<std::int64_t, BlobId>> may_drop;
+  const auto undrained =
+      static_cast<std::size_t>(std::ranges::count(scene.nodes, false, &CopyNode::drained));
   for (const BlobCopies& blob : scene.blobs) {
-    auto [kept, givers, coming, full, takers] = CountCopies(blob, scene.nodes);
+    auto [kept, givers, staying, spare, coming, full, takers] = CountCopies(blob, scene);
     const bool here = blob.holders.contains(scene.self);
-    if (kept < std::min(scene.copies, scene.nodes.size())) ++plan.too_few;
-    if (here && givers > scene.copies) may_drop.emplace_back(-blob.bytes, blob.blob);
+    const std::size_t wanted = std::max(scene.copies, staying == 0 ? kept + 1 : 0);
+    if (blob.is_used && kept < wanted && staying < undrained) plan.too_few.insert(blob.blob);
+    if (here && spare >= scene.copies) may_drop.emplace_back(-blob.bytes, blob.blob);
     if (givers == 0) {
-      ++plan.out_of_reach;
+      if (blob.is_used) ++plan.out_of_reach;
       continue;
     }
-    const std::size_t missing = scene.copies - std::min(scene.copies, kept + coming);
+    const std::size_t missing = wanted - std::min(wanted, kept + coming);
     if (takers.size() < missing && full > 0) ++plan.without_room;
     Draw(takers, blob.blob, missing);
     for (const NodeId& taker : takers) {

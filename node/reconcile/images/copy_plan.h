@@ -16,6 +16,7 @@ struct CopyNode {
   NodeId name;
   bool up = false;  ///< it answers, so it can send and receive files
   std::int64_t room_bytes = 0;
+  bool drained = false;
 };
 
 /// The input of the plan.
@@ -32,7 +33,7 @@ struct CopyPlan {
   std::set<NodeId> others;       ///< that should copy blobs of `self`
 
   // For all nodes together, for metrics.
-  std::size_t too_few = 0;       ///< blobs with fewer copies than possible
+  std::set<BlobId> too_few;      ///< with fewer copies than possible, or only on drained nodes
   std::size_t without_room = 0;  ///< of these, those for which no node has room
   std::size_t out_of_reach = 0;  ///< blobs that only silent nodes have
 };
@@ -44,8 +45,11 @@ struct CopyPlan {
 /// share the work after the loss of a node. A node that is away keeps its files: a reboot causes no
 /// copies. A copy in progress continues, whatever nodes come or go.
 ///
-/// A file is surplus only if enough other nodes that are up have one. The database decides whether
-/// it may be deleted, because two nodes could count on each other's file.
+/// A drained node takes no copies. Its files count, because it may only reboot, but one copy must
+/// be on an undrained node.
+///
+/// A file is surplus only if enough other nodes that are up and undrained have one. The database
+/// decides whether it may be deleted, because two nodes could count on each other's file.
 CopyPlan PlanCopies(const CopyScene& scene);
 
 }  // namespace sf::reconcile

@@ -7,18 +7,31 @@ namespace {
 /// Seconds without a heartbeat after which a node's files do not count here: three were missed.
 constexpr double kMaxSilence = 30;
 
+/// This SQL condition is true if somebody would miss the blob `b`.
+constexpr const char* kBlobIsUsed =
+    "(EXISTS (SELECT 1 FROM artifact_versions v JOIN artifacts a ON a.uuid = v.artifact_uuid"
+    " WHERE v.blob_uuid = b.uuid AND a.live = 1)"
+    " OR EXISTS (SELECT 1 FROM blob_bases t WHERE t.base_uuid = b.uuid)"
+    " OR EXISTS (SELECT 1 FROM instance_disks d JOIN instances i ON i.uuid = d.instance_uuid"
+    " WHERE d.blob_uuid = b.uuid AND i.state <> 'deleted')"
+    " OR EXISTS (SELECT 1 FROM agent_operation_blobs o WHERE o.blob_uuid = b.uuid))";
+
 }  // namespace
 
 Result<std::vector<BlobCopies>> BlobCopyStore::List() const {
   std::vector<BlobCopies> blobs;
   for (const Row& row : TRY(database_.Query(
-           "SELECT b.uuid, b.size, l.node, 0 FROM blobs b"
-           " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid WHERE b.stored"
-           " UNION ALL SELECT b.uuid, b.size, c.node, 1 FROM blobs b"
-           " JOIN blob_copies c ON c.blob_uuid = b.uuid WHERE b.stored ORDER BY 1"))) {
+           fmt::format("SELECT b.uuid, b.size, l.node, 0, {0} FROM blobs b"
+                       " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid WHERE b.stored"
+                       " UNION ALL SELECT b.uuid, b.size, c.node, 1, {0} FROM blobs b"
+                       " JOIN blob_copies c ON c.blob_uuid = b.uuid WHERE b.stored ORDER BY 1",
+                       kBlobIsUsed)))) {
     BlobId blob(row.Text(0));
     if (blobs.empty() || blobs.back().blob != blob) {
-      blobs.push_back({std::move(blob), row.Integer(1), {}});
+      blobs.push_back({.blob = std::move(blob),
+                       .bytes = row.Integer(1),
+                       .holders = {},
+                       .is_used = row.Integer(4) != 0});
     }
     if (row.IsNull(2)) continue;
     auto& nodes = row.Integer(3) == 0 ? blobs.back().holders : blobs.back().coming;
@@ -59,6 +72,7 @@ Result<bool> BlobCopyStore::GiveUp(const BlobId& blob, const NodeId& node, std::
     const auto others =
         TRY(session.Query("SELECT l.node FROM blob_locations l JOIN nodes n ON n.name = l.node"
                           " WHERE l.blob_uuid = ? AND l.node <> ? AND n.state = 'created'"
+                          " AND NOT n.drained"
                           " AND n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? LOCK IN SHARE MODE",
                           blob, node, kMaxSilence));
     if (others.size() < copies) return false;

@@ -24,9 +24,9 @@ class BlobCopyStore {
   /// blob was deleted meanwhile.
   Result<void> End(const BlobId& blob, const NodeId& node, bool here);
 
-  /// Whether `node` may delete its file: only if `copies` other running nodes have one, and no disk
-  /// on `node` uses it. If so, the file no longer counts, so that `copies` copies remain even if
-  /// many nodes ask at once.
+  /// Whether `node` may delete its file: only if `copies` other running, undrained nodes have one,
+  /// and no disk on `node` uses it. If so, the file no longer counts, so that `copies` copies
+  /// remain even if many nodes ask at once.
   Result<bool> GiveUp(const BlobId& blob, const NodeId& node, std::size_t copies);
 
  private:

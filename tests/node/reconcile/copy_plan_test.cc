@@ -55,8 +55,30 @@ struct Cluster {
       if (found != takers.end()) blob.holders.insert(found->second.begin(), found->second.end());
     }
   }
-  std::size_t TooFew() const { return Plan(nodes.front().name).too_few; }
+  std::size_t TooFew() const { return Plan(nodes.front().name).too_few.size(); }
 };
+
+TEST_CASE("PlanCopies: a file that only drained nodes have gets one copy on another node") {
+  Cluster cluster(5);
+  for (const std::size_t i : {0U, 1U, 2U}) cluster.nodes[i].drained = true;
+  cluster.Add("stranded", {Cluster::N(0), Cluster::N(1)});
+  cluster.Add("safe", {Cluster::N(0), Cluster::N(3)});
+  CHECK(cluster.TooFew() == 1);
+  CHECK(cluster.Plan(2).to_copy.empty());
+  cluster.CopyAll();
+  CHECK(cluster.blobs[0].holders.size() == 3);
+  CHECK(cluster.blobs[1].holders.size() == 2);
+  CHECK(cluster.TooFew() == 0);
+  for (const int taker : {3, 4}) CHECK(cluster.Plan(taker).may_drop.empty());
+}
+
+TEST_CASE("PlanCopies: the loss of an unused file is no problem") {
+  Cluster cluster(2);
+  cluster.Add("deleted", {});
+  cluster.blobs[0].is_used = false;
+  CHECK(cluster.TooFew() == 0);
+  CHECK(cluster.Plan(0).out_of_reach == 0);
+}
 
 TEST_CASE("PlanCopies: each blob gets exactly its missing copies") {
   const std::size_t copies = GENERATE(1U, 2U, 3U, 9U);
