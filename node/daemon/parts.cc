@@ -31,6 +31,7 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
                            .calls = api::CountCalls(router.answers(), router.took()),
                            .passes = guests.reconciler.passes(),
                            .blobs_out_of_reach = files.copies.out_of_reach(),
+                           .blobs_lacking_copies = files.copies.overdue(),
                            .lost_found_entries = files.disposal.entries()};
   if (const http::TlsServer* const tls = core.certificates->server())
     values.certificate_expires = tls->expires();

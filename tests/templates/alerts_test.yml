@@ -262,6 +262,17 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{alertname="ShakenFistBlobsOutOfReach"}', value: 1}]
 
+  - name: no node takes the second copy of a blob
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_blobs_with_too_few_copies{instance="n1"}', values: '1x80'}
+      - {series: 'shakenfist_blobs_with_too_few_copies{instance="n2"}', values: '0x20 1x60'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 20m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="ShakenFistBlobsLackCopies"}', value: 1}]
+
   - name: a copy of the database is lost
     interval: 30s
     input_series:

@@ -56,6 +56,8 @@ constexpr Condition kConditions[] = {
      "Instances of a lost node return with it. Start, rebuild or delete the others."},
     {"GroupIncomplete", "The cluster tries again. After a change: `sf group undo`."},
     {"BlobsOutOfReach", "Bring back a node that has them; `sf blob show` names the nodes."},
+    {"BlobsLackCopies",
+     "Start, undrain or add a node with room. `sf node locks` shows the copies under way."},
     {"NearlyFull", "New instances will soon be refused. Delete some, or add room."},
     {"DiskReserve", "Make room there, or delete instances. They stop when the disk is full."},
     {"FilesSetAside",
@@ -108,6 +110,10 @@ std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
   if (is.host.flows * 100 > is.host.most_flows * thresholds::kFullPercent)
     problems["FlowTableFull"] =
         fmt::format("it tracks {} of at most {} connections", is.host.flows, is.host.most_flows);
+  if (is.blobs_lacking_copies > 0) {
+    problems["BlobsLackCopies"] =
+        fmt::format("uploads or snapshots with too few copies: {}", is.blobs_lacking_copies);
+  }
   if (is.blobs_out_of_reach > 0) {
     problems["BlobsOutOfReach"] =
         fmt::format("uploads or snapshots whose nodes are all away: {}", is.blobs_out_of_reach);

@@ -88,6 +88,7 @@ struct HealthValues {
   CallTotals calls;
   std::uint64_t passes = 0;  ///< Counts the passes of the reconciler that made a plan.
   std::uint64_t blobs_out_of_reach = 0;
+  std::uint64_t blobs_lacking_copies = 0;
   std::uint64_t lost_found_entries = 0;
   /// It is set only with HTTPS.
   std::optional<std::chrono::system_clock::time_point> certificate_expires = {};

@@ -203,6 +203,15 @@ groups:
             nodes back that have it: `sf blob show` names them."
           row: "all nodes that have a blob are away"
 
+      - alert: ShakenFistBlobsLackCopies
+        expr: min(shakenfist_blobs_with_too_few_copies) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} uploads or snapshots have too few copies"
+          description: "Start, undrain or add a node with room. `sf node locks` shows the copies under way."
+          row: "a blob has too few copies"
+
       - alert: ShakenFistGroupIncomplete
         expr: sum(shakenfist_groups{state="incomplete"}) > 0
         for: 15m

@@ -13,6 +13,7 @@ constexpr int kCopyLookTicks = 300;
 constexpr int kPauseTicks = 10;  ///< between plans that others cause
 constexpr int kCopyTicks = 30;   ///< until a failed copy is retried
 constexpr int kRetryTicks = 3;
+constexpr int kOverdueTicks = 120;
 
 }  // namespace
 
@@ -72,12 +73,23 @@ void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
   if (!plan || stored_here || !plan->too_few.empty()) looking_.BeginIn(kCopyTicks);
   if (!plan) return;
   too_few_ = plan->too_few.size();
+  CountOverdue(plan->too_few);
   out_of_reach_ = plan->out_of_reach;
   if (stored_here) std::ranges::for_each(plan->others, wake_other_);
   std::erase_if(failed_, [&](const auto& one) {
     return !copying_.contains(one.first) && std::ranges::count(plan->to_copy, one.first) == 0;
   });
   for (const BlobId& blob : plan->to_copy) Copy(blob);
+}
+
+void CopyKeeper::CountOverdue(const std::set<BlobId>& too_few) {
+  std::erase_if(lacking_since_, [&](const auto& one) { return !too_few.contains(one.first); });
+  std::uint64_t count = 0;
+  for (const BlobId& blob : too_few) {
+    const int since = lacking_since_.try_emplace(blob, ticks_).first->second;
+    if (ticks_ - since >= kOverdueTicks) ++count;
+  }
+  overdue_ = count;
 }
 
 void CopyKeeper::Copy(const BlobId& blob) {

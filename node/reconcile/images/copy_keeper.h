@@ -50,6 +50,8 @@ class CopyKeeper {
 
   /// Stored blobs of the cluster whose nodes are all away.
   std::uint64_t out_of_reach() const { return out_of_reach_; }  // any
+  /// Stored blobs of the cluster that have lacked a copy for minutes.
+  std::uint64_t overdue() const { return overdue_; }  // any
 
  private:
   /// The last failure to copy a blob. It is not retried at once, so that other blobs get their
@@ -61,6 +63,7 @@ class CopyKeeper {
 
   PeriodicJob::Finish Look();  // worker
   void OnLooked(const Result<CopyPlan>& plan, bool stored_here);
+  void CountOverdue(const std::set<BlobId>& too_few);
   void Copy(const BlobId& blob);
   Result<void> Bring(const BlobId& blob);  // worker
   void OnCopied(const BlobId& blob, const Result<void>& copied);
@@ -80,12 +83,14 @@ class CopyKeeper {
   std::map<NodeId, bool> drained_;          ///< at the last tick
   std::set<BlobId> copying_;
   std::map<BlobId, Failure> failed_;
+  std::map<BlobId, int> lacking_since_;  ///< in ticks
   LastError error_;
   std::stop_source stop_;
 
   // Results of the last plan, for the metrics.
   Count under_way_ = 0;
   Count too_few_ = 0;
+  Count overdue_ = 0;
   Count out_of_reach_ = 0;
 };
 

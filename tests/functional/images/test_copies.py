@@ -153,6 +153,7 @@ class Copies(ThreeNodes):
         said = wait_for(lambda: [line for line in first.log.read_text().splitlines()
                                  if "no node has room" in line], SOON, "it is said", first.tail)
         self.assertEqual(1, len(said), said)
+        first.wait_problem("with too few copies: 1", 150)
         self.restart(self.nodes[1])
         self.wait_copies(blob, 2, 45)
 
