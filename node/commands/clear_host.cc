@@ -24,6 +24,7 @@
 #include "node/daemon/storage_lock.h"
 #include "node/options/config_file.h"
 #include "node/reconcile/networks/network_services.h"
+#include "node/store/images/blob_copy_store.h"
 #include "templates/render.h"
 
 namespace sf {
@@ -91,12 +92,38 @@ Result<void> AskForName(const Config& config) {
   return Fail(Code::kConflict, "this is not the cluster's name: nothing was changed");
 }
 
-/// Otherwise, the other nodes would show it as missing for ever.
-void DeleteRecord(const Config& config) {
-  const auto deleted = OpenStore(config)->nodes.Delete(NodeId(config.node_name));
-  if (deleted || deleted.error().code == Code::kNotFound) return;
+bool IsAboutLastCopy(const Result<void>& done) { return !done && done.error().field == "force"; }
+
+bool IsOnlyNode(const store::Store& store, const NodeId& self) {
+  const auto nodes = store.nodes.List();
+  return nodes && nodes->size() == 1 && nodes->front().name == self;
+}
+
+/// Passes if the database is away. The node's row then stays, and `sf node delete` checks later.
+Result<void> CheckFilesAreElsewhere(const Config& config) {
+  const auto opened = OpenStore(config);
+  const NodeId self(config.node_name);
+  const auto checked = opened->database.OnOneConnection<void>(
+      [&](store::Session& session) { return store::CheckHasNoLastCopy(session, self); });
+  return IsAboutLastCopy(checked) && !IsOnlyNode(*opened, self) ? checked : Result<void>();
+}
+
+/// Otherwise, the other nodes would show it as missing for ever. It fails only for a last copy, as
+/// when another node has left since the first check.
+Result<void> DeleteRecord(const Config& config, bool force) {
+  const auto opened = OpenStore(config);
+  const NodeId self(config.node_name);
+  auto deleted = opened->nodes.Retire(self, config.node_lost_grace);
+  if (IsAboutLastCopy(deleted)) {
+    if (!force && !IsOnlyNode(*opened, self))
+      return Fail(Code::kConflict, "{}. To start the daemon again: sudo systemctl start sf-node",
+                  deleted.error().message);
+    deleted = opened->nodes.Delete(self);
+  }
+  if (deleted || deleted.error().code == Code::kNotFound) return {};
   fmt::print("on another node, run sf node delete {}: {}\n", config.node_name,
              deleted.error().message);
+  return {};
 }
 
 }  // namespace
@@ -134,12 +161,14 @@ Result<void> LeaveCluster(const Invocation& invocation) {
   const bool has_database = HasOwnDatabase(config);
   const bool has_last = has_database && HasOnlyCopy(config);
   if (has_last) TRY(AskForName(config));
+  const bool cluster_stays = !has_last && !config.sql.hosts.empty();
+  if (cluster_stays && !invocation.force) TRY(CheckFilesAreElsewhere(config));
 
   TRY(ChangeUnit("sf-node", UnitAction::kStop));
   TRY(ChangeUnit("sf-ports", UnitAction::kStop));
   for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
   // Before the copy here stops, because only then can the others be told.
-  if (!has_last && !config.sql.hosts.empty()) DeleteRecord(config);
+  if (cluster_stays) TRY(DeleteRecord(config, invocation.force));
   if (has_database || HasReplacedCopy(config)) TRY(RemoveOwnDatabase(config));
   TRY(RemoveDatabaseGuard(config));
   RemoveUserSettings(config);
@@ -154,6 +183,8 @@ Result<void> LeaveCluster(const Invocation& invocation) {
                                             {"API_TLS_CA", ""}}));
   fmt::print("This machine is in no cluster. Images, uploads and backups are still in {}.\n",
              config.storage_path.string());
+  if (cluster_stays)
+    fmt::print("To end its access, run this on a node: sudo sf-node rotate-secrets\n");
   return {};
 }
 

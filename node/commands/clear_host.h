@@ -22,7 +22,8 @@ Result<std::vector<std::string>> ClearHost(const Config& config);
 
 /// `sf-node clear-host --all`: undoes `setup` and `join`, so that either can be run again. Images
 /// and uploads in STORAGE_PATH are kept. kConflict while instances are here, or if this host has
-/// the database of the cluster and its name is not typed.
+/// the database of the cluster and its name is not typed. Without --force, also if the cluster
+/// would lose the last copy of a file.
 Result<void> LeaveCluster(const Invocation& invocation);
 
 }  // namespace sf

@@ -63,7 +63,8 @@ Result<void> Together(Context& context, store::Finish finish,
                    .fetch_image = fetch_later,
                    .shares_ports = context.shares_ports,
                    .gives_agent = context.gives_agent,
-                   .architecture = context.architecture};
+                   .architecture = context.architecture,
+                   .lost_grace = context.lost_grace};
     return body(within);
   });
   for (const auto& [owner, url] : images) TRY(context.fetch_image(owner, url));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -37,6 +38,7 @@ struct Context {
   bool shares_ports = false;  ///< All networks publish their ports at one address.
   bool gives_agent = true;    ///< This is the option GUEST_AGENT.
   Architecture architecture = Architecture::kAmd64;  ///< All guests have this one.
+  std::chrono::seconds lost_grace = {};              ///< This is the option NODE_LOST_GRACE.
 };
 
 /// Holds a request and its caller.

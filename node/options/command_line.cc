@@ -207,13 +207,15 @@ void AddCommands(CLI::App& app, CommandLine& line) {
   AddLostFoundCommands(app, line);
   app.add_subcommand("check",
                      "Check whether this host has all that a node needs, and print what to do.");
-  app.add_subcommand(
-         "clear-host",
-         "Remove the links, firewall rules and the container that the node has made on this host. "
-         "Stop\nthe node and delete its instances first. STORAGE_PATH is kept. With --all, also "
-         "stop the node and\nundo setup and join: secrets, certificates, and the database that "
-         "setup made.")
-      ->add_flag("--all", line.all);
+  CLI::App* const clear = app.add_subcommand(
+      "clear-host",
+      "Remove the links, firewall rules and the container that the node has made on this host. "
+      "Stop\nthe node and delete its instances first. STORAGE_PATH is kept. With --all, also "
+      "stop the node and\nundo setup and join: secrets, certificates, and the database that "
+      "setup made.");
+  CLI::Option* const all = clear->add_flag("--all", line.all);
+  clear->add_flag("--force", line.force, "Leave although this node has the last copy of a file.")
+      ->needs(all);
   app.add_subcommand("config",
                      "Print all options with their values and where each value comes from; with "
                      "--defaults, print\na configuration file with the default values.")

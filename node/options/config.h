@@ -160,6 +160,7 @@ struct Invocation {
   std::string join_token;                   ///< kJoin; empty: it is on standard input
   bool no_database = false;                 ///< kJoin
   bool all = false;                         ///< kClearHost, kDeleteLost
+  bool force = false;                       ///< kClearHost
   std::vector<std::string> entries;         ///< kExportLost, kDeleteLost
   int disk = 0;                             ///< kExportLost
   std::string export_file;                  ///< kExportLost

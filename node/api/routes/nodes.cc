@@ -63,10 +63,10 @@ Result<NodeView> Show(Context& api, const Call& call) {
   return View(node, *cluster, call.rows.picture->cluster);
 }
 
-Result<NodeView> Delete(Context& api, const Call& call) {
+Result<NodeView> Delete(Context& api, const Call& call, const NodeDeletion& request) {
   const auto cluster = api.cluster();
   NodeRecord node = TRY(Find(api, call));
-  TRY(control::DeleteNode(api.control, node.name));
+  TRY(control::DeleteNode(api.control, node.name, request.force));
   node.state = "deleted";
   return View(node, *cluster, api.rows.Last()->cluster);
 }
@@ -78,6 +78,15 @@ Result<std::vector<InstanceView>> Drain(Context& api, const Call& call) {
   store::InstanceFilter filter;
   filter.node = node;
   return ViewAll(TRY(api.store.instances.List(filter)));
+}
+
+Result<NodeContentsView> ShowContents(Context& api, const Call& call) {
+  const NodeId node = TRY(Find(api, call)).name;
+  NodeContentsView contents;
+  contents.instances = ViewAll(TRY(api.store.instances.List({.node = node})));
+  for (const StrandedFile& file : TRY(api.store.blob_copies.StrandedOn(node)))
+    contents.files.push_back({file.blob.value, file.name, file.bytes, file.is_last_copy});
+  return contents;
 }
 
 Result<NodeView> Undrain(Context& api, const Call& call) {
@@ -130,6 +139,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kListWork, Locks);
   table.Add(endpoints::kListNodes, List);
   table.Add(endpoints::kGetNode, Show);
+  table.Add(endpoints::kGetNodeContents, ShowContents);
   table.Add(endpoints::kDeleteNode, Delete);
   table.Add(endpoints::kDrainNode, Drain);
   table.Add(endpoints::kUndrainNode, Undrain);

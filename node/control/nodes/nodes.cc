@@ -60,14 +60,15 @@ Result<void> SetDrained(Context& context, const NodeId& name, bool drained) {
   return {};
 }
 
-Result<void> DeleteNode(Context& context, const NodeId& name) {
+Result<void> DeleteNode(Context& context, const NodeId& name, bool force) {
   const auto cluster = context.cluster();
   const MemberView* const member = cluster->Find(name);
   if (member != nullptr && member->state < gossip::MemberState::kDead) {
     return Fail(Code::kConflict, "node {} is {}; it can be deleted once it is dead or has left",
                 name, ToString(member->state));
   }
-  TRY(context.store.nodes.Delete(name));
+  TRY(force ? context.store.nodes.Delete(name)
+            : context.store.nodes.Retire(name, context.lost_grace));
   // The node is no longer their peer, and networks may have lost their last interface.
   WakeAll(context);
   return {};

@@ -19,7 +19,8 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
 Result<void> SetDrained(Context& context, const NodeId& name, bool drained);
 
 /// Deletes a node that is gone for good, with its instances. If it does come back, it counts as a
-/// new node, and sets their disks aside.
-Result<void> DeleteNode(Context& context, const NodeId& name);
+/// new node, and sets their disks aside. Without `force`, kConflict if it has the last copy of a
+/// file, and is not lost.
+Result<void> DeleteNode(Context& context, const NodeId& name, bool force);
 
 }  // namespace sf::control

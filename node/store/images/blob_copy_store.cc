@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/images/blob_copy_store.h"
 
+#include <fmt/ranges.h>
+
+#include <string>
+
+#include "node/types/error.h"
+
 namespace sf::store {
 namespace {
 
@@ -16,7 +22,48 @@ constexpr const char* kBlobIsUsed =
     " WHERE d.blob_uuid = b.uuid AND i.state <> 'deleted')"
     " OR EXISTS (SELECT 1 FROM agent_operation_blobs o WHERE o.blob_uuid = b.uuid))";
 
+Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId& node) {
+  const std::string sql = fmt::format(
+      "SELECT b.uuid, b.size, COALESCE((SELECT MIN(a.source_url) FROM artifact_versions v"
+      " JOIN artifacts a ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = b.uuid AND a.live = 1"
+      " AND a.source_url LIKE 'sf://%'), CONCAT('sf://blob/', b.uuid)), COUNT(n.name)"
+      " FROM blob_locations here JOIN blobs b ON b.uuid = here.blob_uuid"
+      " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid AND l.node <> here.node"
+      " LEFT JOIN nodes n ON n.name = l.node AND n.state <> 'deleted'"
+      " AND (n.state = 'stopped' OR n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?)"
+      " WHERE here.node = ? AND b.stored AND {}"
+      " GROUP BY b.uuid, b.size HAVING COALESCE(MIN(n.drained), TRUE) ORDER BY 3, 1",
+      kBlobIsUsed);
+  std::vector<StrandedFile> files;
+  for (const Row& row : TRY(session.Query(sql, kMaxSilence, node)))
+    files.push_back({BlobId(row.Text(0)), row.Integer(1), row.Text(2), row.Integer(3) == 0});
+  return files;
+}
+
 }  // namespace
+
+Result<void> CheckHasNoLastCopy(Session& session, const NodeId& node) {
+  constexpr std::size_t kMostNamed = 3;
+  std::vector<std::string> names;
+  for (const StrandedFile& file : TRY(SelectStranded(session, node))) {
+    if (file.is_last_copy) names.push_back(file.name);
+  }
+  if (names.empty()) return {};
+  if (names.size() > kMostNamed) {
+    names[kMostNamed] = fmt::format("and {} more", names.size() - kMostNamed);
+    names.resize(kMostNamed + 1);
+  }
+  return InField("force",
+                 Fail(Code::kConflict,
+                      "node {0} has the last copy of {1}. While its daemon runs, repeat sf node "
+                      "drain {0} until no file is left; or accept the loss with --force",
+                      node, fmt::to_string(fmt::join(names, ", "))));
+}
+
+Result<std::vector<StrandedFile>> BlobCopyStore::StrandedOn(const NodeId& node) const {
+  return database_.OnOneConnection<std::vector<StrandedFile>>(
+      [&](Session& session) { return SelectStranded(session, node); });
+}
 
 Result<std::vector<BlobCopies>> BlobCopyStore::List() const {
   std::vector<BlobCopies> blobs;

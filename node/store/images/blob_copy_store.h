@@ -17,6 +17,8 @@ class BlobCopyStore {
   explicit BlobCopyStore(Database& database) : database_(database) {}
 
   Result<std::vector<BlobCopies>> List() const;  ///< of every stored blob, by UUID
+  /// The copies on silent nodes do not count, but those on stopped nodes do.
+  Result<std::vector<StrandedFile>> StrandedOn(const NodeId& node) const;
 
   /// `node` begins to copy the blob.
   Result<void> Begin(const BlobId& blob, const NodeId& node);
@@ -32,5 +34,8 @@ class BlobCopyStore {
  private:
   Database& database_;
 };
+
+/// kConflict, in the field "force", names the files in use that would be lost with `node`.
+Result<void> CheckHasNoLastCopy(Session& session, const NodeId& node);
 
 }  // namespace sf::store

@@ -3,6 +3,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+
+#include "node/store/images/blob_copy_store.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/nodes/cluster_store.h"
@@ -70,6 +73,51 @@ Result<void> AddEvent(Session& session, EventStore& events, const NodeId& node, 
                               .type = "status",
                               .message = std::move(message),
                               .extra = std::move(extra)});
+}
+
+Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& node) {
+  // Locked, so that meanwhile no instance is placed there and the node does not come back.
+  const auto rows = TRY(
+      session.Query("SELECT UNIX_TIMESTAMP(NOW(6)) - heartbeat, state = 'stopped', ip FROM nodes"
+                    " WHERE name = ? AND state <> 'deleted' FOR UPDATE",
+                    node));
+  if (rows.empty()) return Fail(Code::kNotFound, "node {} not found", node);
+  if (rows[0].Integer(1) == 0 && rows[0].Real(0) <= kLivesFor) {
+    return Fail(Code::kConflict,
+                "node {} sent a heartbeat {:.0f} s ago; it can be deleted when it has stopped, "
+                "or {:.0f} s after its last heartbeat",
+                node, rows[0].Real(0), kLivesFor);
+  }
+  for (const Row& row : TRY(session.Query(
+           "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait'", node))) {
+    TRY(AddTombstone(session, row.Text(0)));
+  }
+  TRY(session.Execute(
+      "UPDATE instances SET waits_for_node = '', version = version + 1 WHERE waits_for_node = ?",
+      node));
+  const auto instances = TRY(session.Query(
+      "SELECT uuid FROM instances WHERE node = ? AND state <> 'deleted' ORDER BY uuid FOR UPDATE",
+      node));
+  for (const Row& row : instances) {
+    TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kBeginDeletion));
+    TRY(EndInstance(session, events, InstanceId(row.Text(0)),
+                    fmt::format("instance deleted with node {}", node)));
+  }
+  TRY(
+      session.Execute("UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
+                      " error_message = ?, fetch_node = '', version = version + 1,"
+                      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE fetch_node = ? AND live = 1",
+                      fmt::format("node {}, which was to fetch it, was deleted", node), node));
+  for (const char* const table : {"uploads", "blob_locations", "blob_copies", "lost_disks"}) {
+    TRY(session.Execute(fmt::format("DELETE FROM {} WHERE node = ?", table), node));
+  }
+  TRY(RemoveDatabaseHost(session, rows[0].Text(2)));
+  TRY(RemoveFromList(session, kDatabaseClients, rows[0].Text(2)));
+  TRY(
+      session.Execute("UPDATE nodes SET state = 'deleted', metadata = '{}', drained = FALSE,"
+                      " version = version + 1 WHERE name = ?",
+                      node));
+  return AddEvent(session, events, node, "node deleted", {{"instances", instances.size()}});
 }
 
 }  // namespace
@@ -223,49 +271,21 @@ Result<void> NodeStore::TakeBack(const InstanceId& id) {
 }
 
 Result<void> NodeStore::Delete(const NodeId& node) {
+  return database_.Transaction<void>(
+      [&](Session& session) -> Result<void> { return DeleteNodeRows(session, events_, node); });
+}
+
+Result<void> NodeStore::Retire(const NodeId& node, std::chrono::seconds lost_grace) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    // Locked, so that meanwhile no instance is placed there and the node does not come back.
-    const auto rows = TRY(
-        session.Query("SELECT UNIX_TIMESTAMP(NOW(6)) - heartbeat, state = 'stopped', ip FROM nodes"
-                      " WHERE name = ? AND state <> 'deleted' FOR UPDATE",
-                      node));
-    if (rows.empty()) return Fail(Code::kNotFound, "node {} not found", node);
-    if (rows[0].Integer(1) == 0 && rows[0].Real(0) <= kLivesFor) {
-      return Fail(Code::kConflict,
-                  "node {} sent a heartbeat {:.0f} s ago; it can be deleted when it has stopped, "
-                  "or {:.0f} s after its last heartbeat",
-                  node, rows[0].Real(0), kLivesFor);
-    }
-    for (const Row& row : TRY(session.Query(
-             "SELECT uuid FROM instances WHERE node = ? AND state = 'delete-wait'", node))) {
-      TRY(AddTombstone(session, row.Text(0)));
-    }
-    TRY(session.Execute(
-        "UPDATE instances SET waits_for_node = '', version = version + 1 WHERE waits_for_node = ?",
-        node));
-    const auto instances = TRY(session.Query(
-        "SELECT uuid FROM instances WHERE node = ? AND state <> 'deleted' ORDER BY uuid FOR UPDATE",
-        node));
-    for (const Row& row : instances) {
-      TRY(ChangeState(session, InstanceId(row.Text(0)), Transition::kBeginDeletion));
-      TRY(EndInstance(session, events_, InstanceId(row.Text(0)),
-                      fmt::format("instance deleted with node {}", node)));
-    }
-    TRY(
-        session.Execute("UPDATE artifacts SET state = IF(last_index = 0, 'error', state),"
-                        " error_message = ?, fetch_node = '', version = version + 1,"
-                        " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE fetch_node = ? AND live = 1",
-                        fmt::format("node {}, which was to fetch it, was deleted", node), node));
-    for (const char* const table : {"uploads", "blob_locations", "blob_copies", "lost_disks"}) {
-      TRY(session.Execute(fmt::format("DELETE FROM {} WHERE node = ?", table), node));
-    }
-    TRY(RemoveDatabaseHost(session, rows[0].Text(2)));
-    TRY(RemoveFromList(session, kDatabaseClients, rows[0].Text(2)));
-    TRY(
-        session.Execute("UPDATE nodes SET state = 'deleted', metadata = '{}', drained = FALSE,"
-                        " version = version + 1 WHERE name = ?",
-                        node));
-    return AddEvent(session, events_, node, "node deleted", {{"instances", instances.size()}});
+    // All nodes are locked, so that two that leave at once do not count on each other's files.
+    const auto rows = TRY(session.Query(
+        "SELECT name, state <> 'stopped' AND heartbeat < UNIX_TIMESTAMP(NOW(6)) - ? FROM nodes"
+        " ORDER BY name FOR UPDATE",
+        static_cast<double>(lost_grace.count())));
+    const bool is_lost = std::ranges::any_of(
+        rows, [&](const Row& row) { return row.Text(0) == node.value && row.Integer(1) != 0; });
+    if (!is_lost) TRY(CheckHasNoLastCopy(session, node));
+    return DeleteNodeRows(session, events_, node);
   });
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -54,6 +55,9 @@ class NodeStore {
   /// of them still run there. kNotFound if it is deleted already, kConflict if it has not stopped
   /// and its heartbeat is recent.
   Result<void> Delete(const NodeId& node);
+  /// Delete() after CheckHasNoLastCopy(). A lost node is not checked, because its files are gone
+  /// anyway: it has been silent for `lost_grace`, and has not stopped.
+  Result<void> Retire(const NodeId& node, std::chrono::seconds lost_grace);
 
  private:
   Database& database_;

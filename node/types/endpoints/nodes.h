@@ -10,6 +10,7 @@
 #include "node/types/endpoints/endpoint.h"
 #include "node/types/instance_view.h"
 #include "node/types/node.h"
+#include "node/types/node_removal.h"
 #include "node/types/usage.h"
 
 namespace sf::endpoints {
@@ -90,8 +91,8 @@ inline constexpr Endpoint<Empty, std::vector<InstanceView>> kDrainNode = {
     {.id = "drainNode",
      .method = kPost,
      .path = "/nodes/{name}/drain",
-     .summary = "Stop placing instances on a node; returns the instances that are still there. Can "
-                "be repeated.",
+     .summary = "Stop placing instances on a node, and copy the files that no undrained node has. "
+                "Returns the instances that are still there. Can be repeated.",
      .access = Access::kAdmin}};
 
 inline constexpr Endpoint<Empty, NodeView> kUndrainNode = {
@@ -101,7 +102,14 @@ inline constexpr Endpoint<Empty, NodeView> kUndrainNode = {
      .summary = "Place instances on the node again",
      .access = Access::kAdmin}};
 
-inline constexpr Endpoint<Empty, NodeView> kDeleteNode = {
+inline constexpr Endpoint<Empty, NodeContentsView> kGetNodeContents = {
+    {.id = "getNodeContents",
+     .method = kGet,
+     .path = "/nodes/{name}/contents",
+     .summary = "The instances and files that have yet to leave a node before it is deleted",
+     .access = Access::kAdmin}};
+
+inline constexpr Endpoint<NodeDeletion, NodeView> kDeleteNode = {
     {.id = "deleteNode",
      .method = kDelete,
      .path = "/nodes/{name}",

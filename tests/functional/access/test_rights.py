@@ -28,7 +28,7 @@ ADMIN = {
     ("PUT", "/auth/namespaces/{name}/limits"), ("PUT", "/auth/namespaces/{name}/reach"),
     ("PUT", "/auth/namespaces/{name}/public-ports"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
-    ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"),
+    ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"), ("GET", "/nodes/{name}/contents"),
     ("GET", "/nodes/{name}/events"), ("GET", "/nodes/{name}/metadata"),
     ("POST", "/nodes/{name}/metadata"), ("PUT", "/nodes/{name}/metadata/{key}"),
     ("DELETE", "/nodes/{name}/metadata/{key}"), ("GET", "/nodes/{name}/processmetrics"),

@@ -412,6 +412,8 @@ NODES = [  # sections 16 and 17; test_node_lost.py tests the deletion of nodes
     no(404, "DELETE", "/nodes/nobody", None, "admin"),
     ok("POST", "/nodes/{node}/drain", None, [INSTANCE], "admin"),
     ok("POST", "/nodes/{node}/drain", None, [INSTANCE], "admin"),  # a second drain is not an error
+    ok("GET", "/nodes/{node}/contents", None, {"instances": [INSTANCE], "files": list}, "admin"),
+    no(401, "GET", "/nodes/{node}/contents"),
     ok("POST", "/nodes/{node}/undrain", None, NODE, "admin"),
     no(404, "POST", "/nodes/nobody/drain", None, "admin"),
     no(401, "POST", "/nodes/{node}/drain"),
