@@ -79,7 +79,8 @@ sf_library(sf_cli
   verbs/ssh_config.cc
   verbs/status.cc
   verbs/stored_images.cc
-  verbs/streams.cc)
+  verbs/streams.cc
+  verbs/node_removal.cc)
 target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 
 add_executable(sf main.cc stamp.cc)

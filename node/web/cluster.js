@@ -3,10 +3,10 @@
 
 import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
-import { confirm } from "./dialog.js";
 import { badge, facts, h, link, morph, plural, share, table } from "./dom.js";
 import { eventList } from "./events.js";
 import { limitsOf } from "./limits.js";
+import { askToDelete, contentsOf, whatIsLeft } from "./node_removal.js";
 import { session } from "./session.js";
 import { lines, watchUsage } from "./usage.js";
 
@@ -51,9 +51,9 @@ function verdict({ problems, instances, limits, used }) {
 function showNodes(place, tools) {
   const { live } = tools;
   const used = new Map(); // what each node used in the last hour, by its name
-  let [nodes, figures] = [[], new Map()];
+  let [nodes, figures, left] = [[], new Map(), new Map()];
   const draw = () => morph(place, summary(nodes), h("div", { class: "cards" },
-    nodes.map((node) => card({ ...node, figures: figures.get(node.name) }, used.get(node.name), tools))));
+    nodes.map((node) => card({ ...node, figures: figures.get(node.name), left: left.get(node.name) }, used.get(node.name), tools))));
   live.watch(() => get("/nodes"), (found) => {
     nodes = found;
     for (const { name } of nodes.filter((node) => !used.has(node.name))) {
@@ -65,6 +65,11 @@ function showNodes(place, tools) {
     }
     draw();
   });
+  const askDrained = () => Promise.all(nodes.filter((node) => node.drained).map(async ({ name }) => [name, await contentsOf(name)]));
+  live.watch(askDrained, (found) => {
+    left = new Map(found);
+    if (left.size > 0) draw();
+  }, () => {}, STATUS_PERIOD);
   return (measured) => {
     figures = new Map(measured.map((node) => [node.name, node.figures]));
     draw();
@@ -114,6 +119,7 @@ function card(node, usage, { live, say, act }) {
     ]),
     gossip?.evidence.length > 0 && h("ul", { class: "evidence" }, gossip.evidence.map((seen) =>
       h("li", null, `${seen.witness} found it ${seen.found}: ${seen.paths}`))),
+    node.drained && node.left && whatIsLeft(node.name, node.left),
     h("p", { class: "actions" }, link("Events", "events", "nodes", node.name),
       action(node.drained ? "Undrain" : "Drain", drain, { key: "drain", class: "quiet" }),
       ["missing", "stopped"].includes(node.state) && action("Delete", () => remove(node.name), { class: "quiet danger" })));
@@ -124,9 +130,7 @@ function card(node, usage, { live, say, act }) {
   }
 
   async function remove(name) {
-    const done = await confirm("Delete", `node ${name}`,
-      "Its instances are deleted, too, and their addresses become free.",
-      () => call("DELETE", path("nodes", name)));
+    const done = await askToDelete(name).catch((error) => { say(error.message, true); });
     if (!done) return;
     say(`Node ${name} is deleted`);
     live.refresh();

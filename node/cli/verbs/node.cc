@@ -4,6 +4,7 @@
 #include "node/base/number.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
+#include "node/cli/verbs/node_removal.h"
 #include "node/types/endpoints/nodes.h"
 #include "node/types/event.h"
 
@@ -83,18 +84,6 @@ Verb DevicesVerb() {
                          {"PROBLEM", &DeviceView::problem}}));
 }
 
-Verb DrainVerb() {
-  return MakeVerb("drain", endpoints::kDrainNode,
-                  "Stop placing instances on a node, and list the instances that are there.",
-                  "drain n1",
-                  Table({{"UUID", &InstanceView::uuid},
-                         {"NAMESPACE", &InstanceView::name_space},
-                         {"NAME", &InstanceView::name},
-                         {"STATE", &InstanceView::state},
-                         {"POWER", &InstanceView::power_state}}),
-                  {kNode});
-}
-
 }  // namespace
 
 Noun NodeNoun() {
@@ -114,12 +103,10 @@ Noun NodeNoun() {
                            {"USED", {&NodeView::used, &RoomView::disk_gb}},
                            {"LAST SEEN", &NodeView::lastseen, Format::kTime},
                            {"VIRT", &NodeView::virt_type}})),
-           ShowVerb(), DevicesVerb(), DrainVerb(),
+           ShowVerb(), DevicesVerb(), DrainNodeVerb(),
            MakeVerb("undrain", endpoints::kUndrainNode, "Place instances on a node again.",
                     "undrain n1", Nothing(), {kNode}),
-           MakeVerb("delete", endpoints::kDeleteNode,
-                    "Delete a node that will not return, with its instances.", "delete n3",
-                    Nothing(), {kNode}),
+           DeleteNodeVerb(),
            MakeVerb("locks", endpoints::kListWork,
                     "Print the running operations of all nodes, as JSON.", "locks", Json()),
            MakeVerb("processes", endpoints::kGetProcessMetrics,

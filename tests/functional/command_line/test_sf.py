@@ -357,7 +357,7 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
                                                    client=self.admin).stderr)
         self.fails(USAGE, "node", "cpuhogs", "-t", "much", client=self.admin)
         self.fails(NOT_FOUND, "node", "delete", "nobody", client=self.admin)
-        self.sf("node", "drain", "h1", client=self.admin)
+        self.run_sf("node", "drain", "h1", client=self.admin).check_returncode()  # It may name files of earlier tests.
         self.assertRegex(self.sf("node", "show", "h1", client=self.admin), r"Drained: +true\n")
         self.sf("node", "undrain", "h1", client=self.admin)
         self.sf("node", "events", "h1", "-t", "audit", "-l", "1", client=self.admin)

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/node_removal.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "node/cli/output/terminal.h"
+#include "node/cli/perform.h"
+#include "node/types/endpoints/nodes.h"
+#include "node/types/error.h"
+
+namespace sf::cli {
+namespace {
+
+/// Returns a text such as "2 files (a, b)".
+std::string CountAndName(std::vector<std::string> names, std::string_view noun) {
+  constexpr std::size_t kMostNamed = 5;
+  const std::size_t count = names.size();
+  names.resize(std::min(count, kMostNamed));
+  if (count > kMostNamed) names.emplace_back("…");
+  return Printable(
+      fmt::format("{} {}{} ({})", count, noun, count == 1 ? "" : "s", fmt::join(names, ", ")));
+}
+
+/// Returns an empty text if nothing is left.
+std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
+  const auto is_member = [](const InstanceView& one) { return one.group_uuid.has_value(); };
+  std::string text;
+  if (std::ranges::any_of(left.instances, is_member))
+    text += "The members of groups are replaced on other nodes, if those have room.\n";
+  const auto first = std::ranges::find_if_not(left.instances, is_member);
+  if (first != left.instances.end()) {
+    text += fmt::format(
+        "If {0} leaves for good, move each instance that is in no group, like this one:\n"
+        "  sf --namespace {1} instance stop {2}\n"
+        "  sf --namespace {1} instance snapshot {2} --name from-{0}\n"
+        "  sf --namespace {1} instance rebuild {2} --snapshot from-{0} -p OTHER_NODE\n",
+        node, Printable(first->name_space), Printable(first->name));
+  }
+  std::vector<std::string> files;
+  files.reserve(left.files.size());
+  for (const StrandedFileView& file : left.files) files.push_back(file.name);
+  if (files.empty()) return text;
+  return text + fmt::format(
+                    "No undrained node has {1} yet.\n"
+                    "Undrained nodes with room copy such files while {0} runs. To look again:\n"
+                    "  sf node drain {0}\n",
+                    node, CountAndName(files, "file"));
+}
+
+View DrainedInstances() {
+  return Table({{"UUID", &InstanceView::uuid},
+                {"NAMESPACE", &InstanceView::name_space},
+                {"NAME", &InstanceView::name},
+                {"STATE", &InstanceView::state},
+                {"POWER", &InstanceView::power_state}});
+}
+
+Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& node = Text(given, "node");
+  const std::string answer = TRY(client.CallForText(endpoints::kDrainNode, {node}, nullptr));
+  const std::string table = TRY(Present(client, DrainedInstances(), style, answer));
+  const auto left = client.Call(endpoints::kGetNodeContents, {node});
+  if (!left) {
+    Warn(fmt::format("cannot tell which files are left on {}: {}", node, left.error().message));
+    return Outcome{table};
+  }
+  const std::string advice = WhatIsLeft(node, *left);
+  // Scripts get only the table on standard output.
+  if (style.columns == 0 || style != Style::kPretty) {
+    fmt::print(stderr, "{}", advice);
+    return Outcome{table};
+  }
+  if (!advice.empty()) return Outcome{left->instances.empty() ? advice : table + "\n" + advice};
+  return Outcome{
+      fmt::format("Nothing is left on {}. To remove it, type this there:\n"
+                  "  sudo sf-node clear-host --all\n",
+                  node)};
+}
+
+Result<void> ConfirmNodeDeletion(ApiClient& client, const Arguments& given,
+                                 nlohmann::json& /*body*/) {
+  if (!MayAsk(given)) return {};
+  const std::string& node = Text(given, "node");
+  const auto left = client.Call(endpoints::kGetNodeContents, {node});
+  if (!left && left.error().reason == Reason::kUpgradeNeeded)
+    return Confirm(fmt::format("This deletes {} with all its instances.", node));
+  if (!left) return tl::unexpected(left.error());
+  std::vector<std::string> instances, files, losses;
+  instances.reserve(left->instances.size());
+  for (const InstanceView& one : left->instances)
+    instances.push_back(one.name_space + "/" + one.name);
+  for (const StrandedFileView& file : left->files) {
+    if (file.last_copy) files.push_back(file.name);
+  }
+  if (!instances.empty()) losses.push_back(CountAndName(instances, "instance"));
+  if (!files.empty()) losses.push_back("the last copy of " + CountAndName(files, "file"));
+  if (losses.empty()) return {};
+  return Confirm(fmt::format("This deletes {} with {}.", node, fmt::join(losses, " and ")));
+}
+
+Result<void> NameRotation(ApiClient& /*client*/, const Arguments& given,
+                          const std::string& /*answer*/) {
+  Warn(
+      fmt::format("the machine of {} still has the cluster's secrets. To end its access, run this "
+                  "on a node: sudo sf-node rotate-secrets",
+                  Text(given, "node")));
+  return {};
+}
+
+}  // namespace
+
+Verb DrainNodeVerb() {
+  Verb verb =
+      MakeVerb("drain", endpoints::kDrainNode,
+               "Stop placing instances on a node, copy its files to others, and say what is left.",
+               "drain n1", DrainedInstances(), {{"node", "its name"}});
+  verb.calls.push_back({endpoints::kGetNodeContents});
+  verb.run = &DrainNode;
+  return verb;
+}
+
+Verb DeleteNodeVerb() {
+  Verb verb = MakeVerb(
+      "delete", endpoints::kDeleteNode, "Delete a node that will not return, with its instances.",
+      "delete n3", Nothing(),
+      {{"node", "its name"},
+       {"--force", "even if it has the last copy of a file", &NodeDeletion::force, Type::kSwitch},
+       YesFlag()});
+  verb.prepare = &ConfirmNodeDeletion;
+  verb.follow = &NameRotation;
+  return verb;
+}
+
+}  // namespace sf::cli

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// What is left on a drained node, and the question before a node is deleted.
+
+import { call, get, path } from "./api.js";
+import { ask } from "./dialog.js";
+import { h, link, plural, tick } from "./dom.js";
+
+const MOST_NAMED = 5;
+
+export const contentsOf = (name) => get(path("nodes", name, "contents"));
+
+const some = (items, show) => h("ul", null, items.slice(0, MOST_NAMED).map((one) => h("li", null, show(one))),
+  items.length > MOST_NAMED && h("li", null, `and ${items.length - MOST_NAMED} more`));
+const fullName = ({ namespace, name }) => `${namespace}/${name}`;
+const fileName = ({ name }) => h("code", null, name);
+
+export function whatIsLeft(name, { instances, files }) {
+  return h("div", null,
+    instances.length + files.length === 0 &&
+      h("p", null, "Nothing is left here. To remove the node, type ", h("code", null, "sudo sf-node clear-host --all"), " there."),
+    instances.length > 0 && [
+      h("p", null, `It still has ${plural(instances.length, "instance")}. `, h("code", null, `sf node drain ${name}`), " shows how to move one."),
+      some(instances, (one) => link(fullName(one), "instances", one.uuid))],
+    files.length > 0 && [h("p", null, `An undrained node with room has yet to copy ${plural(files.length, "file")}:`), some(files, fileName)]);
+}
+
+/** True if the node was deleted. */
+export async function askToDelete(name) {
+  const { instances, files } = await contentsOf(name);
+  const last = files.filter((file) => file.last_copy);
+  return ask(`Delete node ${name}?`, [
+    instances.length > 0 && [h("p", null, `This also deletes ${plural(instances.length, "instance")}:`), some(instances, fullName)],
+    last.length > 0 && [h("p", null, `It has the last copy of ${plural(last.length, "file")}. To lose none, start and drain it first.`),
+      some(last, fileName), tick("Accept the loss of these files", "force")],
+    h("p", null, "The machine keeps its access until you type ", h("code", null, "sudo sf-node rotate-secrets"), " on a node."),
+  ], "Delete", ({ elements }) => call("DELETE", path("nodes", name), { force: Boolean(elements.force?.checked) }), true);
+}
