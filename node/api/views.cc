@@ -177,7 +177,8 @@ VersionView View(const ArtifactVersion& version) {
               blob.inspection == Inspection::kDisk ? std::nullopt : IfSet(blob.inspection_error),
           .reference_count = version.references + std::ssize(version.instances),
           .depends_on = IfSet(blob.depends_on.value),
-          .instances = version.instances};
+          .instances = version.instances,
+          .missing = blob.is_missing};
 }
 
 ArtifactView View(const Artifact& artifact) {

@@ -27,7 +27,10 @@ struct Blob {
   BlobId depends_on = {};  ///< of a thin snapshot: the blob that it adds to
   Inspection inspection = Inspection::kPending;
   std::string inspection_error = {};  ///< for kNoDisk and kFailed
+  bool is_missing = false;            ///< No node has its stored file, or one that it depends on.
 };
+
+inline constexpr const char* kMissingFile = "its file is missing: no node has it";
 
 struct ArtifactVersion {
   std::int64_t index = 0;

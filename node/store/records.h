@@ -233,6 +233,12 @@ void ListFields(NamespaceKey& key, auto field) {
   field("nonce", key.nonce);
 }
 
+/// This SQL condition is Blob::is_missing of the row `b`.
+inline constexpr const char* kBlobIsMissing =
+    "(b.stored AND (NOT EXISTS (SELECT 1 FROM blob_locations k WHERE k.blob_uuid = b.uuid)"
+    " OR EXISTS (SELECT 1 FROM blob_bases t LEFT JOIN blob_locations k ON k.blob_uuid = t.base_uuid"
+    " WHERE t.blob_uuid = b.uuid AND k.node IS NULL)))";
+
 void ListFields(Blob& blob, auto field) {
   field("uuid", blob.uuid);
   field("sha256", blob.sha256);
@@ -251,6 +257,7 @@ void ListFields(Blob& blob, auto field) {
         "IF(b.virtual_size > 0 AND (NOT b.stored OR b.source_format IN ('qcow2', 'raw')),"
         " 'disk', b.inspection)");
   field("inspection_error", blob.inspection_error);
+  field("is_missing", blob.is_missing, kBlobIsMissing);
 }
 
 void ListFields(Artifact& artifact, auto field) {

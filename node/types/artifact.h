@@ -55,6 +55,7 @@ struct VersionView {
   std::int64_t reference_count = 0;
   std::optional<std::string> depends_on = {};
   std::vector<std::string> instances = {};
+  bool missing = false;
 };
 
 void ListApiFields(VersionView& view, auto field) {
@@ -71,6 +72,7 @@ void ListApiFields(VersionView& view, auto field) {
         {.about = "Versions of artifacts, labels and instances that use it"});
   field("depends_on", view.depends_on, {.about = "The blob that a thin snapshot adds to"});
   field("instances", view.instances, {.about = "The instances that use it"});
+  field("missing", view.missing, {.about = "No node has its file, or one that it depends on"});
 }
 
 struct ArtifactView {

@@ -52,6 +52,7 @@ struct ImageView {
   std::optional<std::int64_t> versions;
   std::vector<std::string> instances;
   std::vector<std::string> groups;
+  bool missing = false;
 };
 
 void ListApiFields(ImageView& image, auto field) {
@@ -72,6 +73,7 @@ void ListApiFields(ImageView& image, auto field) {
   field("instances", image.instances,
         {.about = "The names of those with a disk from any of its versions"});
   field("groups", image.groups, {.about = "The names of those that need it for new members"});
+  field("missing", image.missing, {.about = "No node has the file of its newest version"});
 }
 
 }  // namespace sf

@@ -56,7 +56,7 @@ export function showArtifact(place, tools, ref) {
 function versionsOf(artifact, tools) {
   const versions = Object.entries(artifact.blobs).map(([index, blob]) => ({ index, ...blob })).reverse();
   return h("section", { class: "card" }, h("h2", null, "Versions"), table("Versions, the newest first", [
-    ["Version", (one) => one.index], ["Size", (one) => bytes(one.size)],
+    ["Version", (one) => [one.index, one.missing && [" ", badge("missing")]]], ["Size", (one) => bytes(one.size)],
     ["As a disk", (one) => bytes(one["virtual size"])],
     ["Used by", (one) => h("span", { class: "more" },
       one.instances.map((uuid) => h("span", { class: "line" }, link(uuid.slice(0, 8), "instances", uuid))))],

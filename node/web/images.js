@@ -32,7 +32,8 @@ export function showImages(place, tools) {
     noun: "image", key: (one) => `${one.name} ${one.url}`, name: (one) => one.name,
     empty: firstStep("No images yet", "The disk of an instance is made from an image. Upload one, or fetch it from a URL."),
     columns: [
-      ["Name", (one) => (one.artifact_uuid ? link(one.name, "images", one.artifact_uuid) : one.name), (one) => one.name],
+      ["Name", (one) => [one.artifact_uuid ? link(one.name, "images", one.artifact_uuid) : one.name, one.missing && [" ", badge("missing")]],
+        (one) => one.name],
       ["Origin", originOf, originOf],
       ["Size", (one) => h("span", { class: one.size ? "figure" : "none" }, bytes(one.size) || "fetched at first use"), (one) => one.size],
       ["Used by", usersOf, (one) => one.instances.length],
@@ -57,7 +58,7 @@ function filesOf(title, artifacts) {
   return artifacts.length > 0 && h("section", { class: "card" }, h("h2", null, title), table(title, [
     ["Source", (one) => link(one.source_url, "images", one.uuid)],
     ["Namespace", (one) => one.namespace],
-    ["State", (one) => [badge(one.state), one.state === "initial" && progressOf(one),
+    ["State", (one) => [badge(one.blobs[one.index]?.missing ? "missing" : one.state), one.state === "initial" && progressOf(one),
       one.error_message && h("span", { class: "why" }, one.error_message)]],
     ["Size", (one) => bytes(one.blobs[one.index]?.size)],
   ], artifacts, (one) => one.uuid));

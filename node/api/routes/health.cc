@@ -55,7 +55,9 @@ constexpr Condition kConditions[] = {
     {"InstancesInError",
      "Instances of a lost node return with it. Start, rebuild or delete the others."},
     {"GroupIncomplete", "The cluster tries again. After a change: `sf group undo`."},
-    {"BlobsOutOfReach", "Bring back a node that has them; `sf blob show` names the nodes."},
+    {"BlobsOutOfReach",
+     "Bring back a node that has them; `sf blob show` names the nodes. `sf artifact list` names "
+     "the files that no node has."},
     {"BlobsLackCopies",
      "Start, undrain or add a node with room. `sf node locks` shows the copies under way."},
     {"NearlyFull", "New instances will soon be refused. Delete some, or add room."},

@@ -165,6 +165,18 @@ void AddObjectProblems(const store::Picture& rows, const ClusterView& cluster,
   }
 }
 
+Result<void> AddMissingFiles(const store::ArtifactStore& artifacts, const NamespaceId& owner,
+                             Problems& problems) {
+  for (const Artifact& artifact : TRY(artifacts.List({.visible_to = {owner}}))) {
+    for (const ArtifactVersion& version : artifact.versions) {
+      if (artifact.name_space != owner || !version.blob.is_missing) continue;
+      problems.Add("BlobsOutOfReach", fmt::format("version {} of {}: {}", version.index,
+                                                  artifact.source_url, kMissingFile));
+    }
+  }
+  return {};
+}
+
 Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
   const auto only = TRY(ListedNamespace(call, scope.name_space));
   const store::Picture& rows = *call.rows.picture;
@@ -180,6 +192,7 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
       // A full quota is no problem: a class has a quota that fits its lab exactly.
       status.limits = TRY(api.store.namespaces.Find(*only)).limits;
       status.used = TRY(api.store.namespaces.Use(*only));
+      TRY(AddMissingFiles(api.store.artifacts, *only, problems));
     }
   } else {
     const auto reported = api.rows.Read(store::Heartbeats::kNeeded).picture;
@@ -194,6 +207,9 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
       if (problem.name == "NodeSilent" || problem.name == "NoNetworkServices" ||
           problem.name == "DatabaseAway")
         problem.remedy = "Tell an administrator if it lasts.";
+      if (problem.name == "BlobsOutOfReach")
+        problem.remedy =
+            "Upload the same file again, ask an administrator for a backup, or delete it.";
     }
   }
   return status;

@@ -2,6 +2,7 @@
 #include "node/cli/args/verb.h"
 #include "node/cli/files/download.h"
 #include "node/cli/files/upload.h"
+#include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
 #include "node/cli/perform.h"
 #include "node/types/endpoints/images.h"
@@ -95,6 +96,31 @@ std::vector<Verb> VersionVerbs() {
                "delete-version UUID 1", Nothing(), {kArtifact, {"version", "its number"}})};
 }
 
+Result<void> WarnOfMissingFiles(ApiClient& /*client*/, const Arguments& /*given*/,
+                                const std::string& answer) {
+  for (const ArtifactView& artifact : TRY(ParseAnswer<std::vector<ArtifactView>>(answer))) {
+    for (const auto& [index, version] : artifact.blobs) {
+      if (version.missing)
+        Warn(
+            fmt::format("version {} of {} is missing: no node has it", index, artifact.source_url));
+    }
+  }
+  return {};
+}
+
+Verb ListArtifactsVerb() {
+  Verb verb = MakeVerb("list", endpoints::kListArtifacts, "List images.", "list",
+                       Table({{"UUID", &ArtifactView::uuid},
+                              {"TYPE", &ArtifactView::artifact_type},
+                              {"NAMESPACE", &ArtifactView::name_space},
+                              {"VERSION", &ArtifactView::index},
+                              {"STATE", &ArtifactView::state},
+                              {"SOURCE", &ArtifactView::source_url}}),
+                       {{"-n,--node", "only those that are on this node", &ArtifactQuery::node}});
+  verb.follow = &WarnOfMissingFiles;
+  return verb;
+}
+
 }  // namespace
 
 Noun ArtifactNoun() {
@@ -102,14 +128,7 @@ Noun ArtifactNoun() {
       "artifact",
       "Files by where they come from, in versions",
       &ListNames<endpoints::kListArtifacts, &ArtifactView::uuid>,
-      {MakeVerb("list", endpoints::kListArtifacts, "List images.", "list",
-                Table({{"UUID", &ArtifactView::uuid},
-                       {"TYPE", &ArtifactView::artifact_type},
-                       {"NAMESPACE", &ArtifactView::name_space},
-                       {"VERSION", &ArtifactView::index},
-                       {"STATE", &ArtifactView::state},
-                       {"SOURCE", &ArtifactView::source_url}}),
-                {{"-n,--node", "only those that are on this node", &ArtifactQuery::node}}),
+      {ListArtifactsVerb(),
        MakeVerb("show", endpoints::kGetArtifact, "Show an image.", "show debian", ArtifactRecord(),
                 {kArtifact}),
        MakeVerb("cache", endpoints::kCacheArtifact,

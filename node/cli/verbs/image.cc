@@ -58,7 +58,8 @@ std::string OriginInWords(const ImageView& image) {
   if (const std::size_t host = origin.find("://");
       image.kind == ImageKind::kShortName && host != std::string::npos)
     origin = origin.substr(host + 3, origin.find('/', host + 3) - host - 3);
-  return image.shared ? "shared, " + origin : origin;
+  if (image.shared) origin = "shared, " + origin;
+  return image.missing ? "FILE MISSING, " + origin : origin;
 }
 
 struct ListedImage : ImageView {
@@ -101,7 +102,8 @@ Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style 
 
 Result<Outcome> ShowNamed(ApiClient& client, const std::string& name, Style style) {
   std::string answer;
-  TRY(AskImage(client, name, &answer));
+  if (TRY(AskImage(client, name, &answer)).missing)
+    Warn(fmt::format("the file of {} is missing: no node has it", name));
   return Outcome{Render(ImageRecord(), style, answer)};
 }
 

@@ -32,7 +32,10 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance& 
   view.has_tpm = snapshot.parts.contains(kTpmDevice);
   view.copied_bytes = snapshot.copied_bytes;
   view.total_bytes = snapshot.total_bytes;
-  for (const auto& [device, blob] : snapshot.parts) view.size += blob.size;
+  for (const auto& [device, blob] : snapshot.parts) {
+    view.size += blob.size;
+    if (blob.is_missing) view.error_message = kMissingFile;
+  }
   for (const InstanceDisk& disk : then.disks) {
     const auto part = snapshot.parts.find(disk.device);
     if (part != snapshot.parts.end())

@@ -88,15 +88,17 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool
     // A finished snapshot is a version of an artifact.
     Snapshots snapshots = TRY(SelectRecords<Snapshot>(
         session, "s",
-        "(SELECT v.blob_uuid, v.artifact_uuid, ? AS instance_uuid, 'created' AS state,"
-        " SUBSTRING_INDEX(a.source_url, '/', -1) AS device, '' AS error_message,"
-        " b.size AS bytes, b.size AS total_bytes, b.fetched_at AS created_at,"
-        " FALSE AS is_named,"
-        " EXISTS (SELECT 1 FROM blob_bases t WHERE t.blob_uuid = b.uuid) AS thin"
-        " FROM artifacts a JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
-        " JOIN blobs b ON b.uuid = v.blob_uuid"
-        " WHERE a.namespace = ? AND a.type = 'snapshot' AND a.live = 1"
-        " AND a.source_url LIKE CONCAT(?, '%')) s",
+        fmt::format(
+            "(SELECT v.blob_uuid, v.artifact_uuid, ? AS instance_uuid, 'created' AS state,"
+            " SUBSTRING_INDEX(a.source_url, '/', -1) AS device, IF({}, '{}', '') AS error_message,"
+            " b.size AS bytes, b.size AS total_bytes, b.fetched_at AS created_at,"
+            " FALSE AS is_named,"
+            " EXISTS (SELECT 1 FROM blob_bases t WHERE t.blob_uuid = b.uuid) AS thin"
+            " FROM artifacts a JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
+            " JOIN blobs b ON b.uuid = v.blob_uuid"
+            " WHERE a.namespace = ? AND a.type = 'snapshot' AND a.live = 1"
+            " AND a.source_url LIKE CONCAT(?, '%')) s",
+            kBlobIsMissing, kMissingFile),
         {instance.uuid.value, instance.spec.name_space.value, SnapshotUrl(instance.uuid, "")}));
     const auto rows = TRY(SelectSnapshots(
         session, instance.uuid,
