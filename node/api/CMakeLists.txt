@@ -51,7 +51,8 @@ sf_library(sf_api
   routes/uploads.cc
   routes/usage.cc
   routes/client.cc
-  routes/client_file.cc)
+  routes/client_file.cc
+  auth/key_watch.cc)
 target_include_directories(sf_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_api
   PUBLIC sf_control sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base

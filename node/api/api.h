@@ -11,6 +11,7 @@
 #include "images/growing_file.h"
 #include "images/image_cache.h"
 #include "images/upload_files.h"
+#include "node/api/auth/key_watch.h"
 #include "node/api/forwarding/delegation.h"
 #include "node/api/forwarding/forward.h"
 #include "node/api/forwarding/local.h"
@@ -64,7 +65,8 @@ struct Context : ApiOptions {
   NodeTokens node_tokens{self, keys};
   Forward forward{node_tokens, cluster, authorities, forwards};
   Delegation delegation{store.database, rows, forward, cluster, https};
-  Streams streams{store, self, keys, cluster, local, forward, connect};
+  KeyWatch key_watch{rows, store.namespaces};
+  Streams streams{store, self, keys, cluster, local, forward, key_watch, connect};
   Health health{health_values};
   Slots arriving_uploads{forwards};
   Slots downloads{(forwards + 1) / 2};

@@ -335,6 +335,9 @@ void Daemon::Schedule() {
     core_.store->database.ShareWith(core_.view()->members.size());
     (void)core_.workers.Submit("database host", [this] { core_.store->database.ChooseHost(); });
   });
+  core_.loop.Every(api::KeyWatch::kPeriod, [this] {
+    (void)core_.workers.Submit("deleted keys", [this] { front_.api.context.key_watch.Sweep(); });
+  });
   core_.loop.Every(kPicturePeriod, [this] {
     (void)core_.workers.Submit("picture memory", [this] { RememberRows(); });
   });

@@ -15,7 +15,8 @@ inline constexpr const char* kGoToLostFound =
     "go to lost-found, from where an administrator can export them for seven days";
 inline constexpr int kSecondsInLostFound = 7 * 86400;
 
-/// Records that an instance or a stored blob, by UUID or SHA-256, has ended at its owner's wish.
+/// Records that an instance, a stored blob or a key, by UUID, SHA-256 or nonce, has ended at its
+/// owner's wish.
 Result<void> AddTombstone(Session& session, const std::string& object);
 Result<void> RemoveTombstone(Session& session, const std::string& object);
 /// Returns whether a tombstone was recorded within the last `age_s` seconds.

@@ -35,6 +35,7 @@ std::string Ticket::Seal(const ClusterKeys& keys, Time now) const {
                      {"port", port},
                      {"take", takes_over},
                      {"user", user},
+                     {"key_nonce", key_nonce},
                      {"actor", {actor.part, actor.name_space, actor.key, actor.address}},
                      {"until", ToSeconds(now + kLifetime)},
                      {"nonce", RandomHex(kTicketNonceBytes)}});
@@ -61,6 +62,7 @@ Result<Ticket> Ticket::Open(const ClusterKeys& keys, std::string_view text, Time
     // The ticket of an older node has only the user.
     const auto actor = claims->value("actor", std::array<std::string, 4>{ticket.user});
     ticket.actor = {actor[0], actor[1], actor[2], actor[3]};
+    ticket.key_nonce = claims->value("key_nonce", "");
     return ticket;
   } catch (const json::exception&) {
     return Fail(Code::kUnauthorized, "ticket refused: it lacks a claim");

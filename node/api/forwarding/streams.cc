@@ -190,13 +190,14 @@ class Streams::Refusal : public SocketStream {
 };
 
 Streams::Streams(const store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
-                 LocalInstances& local, Forward& forward, Connect connect)
+                 LocalInstances& local, Forward& forward, KeyWatch& key_watch, Connect connect)
     : store_(store),
       self_(std::move(self)),
       keys_(std::move(keys)),
       cluster_(std::move(cluster)),
       local_(local),
       forward_(forward),
+      key_watch_(key_watch),
       connect_(std::move(connect)),
       readers_(std::make_shared<Readers>()) {}
 
@@ -215,6 +216,7 @@ Result<TicketView> Streams::MakeTicket(const Call& call, const TicketRequest& re
   ticket.instance_name = instance.spec.name;
   ticket.user = UserOf(call, instance);
   ticket.actor = ActorScope::Current();
+  ticket.key_nonce = call.caller.key_nonce;
   if (to.starts_with(kTcp)) {
     TRY(AddTcpTarget(call, instance, std::string_view(to).substr(kTcp.size()), ticket));
   } else if (to == "console") {
@@ -297,10 +299,12 @@ Result<http::Response> Streams::Open(const Call& call) {
 }
 
 Result<std::unique_ptr<ByteStream>> Streams::ConnectTo(const Ticket& ticket) {
+  TRY(key_watch_.Check(ticket));
   auto visit = TRY(Visit::Begin(ticket, local_, readers_));
   auto connection = TRY(Reach(ticket));
   TRY(visit->Connected(connection->descriptor()));
-  return std::make_unique<Visited>(std::move(connection), std::move(visit));
+  return key_watch_.Watch(ticket,
+                          std::make_unique<Visited>(std::move(connection), std::move(visit)));
 }
 
 Result<std::unique_ptr<ByteStream>> Streams::Reach(const Ticket& ticket) {

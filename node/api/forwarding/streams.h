@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "node/api/auth/key_watch.h"
 #include "node/api/auth/ticket.h"
 #include "node/api/auth/used_once.h"
 #include "node/api/forwarding/forward.h"
@@ -34,7 +35,7 @@ class Streams {
   static constexpr std::ptrdiff_t kMostOpen = 2000;
 
   Streams(const store::Store& store, NodeId self, ReadClusterKeys keys, ReadCluster cluster,
-          LocalInstances& local, Forward& forward, Connect connect);
+          LocalInstances& local, Forward& forward, KeyWatch& key_watch, Connect connect);
 
   Result<TicketView> MakeTicket(const Call& call, const TicketRequest& request,
                                 const Instance& instance);
@@ -59,6 +60,7 @@ class Streams {
   const ReadCluster cluster_;
   LocalInstances& local_;
   Forward& forward_;
+  KeyWatch& key_watch_;
   const Connect connect_;
   UsedOnce used_{2 * Ticket::kLifetime, 100'000};
   const std::shared_ptr<Slots> slots_ = std::make_shared<Slots>(kMostOpen);

@@ -10,6 +10,7 @@
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/select.h"
+#include "node/store/tombstones.h"
 
 namespace sf::store {
 namespace {
@@ -250,11 +251,20 @@ Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey&
 
 Result<void> NamespaceStore::DeleteKey(const NamespaceId& name, const std::string& key) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const auto nonces =
+        TRY(session.Query("SELECT nonce FROM namespace_keys WHERE namespace = ? AND name = ?"
+                          " UNION SELECT nonce FROM lesser_keys WHERE namespace = ? AND name = ?",
+                          name, key, name, key));
+    for (const Row& row : nonces) TRY(AddTombstone(session, row.Text(0)));
     if (TRY(RemoveKey(session, name, key)) == 0)
       return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
     TRY(Record(session, name, fmt::format("key {} deleted", key)));
     return NoteChange(session, name);
   });
+}
+
+Result<bool> NamespaceStore::WasKeyDeleted(const std::string& nonce) const {
+  return HasTombstone(database_, nonce);
 }
 
 // A full key hides a lesser one of the same name, as above.

@@ -39,6 +39,8 @@ class NamespaceStore {
   /// Adds the key, or replaces the one with the same name.
   Result<void> PutKey(const NamespaceId& name, const NamespaceKey& key);
   Result<void> DeleteKey(const NamespaceId& name, const std::string& key);  ///< kNotFound
+  /// Whether DeleteKey() has ended the key with this nonce. False for a replaced key.
+  Result<bool> WasKeyDeleted(const std::string& nonce) const;
   /// kNotFound if the namespace does not exist.
   Result<std::vector<NamespaceKey>> Keys(const NamespaceId& name) const;
 

@@ -315,6 +315,34 @@ class Streams(ThreeNodes):
 
     # ---- tickets ---------------------------------------------------------------------------------
 
+    def open_with_key(self, key, to):
+        self.here.call("POST", "/auth/namespaces/team/keys", {"key_name": key, "key": f"secret of {key}"})
+        client = self.nodes[2].client("team", f"secret of {key}")
+        return self.open(to, client=client), client
+
+    def test_streams_end_with_a_deleted_key_and_outlive_a_replaced_one(self):
+        keys = "/auth/namespaces/team/keys"
+        console, _ = self.open_with_key("job", "console")
+        screen, _ = self.open_with_key("laptop", "screen")
+        self.here.call("POST", keys, {"key_name": "job", "key": "a new secret"})
+        self.here.call("DELETE", f"{keys}/laptop")
+        self.here.call("POST", keys, {"key_name": "laptop", "key": "of another laptop"})
+        self.assertEqual("the key laptop was deleted", screen.reason()[1])
+        console.send(b"\necho $((6 * 7))x\n")
+        console.read(rb"42x")
+        self.here.call("DELETE", f"{keys}/job")
+        self.assertEqual("the key job was deleted", console.reason()[1])
+
+    @timed
+    def test_a_deleted_key_loses_its_port_in_ten_seconds_and_its_tickets(self):
+        port, client = self.open_with_key("leaked", "tcp/80")
+        spare = self.ticket("tcp/80", client)
+        self.here.call("DELETE", "/auth/namespaces/team/keys/leaked")
+        with within(10):
+            self.assertEqual("the key leaked was deleted", port.reason()[1])
+        with contextlib.closing(Stream(self.nodes[2].url, spare)) as late:
+            self.assertEqual("the key leaked was deleted", late.reason()[1])
+
     def test_a_ticket_opens_one_stream_at_any_node(self):
         for node in self.nodes:
             for to in ("tcp/80", "screen"):
