@@ -24,7 +24,8 @@ sf_library(sf_compute
   secure_boot.cc
   tpm.cc
   usage_history.cc
-  xml_document.cc)
+  xml_document.cc
+  domain_logs.cc)
 target_link_libraries(sf_compute
   PUBLIC sf_base sf_templates
   PRIVATE PkgConfig::LIBVIRT PkgConfig::XML)

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "compute/domain_logs.h"
 #include "compute/host_usage.h"
 #include "node/base/log.h"
 #include "node/cluster/database_hosts.h"
@@ -203,6 +204,8 @@ void Daemon::BringBooksUpToDate() {
   log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
   log::IfFailed("giving back claims on sources", files_.fetcher.ForgetClaims());
   log::IfFailed("reaping stored blobs", files_.disposal.DisposeOfBlobs(*rows));
+  compute::SweepDomainLogs(core_.cluster_id,
+                           [&](const InstanceId& id) { return (*rows)->instances.contains(id); });
   log::IfFailed("reaping uploads",
                 reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads));
 }

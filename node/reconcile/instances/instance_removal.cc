@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // These steps of InstanceBuilder take an instance from its host.
+#include "compute/domain_logs.h"
 #include "compute/tpm.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -62,6 +63,8 @@ Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {
   Steps steps("remove", metrics_);
   TRY(RemoveFromHost(id, ending, steps));
   if (ending == Ending::kOwnersWish) {
+    const bool has_failed = row != rows->instances.end() && !row->second->error_message.empty();
+    if (!has_failed) compute::RemoveDomainLogs(rows->cluster.id, id);
     auto deleted = steps.Run("record", [&] { return store_.instances.Deleted(id); });
     if (!deleted && deleted.error().code != Code::kConflict) return deleted;
   }
