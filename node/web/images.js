@@ -32,8 +32,8 @@ export function showImages(place, tools) {
     noun: "image", key: (one) => `${one.name} ${one.url}`, name: (one) => one.name,
     empty: firstStep("No images yet", "The disk of an instance is made from an image. Upload one, or fetch it from a URL."),
     columns: [
-      ["Name", (one) => [one.artifact_uuid ? link(one.name, "images", one.artifact_uuid) : one.name, one.missing && [" ", badge("missing")]],
-        (one) => one.name],
+      ["Name", (one) => [one.artifact_uuid ? link(one.name, "images", one.artifact_uuid) : one.name,
+        one.missing && [" ", badge("missing")]], (one) => one.name],
       ["Origin", originOf, originOf],
       ["Size", (one) => h("span", { class: one.size ? "figure" : "none" }, bytes(one.size) || "fetched at first use"), (one) => one.size],
       ["Used by", usersOf, (one) => one.instances.length],
