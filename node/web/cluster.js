@@ -65,7 +65,8 @@ function showNodes(place, tools) {
     }
     draw();
   });
-  const askDrained = () => Promise.all(nodes.filter((node) => node.drained).map(async ({ name }) => [name, await contentsOf(name)]));
+  const askDrained = () => Promise.all(nodes.filter((node) => node.drained)
+    .map(async ({ name }) => [name, await contentsOf(name).catch(() => null)]));
   live.watch(askDrained, (found) => {
     left = new Map(found);
     if (left.size > 0) draw();

@@ -19,9 +19,11 @@ export function whatIsLeft(name, { instances, files }) {
     instances.length + files.length === 0 &&
       h("p", null, "Nothing is left here. To remove the node, type ", h("code", null, "sudo sf-node clear-host --all"), " there."),
     instances.length > 0 && [
-      h("p", null, `It still has ${plural(instances.length, "instance")}. `, h("code", null, `sf node drain ${name}`), " shows how to move one."),
+      h("p", null, `It still has ${plural(instances.length, "instance")}. `,
+        h("code", null, `sf node drain ${name}`), " shows how to move one."),
       some(instances, (one) => link(fullName(one), "instances", one.uuid))],
-    files.length > 0 && [h("p", null, `An undrained node with room has yet to copy ${plural(files.length, "file")}:`), some(files, fileName)]);
+    files.length > 0 &&
+      [h("p", null, `An undrained node with room has yet to copy ${plural(files.length, "file")}:`), some(files, fileName)]);
 }
 
 /** True if the node was deleted. */

@@ -26,7 +26,7 @@ class Failover(ThreeNodes):
         self.sf("login", self.victim.url, "--key", SYSTEM_KEY)
 
     def test_creates_and_lists_go_on_while_the_node_of_the_login_goes_dark(self):
-        self.run_sf("node", "drain", self.victim.name).check_returncode()  # Instances that are placed on it would wait for it.
+        self.sf("node", "drain", self.victim.name)  # Instances that are placed on it would wait for it.
         self.addCleanup(self.delete_all)
         self.addCleanup(self.bed.hosts, "heal")
         # The node commits a create, but its long answer does not leave it. Then it falls silent.
