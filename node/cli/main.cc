@@ -306,6 +306,9 @@ int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nloh
 
 client::Listener TerminalListener() {
   client::Listener listener{.warn = &Warn, .check = &HeldInterruption::Check};
+  listener.logged_in = [](const Settings& settings, const std::vector<std::string>& nodes) {
+    LearnNodes(settings, nodes, ReadEnvironment());
+  };
   if (::isatty(STDERR_FILENO) != 1) return listener;
   listener.hint = &Hint;
   listener.waits_for = [](const std::string& why) {

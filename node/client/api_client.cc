@@ -352,6 +352,7 @@ Result<void> ApiClient::LogIn() {
   idempotent_ = session.idempotency_key;
   older_ = !session.reasons;
   nodes_ = session.nodes;
+  if (listener_.logged_in) listener_.logged_in(settings_, nodes_);
   return {};
 }
 

@@ -61,6 +61,8 @@ struct Listener {
   std::function<void(const std::string&)> hint = {};  ///< Set it only if a person reads it.
   std::function<void(const std::string&)> waits_for = {};
   std::function<Result<void>()> check = {};  ///< An error ends a wait.
+  /// Gets the settings of each successful login, and the URLs of the nodes that are up.
+  std::function<void(const Settings&, const std::vector<std::string>&)> logged_in = {};
 };
 
 /// One user's calls to the API. The token is only kept in memory. If it is refused, it is replaced

@@ -2,7 +2,10 @@
 #include "node/client/login_file.h"
 
 #include <fcntl.h>
+#include <fmt/ranges.h>
 #include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <system_error>
@@ -133,6 +136,29 @@ Result<void> LoginFile::Forget(const json& login) {
   logins_.erase(NameOf(login));
   if (NameOf(login) == NameOf(present_)) present_ = json::object();
   return Save();
+}
+
+Result<void> LoginFile::AddNodes(const Settings& used, const std::vector<std::string>& nodes) {
+  struct stat status = {};
+  if (::stat(target_.c_str(), &status) != 0 || status.st_uid != ::geteuid() ||
+      (status.st_mode & S_IWUSR) == 0)
+    return {};
+  const json in_use = {{"apiurl", used.url}, {"namespace", used.name_space}, {"key", used.key}};
+  bool changed = false;
+  for (json& login : logins_) {
+    if (!IsSameLogin(login, in_use)) continue;
+    const std::vector<std::string> known = UrlsOf(login);
+    std::vector<std::string> urls = nodes;
+    std::erase_if(urls,
+                  [&known](const std::string& url) { return std::ranges::count(known, url) > 0; });
+    if (urls.empty()) continue;
+    // A node that is down may return, so none is dropped. New ones are tried first.
+    for (const std::string& url : SplitUrls(TextAt(login, "nodes"))) urls.push_back(url);
+    login["nodes"] = fmt::to_string(fmt::join(urls, ","));
+    if (NameOf(login) == NameOf(present_)) present_ = login;
+    changed = true;
+  }
+  return changed ? Save() : Result<void>();
 }
 
 Result<void> LoginFile::Save() const {

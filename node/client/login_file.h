@@ -44,6 +44,9 @@ class LoginFile {
   /// Makes `login` the present one. It replaces one with the same key for the same cluster.
   Result<void> Use(const nlohmann::json& login);
   Result<void> Forget(const nlohmann::json& login);
+  /// Adds `nodes` to the stored logins that have the URL, the namespace and the key of `used`. It
+  /// leaves a file alone that is read-only, or belongs to another user, as under sudo.
+  Result<void> AddNodes(const Settings& used, const std::vector<std::string>& nodes);
 
  private:
   LoginFile() = default;

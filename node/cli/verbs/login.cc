@@ -84,6 +84,17 @@ std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std
   return urls;
 }
 
+void LearnNodes(const Settings& settings, const std::vector<std::string>& nodes,
+                const Environment& environment) {
+  if (!settings.url.starts_with("https:")) return;
+  const std::vector<std::string> known = AllUrls(settings, {});
+  std::vector<std::string> learned = AllUrls(settings, nodes);
+  learned.erase(learned.begin(), learned.begin() + std::ssize(known));
+  if (learned.empty()) return;
+  // The command must also work where the file cannot be written.
+  if (auto file = LoginFile::Open(environment)) (void)file->AddNodes(settings, learned);
+}
+
 Result<std::string> LogIn(const std::string& urls, const std::string& fingerprint,
                           const Flags& flags, const Environment& environment) {
   const fs::path path = TRY(LoginFile::Open(environment)).path();
