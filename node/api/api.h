@@ -43,6 +43,7 @@ struct ApiOptions {
   ReadAuthorities authorities = {};
   bool https = false;
   std::function<std::string()> public_key = {};  ///< Returns that of the present certificate.
+  std::function<bool(const std::string&)> is_public_name = {};  ///< Call it only with `https`.
   std::map<std::string, std::string> join_options = {};  ///< with the password of the database
   std::optional<IpAddress> publish_address = {};         ///< of all published ports
   Wake wake = {};

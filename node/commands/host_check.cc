@@ -264,6 +264,9 @@ Finding CheckHttps(const Config& config) {
     return {"HTTPS", Verdict::kFailed, certificates.error().message,
             "set the options as docs/https.md describes them"};
   }
+  if (const std::string& problem = (*certificates)->public_problem(); !problem.empty())
+    return {"HTTPS", Verdict::kFailed, problem,
+            "set API_PUBLIC_CERT as docs/https.md describes it"};
   if ((*certificates)->server() == nullptr) return {"HTTPS", Verdict::kOk, "plain HTTP", ""};
   const std::string concern = (*certificates)->Concern();
   if (concern.empty()) return {"HTTPS", Verdict::kOk, "the certificate can be used", ""};

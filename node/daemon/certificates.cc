@@ -67,12 +67,16 @@ Certificates::Certificates(const Config& config)
     : certificate_path_(config.api_tls_cert),
       key_path_(config.api_tls_key),
       authorities_path_(config.api_tls_ca),
-      node_ip_(config.node_ip) {}
+      public_folder_(config.api_public_cert),
+      node_ip_(config.node_ip),
+      port_(config.api_port) {}
 
 Result<std::unique_ptr<Certificates>> Certificates::Read(const Config& config) {
   auto certificates = std::unique_ptr<Certificates>(new Certificates(config));
   TRY(certificates->ReadCertificate());
   TRY(certificates->ReadAuthorities());
+  certificates->ReadPublicCertificate();
+  certificates->NoteExpiry();
   return certificates;
 }
 
@@ -82,6 +86,10 @@ bool Certificates::Refresh() {
   if (const auto done = ReadAuthorities(); !done) {
     log::Warn("the authorities stay what they were error={}", done.error().message);
   }
+  ReadPublicCertificate();
+  if (!public_problem_.empty())
+    log::Warn("API_PUBLIC_CERT is not loaded error={}", public_problem_);
+  NoteExpiry();
   Report(changed.value_or(false));
   return changed.value_or(false);
 }
@@ -108,14 +116,53 @@ Result<void> Certificates::ReadAuthorities() {
   return {};
 }
 
+Result<void> Certificates::UsePublicCertificate() {
+  if (!speaks_tls()) return Fail(Code::kInvalid, "API_PUBLIC_CERT needs API_TLS_CERT as well");
+  const std::string chain_path = public_folder_ + "/fullchain.pem";
+  const std::string key_path = public_folder_ + "/privkey.pem";
+  std::string chain = TRY(ReadWhole(chain_path));
+  if (!chain.empty() && chain == public_chain_) return {};
+  const std::string key = TRY(ReadSecret(key_path));
+  TRY(server_.UsePublic({chain_path, chain}, {key_path, key}));
+  public_chain_ = std::move(chain);
+  return {};
+}
+
+void Certificates::ReadPublicCertificate() {
+  if (public_folder_.empty()) return;
+  const auto used = UsePublicCertificate();
+  public_problem_ = used ? "" : used.error().message;
+}
+
+std::string Certificates::PublicUrl() const {
+  const std::string name = server_.public_name();
+  return name.empty() ? "" : fmt::format("https://{}:{}", name, port_);
+}
+
+void Certificates::NoteExpiry() {
+  if (!speaks_tls()) return;
+  http::CertificateEnd first = http::FirstEnd({certificate_path_, certificate_}, *authorities())
+                                   .value_or(http::CertificateEnd());
+  std::string of;
+  if (const auto other = http::FirstEnd({public_folder_, public_chain_});
+      other && other->time < first.time) {
+    first = *other;
+    of = "the public certificate";
+  }
+  if (!first.authority.empty()) of = "the authority " + first.authority;
+  expiry_.Write({first.time, of});
+}
+
 std::string Certificates::Concern() const {
   if (!speaks_tls()) return {};
   if (!server_.IsFor(node_ip_)) {
     return fmt::format("it is not for {}, so other nodes will not take it", node_ip_);
   }
-  const auto left = server_.expires() - Clock::now();
+  const Expiry first = expiry();
+  const auto left = first.time - Clock::now();
   if (left >= kExpiresSoon) return {};
-  return left.count() > 0 ? "it expires soon" : "it has expired";
+  return (first.of.empty() ? "it" : first.of) +
+         (left.count() > 0 ? " expires soon" : " has expired");
 }
 
 void Certificates::Report(bool fresh) {
@@ -129,16 +176,15 @@ void Certificates::Report(bool fresh) {
   if (concern.empty() || (!fresh && today == concern_reported_)) return;
   concern_reported_ = today;
   log::Warn("the API's certificate should be renewed: {} certificate={} expires={}", concern,
-            certificate_path_, ToDate(server_.expires()));
+            certificate_path_, ToDate(expiry().time));
 }
 
 void Certificates::AddMetrics(Metrics& metrics) const {
   if (!speaks_tls()) return;
-  metrics.Gauge(
-      "shakenfist_api_certificate_expiry_timestamp_seconds",
-      "When the certificate of the API expires, since 1970.", [this] {
-        return std::chrono::duration<double>(server_.expires().time_since_epoch()).count();
-      });
+  metrics.Gauge("shakenfist_api_certificate_expiry_timestamp_seconds",
+                "When the first certificate in the chains of the API expires, since 1970.", [this] {
+                  return std::chrono::duration<double>(expiry().time.time_since_epoch()).count();
+                });
 }
 
 std::filesystem::path NodeCertificatePath(const std::filesystem::path& storage) {

@@ -18,7 +18,7 @@ namespace sf {
 /// The files that the options API_TLS_… name. They are read again when they change, so certificates
 /// can be renewed without a restart.
 ///
-/// Thread: worker, one at a time; any for server() and authorities().
+/// Thread: worker, one at a time; any for server(), authorities(), PublicUrl() and expiry().
 class Certificates {
  public:
   /// kInvalid, with the file's name, if it is missing or damaged, or if others can read the key.
@@ -36,6 +36,18 @@ class Certificates {
   /// Commands on this host recognise the API by it. Empty if the API is plain HTTP.
   std::string public_key() const { return speaks_tls() ? server_.public_key() : ""; }
 
+  /// The URL with the name in API_PUBLIC_CERT, or an empty text.
+  std::string PublicUrl() const;
+  /// Why the files in API_PUBLIC_CERT cannot be used, or an empty text. The node runs without them.
+  const std::string& public_problem() const { return public_problem_; }
+
+  struct Expiry {
+    std::chrono::system_clock::time_point time = {};
+    std::string of = {};  ///< such as "the public certificate"; empty: the node's own
+  };
+  /// The earliest end of any certificate in both chains.
+  Expiry expiry() const { return *expiry_.Read(); }
+
   /// A problem that the operator should solve, although the certificate still works; empty if there
   /// is none.
   std::string Concern() const;
@@ -51,14 +63,22 @@ class Certificates {
   /// Returns whether it has changed.
   Result<bool> ReadCertificate();
   Result<void> ReadAuthorities();
+  Result<void> UsePublicCertificate();
+  void ReadPublicCertificate();
+  void NoteExpiry();
 
   const std::string certificate_path_;
   const std::string key_path_;
   const std::string authorities_path_;
+  const std::string public_folder_;
   const std::string node_ip_;
+  const int port_;
   http::TlsServer server_;
   std::string certificate_;  ///< the one in use
   std::string key_;
+  std::string public_chain_;
+  std::string public_problem_;
+  Published<Expiry> expiry_;
   Published<std::string> authorities_;
   std::chrono::sys_days concern_reported_;
 };

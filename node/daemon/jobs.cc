@@ -45,6 +45,7 @@ NodeRecord Daemon::Describe() {
   overhead_mb_ = node.overhead_mb;
   networks_.meshes.Describe(node);
   node.hardware = guests_.hardware.Describe(ram_ratio_);
+  node.public_url = core_.certificates->PublicUrl();
   return node;
 }
 

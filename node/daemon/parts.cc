@@ -33,8 +33,11 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
                            .blobs_out_of_reach = files.copies.out_of_reach(),
                            .blobs_lacking_copies = files.copies.overdue(),
                            .lost_found_entries = files.disposal.entries()};
-  if (const http::TlsServer* const tls = core.certificates->server())
-    values.certificate_expires = tls->expires();
+  if (core.certificates->server() != nullptr) {
+    const Certificates::Expiry first = core.certificates->expiry();
+    values.certificate_expires = first.time;
+    values.expiring_certificate = first.of;
+  }
   return values;
 }
 
@@ -211,6 +214,10 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .authorities = core.authorities,
            .https = core.certificates->server() != nullptr,
            .public_key = [&core] { return core.certificates->public_key(); },
+           .is_public_name =
+               [&core](const std::string& name) {
+                 return core.certificates->server()->IsPublicName(name);
+               },
            .join_options = SharedOptions(core.config),
            .publish_address = core.config.publish_address,
            .wake = wake,

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/base/check.h"
+#include "node/base/host_name.h"
 #include "node/http/openssl_handle.h"
 
 namespace sf::http {
@@ -65,6 +66,40 @@ std::string PublicKeyOf(const X509* certificate) {
   std::array<unsigned char, 4 * (digest.size() / 3 + 1) + 1> text;
   EVP_EncodeBlock(text.data(), digest.data(), digest.size());
   return std::string("sha256//") + reinterpret_cast<const char*>(text.data());
+}
+
+std::string FirstHostName(const X509* certificate) {
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
+      static_cast<GENERAL_NAMES*>(
+          X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+      &GENERAL_NAMES_free);
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const entry = sk_GENERAL_NAME_value(names.get(), i);
+    if (entry->type != GEN_DNS) continue;
+    std::string name(reinterpret_cast<const char*>(ASN1_STRING_get0_data(entry->d.dNSName)),
+                     static_cast<std::size_t>(ASN1_STRING_length(entry->d.dNSName)));
+    if (IsHostName(name)) return name;
+  }
+  return {};
+}
+
+/// OpenSSL escapes all bytes that are not printable.
+std::string SubjectOf(const X509* certificate) {
+  std::array<char, 256> text = {};
+  X509_NAME_oneline(X509_get_subject_name(certificate), text.data(), static_cast<int>(text.size()));
+  return text.data();
+}
+
+/// Removes the issuer of `certificate` from `authorities`, and returns it. If it is there in a
+/// renewed form as well, the one that lasts longer counts.
+Certificate TakeIssuer(X509* certificate, std::vector<Certificate>& authorities) {
+  Certificate issuer;
+  for (Certificate& each : authorities) {
+    if (!each || X509_check_issued(each.get(), certificate) != X509_V_OK) continue;
+    if (!issuer || ExpiryOf(each.get()) > ExpiryOf(issuer.get())) issuer.swap(each);
+    each.reset();
+  }
+  return issuer;
 }
 
 void Restrict(SSL_CTX* context) {
@@ -131,8 +166,31 @@ Progress TlsSession::Outcome(int result, std::size_t bytes) {
 Result<void> TlsServer::Use(const Pem& chain, const Pem& key) {
   // OpenSSL may write to a closed connection. The signal would end this process.
   std::signal(SIGPIPE, SIG_IGN);
-  context_.Write(TRY(Make(chain, key)));
+  Context made = TRY(Make(chain, key));
+  SSL_CTX_callback_ctrl(made.context.get(), SSL_CTRL_SET_TLSEXT_SERVERNAME_CB,
+                        reinterpret_cast<void (*)()>(&ChooseIdentity));
+  SSL_CTX_set_tlsext_servername_arg(made.context.get(), this);
+  context_.Write(std::move(made));
   return {};
+}
+
+Result<void> TlsServer::UsePublic(const Pem& chain, const Pem& key) {
+  public_.Write(TRY(Make(chain, key)));
+  return {};
+}
+
+bool TlsServer::IsPublicName(const std::string& name) const {
+  const auto identity = public_.Read();
+  return identity->context && X509_check_host(SSL_CTX_get0_certificate(identity->context.get()),
+                                              name.c_str(), name.size(), 0, nullptr) == 1;
+}
+
+int TlsServer::ChooseIdentity(ssl_st* session, int* /*alert*/, void* server) {
+  const auto* const self = static_cast<const TlsServer*>(server);
+  const char* const name = SSL_get_servername(session, TLSEXT_NAMETYPE_host_name);
+  if (name == nullptr || !self->IsPublicName(name)) return SSL_TLSEXT_ERR_NOACK;
+  SSL_set_SSL_CTX(session, self->public_.Read()->context.get());
+  return SSL_TLSEXT_ERR_OK;
 }
 
 Result<TlsServer::Context> TlsServer::Make(const Pem& chain, const Pem& key) {
@@ -152,12 +210,14 @@ Result<TlsServer::Context> TlsServer::Make(const Pem& chain, const Pem& key) {
     return Fail(Code::kInvalid, "{} holds a certificate that is not fit for use: {}", chain.name,
                 TakeOpenSslError());
   }
-  if (SSL_CTX_use_PrivateKey(context, private_key.get()) != 1) {
+  if (SSL_CTX_use_PrivateKey(context, private_key.get()) != 1 ||
+      SSL_CTX_check_private_key(context) != 1) {
     return Fail(Code::kInvalid, "the key in {} is not that of the certificate in {}: {}", key.name,
                 chain.name, TakeOpenSslError());
   }
   made.expires = ExpiryOf(certificates.front().get());
   made.public_key = PublicKeyOf(certificates.front().get());
+  made.name = FirstHostName(certificates.front().get());
   return made;
 }
 
@@ -176,6 +236,28 @@ Result<void> CheckAuthorities(const Pem& authorities) {
   ERR_clear_error();
   TRY(ReadCertificates(authorities));
   return {};
+}
+
+Result<CertificateEnd> FirstEnd(const Pem& chain, const std::string& authorities) {
+  ERR_clear_error();
+  auto certificates = TRY(ReadCertificates(chain));
+  if (auto trusted = ReadCertificates({"", authorities})) {
+    while (Certificate issuer = TakeIssuer(certificates.back().get(), *trusted))
+      certificates.push_back(std::move(issuer));
+  }
+  CertificateEnd first{ExpiryOf(certificates.front().get())};
+  for (const Certificate& each : certificates) {
+    if (ExpiryOf(each.get()) < first.time) first = {ExpiryOf(each.get()), SubjectOf(each.get())};
+  }
+  return first;
+}
+
+Result<std::string> PublicKeysIn(const Pem& pem) {
+  ERR_clear_error();
+  std::string keys;
+  for (const Certificate& each : TRY(ReadCertificates(pem)))
+    keys += (keys.empty() ? "" : ";") + PublicKeyOf(each.get());
+  return keys;
 }
 
 }  // namespace sf::http

@@ -59,6 +59,12 @@ struct Pem {
   std::string text;
 };
 
+/// When a certificate expires.
+struct CertificateEnd {
+  std::chrono::system_clock::time_point time = {};
+  std::string authority = {};  ///< its name, if it is not the server's own certificate
+};
+
 /// The server's identity for HTTPS: its certificate, those of the authorities between it and one
 /// that clients know, and its key.
 ///
@@ -68,6 +74,12 @@ class TlsServer {
   /// For new connections; existing ones keep the old identity. kInvalid, without a change: the
   /// certificate or the key is not valid, or they do not belong together.
   Result<void> Use(const Pem& chain, const Pem& key);
+
+  /// The same for a second identity. Only clients that ask for one of its names (SNI) get it.
+  Result<void> UsePublic(const Pem& chain, const Pem& key);
+  bool IsPublicName(const std::string& name) const;
+  /// The first of these names that is no wildcard, or an empty text.
+  std::string public_name() const { return public_.Read()->name; }
 
   /// Only after Use().
   std::unique_ptr<TlsSession> Accept(int descriptor) const;
@@ -86,13 +98,22 @@ class TlsServer {
     std::unique_ptr<ssl_ctx_st, Free> context;
     std::chrono::system_clock::time_point expires;
     std::string public_key;
+    std::string name;
   };
   static Result<Context> Make(const Pem& chain, const Pem& key);
+  static int ChooseIdentity(ssl_st* session, int* alert, void* server);
 
   Published<Context> context_;
+  Published<Context> public_;
 };
 
 /// kInvalid if it contains no certificates.
 Result<void> CheckAuthorities(const Pem& authorities);
+
+/// The earliest end among the certificates in `chain`, and their issuers in `authorities`.
+Result<CertificateEnd> FirstEnd(const Pem& chain, const std::string& authorities = {});
+
+/// The keys of all certificates in `pem`, in the format of HttpTrust, which then accepts each.
+Result<std::string> PublicKeysIn(const Pem& pem);
 
 }  // namespace sf::http

@@ -56,7 +56,8 @@ struct NodeRecord {
   std::string mesh_problem = {};  ///< of that encryption
   std::string public_ip = {};     ///< where it answers public ports; empty: nowhere
   Hardware hardware = {};
-  std::int64_t undo_s = 0;  ///< its option UNDO_TIME
+  std::int64_t undo_s = 0;      ///< its option UNDO_TIME
+  std::string public_url = {};  ///< of its API, with the name in API_PUBLIC_CERT
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);

@@ -55,9 +55,10 @@ struct Config {
   std::size_t max_body = 0;  ///< Bytes.
   int login_failures = 0;    ///< A minute.
   std::vector<AddressBlock> api_trusted_proxies;
-  std::string api_tls_cert;  ///< Empty: the API is plain HTTP.
-  std::string api_tls_key;   ///< Set if and only if that is.
-  std::string api_tls_ca;    ///< Empty: the system's authorities.
+  std::string api_tls_cert;     ///< Empty: the API is plain HTTP.
+  std::string api_tls_key;      ///< Set if and only if that is.
+  std::string api_tls_ca;       ///< Empty: the system's authorities.
+  std::string api_public_cert;  ///< A folder. Empty: no second certificate.
 
   int gossip_port = 0;
   std::vector<GossipSeed> gossip_seeds;

@@ -236,6 +236,11 @@ std::vector<ConfigOption> ApiOptions() {
        "The certificate authorities of the nodes' certificates, as PEM. Empty: those of the "
        "system.",
        "", Text(&Config::api_tls_ca, IsAbsolutePathOrEmpty)},
+      {"API_PUBLIC_CERT", "FOLDER",
+       "A second certificate for a public name: fullchain.pem and privkey.pem, as certbot writes "
+       "them.\n"
+       "Clients that ask for that name get it, and invitations use the name. Empty: none.",
+       "", Text(&Config::api_public_cert, IsAbsolutePathOrEmpty)},
   };
 }
 

@@ -225,6 +225,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("public_ip", node.public_ip);
   field("hardware", node.hardware);
   field("undo_seconds", node.undo_s);
+  field("public_url", node.public_url);
 }
 
 void ListFields(NamespaceKey& key, auto field) {

@@ -264,6 +264,7 @@ struct InvitationView {
   std::string key = {};
   bool read_only = false;
   std::optional<std::int64_t> expires_at = {};
+  std::optional<std::string> public_url = {};
 };
 
 void ListApiFields(InvitationView& view, auto field) {
@@ -272,6 +273,8 @@ void ListApiFields(InvitationView& view, auto field) {
   field("key", view.key, {.about = "Only this answer shows it"});
   field("read_only", view.read_only, {});
   field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
+  field("public_url", view.public_url,
+        {.about = "The URL of a node with API_PUBLIC_CERT; null: there is none"});
 }
 
 struct CleanRequest : DeleteAllRequest {

@@ -31,9 +31,9 @@ const daysField = () => field("Days until the link ends", "days", { type: "numbe
 /** With `limits`, the namespace must be new. */
 async function invite(name, { days, read_only: readOnly }, limits) {
   try {
-    const { key } = await call("POST", path("auth", "namespaces", name, "invitations"),
+    const { key, public_url: publicUrl } = await call("POST", path("auth", "namespaces", name, "invitations"),
       { read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null, limits });
-    return { name, url: linkFor(name, key) };
+    return { name, url: linkFor(name, key, publicUrl) };
   } catch (error) {
     return { name, failure: error.message };
   }

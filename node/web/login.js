@@ -6,9 +6,9 @@ import { decoded, field, h, morph } from "./dom.js";
 import { session } from "./session.js";
 
 /** Returns the link that opens this page logged in. Browsers send no fragment, so the key reaches no log of a proxy. */
-export function linkFor(namespace, key) {
+export function linkFor(namespace, key, publicUrl) {
   const isTunnel = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
-  return `${pageUrl(isTunnel ? session.node : null)}#/login/${encodeURIComponent(namespace)}/${key}`;
+  return `${pageUrl(publicUrl ?? (isTunnel ? session.node : null))}#/login/${encodeURIComponent(namespace)}/${key}`;
 }
 
 /** Returns the namespace and the key in an invitation, which is a link or a line with `sf login`. Returns null for any other text. */

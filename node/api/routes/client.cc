@@ -22,7 +22,8 @@ Result<ClientView> Describe(Context& api, const Call& call) {
   ClientView answer{.architecture = facts.architecture, .oldest_system = facts.oldest_system};
   // A caller behind a proxy sees the certificate of the proxy, and not that of this node.
   if (api.https && call.request.Header("X-Forwarded-For").empty()) {
-    answer.public_key = api.public_key();
+    const std::string host(call.request.Header("Host"));
+    if (!api.is_public_name(host.substr(0, host.find(':')))) answer.public_key = api.public_key();
     const auto authorities = api.authorities();
     if (!authorities->empty()) answer.fingerprint = FingerprintOf(*authorities);
   }

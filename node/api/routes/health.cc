@@ -132,12 +132,13 @@ std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
   if (is.host.emulated) problems["GuestsEmulated"] = "KVM does not work, so guests are emulated";
   if (is.certificate_expires) {
     const auto left = *is.certificate_expires - std::chrono::system_clock::now();
+    const std::string which =
+        is.expiring_certificate.empty() ? "its certificate" : is.expiring_certificate;
     if (left < 0s) {
-      problems["CertificateExpires"] = "its certificate has expired";
+      problems["CertificateExpires"] = which + " has expired";
     } else if (left < thresholds::kCertificateLeft) {
-      problems["CertificateExpires"] =
-          fmt::format("its certificate expires in {} days",
-                      std::chrono::round<std::chrono::days>(left).count());
+      problems["CertificateExpires"] = fmt::format(
+          "{} expires in {} days", which, std::chrono::round<std::chrono::days>(left).count());
     }
   }
   return problems;

@@ -92,6 +92,7 @@ struct HealthValues {
   std::uint64_t lost_found_entries = 0;
   /// It is set only with HTTPS.
   std::optional<std::chrono::system_clock::time_point> certificate_expires = {};
+  std::string expiring_certificate = {};  ///< which one that is; empty: the node's own
 };
 
 /// The function must wait neither for the database nor for libvirt. Thread: any.

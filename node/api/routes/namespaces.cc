@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // /auth and /auth/namespaces.
 #include <chrono>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "node/api/resources.h"
@@ -122,8 +124,24 @@ Result<Empty> DeleteKey(Context& api, const Call& call) {
   return Empty();
 }
 
+/// Prefers a node that is up.
+Result<std::optional<std::string>> FindPublicUrl(Context& api) {
+  std::optional<std::string> url;
+  const auto cluster = api.cluster();
+  for (const NodeRecord& node : TRY(api.store.nodes.List())) {
+    if (node.public_url.empty()) continue;
+    url = node.public_url;
+    if (ApiUrlOf(*cluster, node.name)) break;
+  }
+  return url;
+}
+
 Result<InvitationView> Invite(Context& api, const Call& call, const InvitationRequest& request) {
-  return control::Invite(api.control, call.ToRequest(), call.names.at(0), request);
+  auto url = TRY(FindPublicUrl(api));
+  InvitationView view =
+      TRY(control::Invite(api.control, call.ToRequest(), call.names.at(0), request));
+  view.public_url = std::move(url);
+  return view;
 }
 
 Result<NamespaceView> Trust(Context& api, const Call& call, const TrustRequest& request) {

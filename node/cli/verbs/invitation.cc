@@ -54,13 +54,18 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   if (Has(given, "expires")) request.expires_in = TRY(Seconds("--expires", Text(given, "expires")));
   const std::string authorities = TRY(AuthoritiesToPin(client));
   std::string answer;
-  const std::string key = TRY(MakeInvitation(client, name, request, answer)).key;
+  const InvitationView made = TRY(MakeInvitation(client, name, request, answer));
+  const std::string& key = made.key;
 
   auto urls = AllUrls(client.settings(), client.nodes());
   // A loopback address is of no use on another machine.
   if (!client.nodes().empty() && (urls[0].find("//localhost") != std::string::npos ||
                                   urls[0].find("//127.") != std::string::npos))
     urls = client.nodes();
+  if (made.public_url) {
+    std::erase(urls, *made.public_url);
+    urls.insert(urls.begin(), *made.public_url);
+  }
   urls.resize(std::min(urls.size(), kShownUrls));
   const std::string line =
       fmt::format("sf login {} --namespace {} --key {}{}\n", fmt::join(urls, ","), name, key,

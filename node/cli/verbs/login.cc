@@ -58,6 +58,13 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
               "{} has another authority than the fingerprint names; your key was not sent", url);
 }
 
+/// Writes them beside the file of the logins, and returns their path.
+Result<std::string> SaveAuthorities(const fs::path& logins, const std::string& authorities) {
+  std::string path = fmt::format("{}-{:.16}.pem", logins.string(), FingerprintOf(authorities));
+  TRY(WriteWhole(path, authorities, Readable::kByAll, Durability::kOrdinary));
+  return path;
+}
+
 void WarnOfOverrides(const json& login, const Environment& environment) {
   constexpr std::pair<const char*, const char*> kVariables[] = {
       {"SHAKENFIST_API_URL", "apiurl"},
@@ -111,15 +118,18 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
         return Fail(Code::kInvalid, "--fingerprint needs URLs with https://");
       if (!authorities) authorities = FetchAuthorities(url, fingerprint);
     }
-    chosen.cacert = fmt::format("{}-{:.16}.pem", path.string(), fingerprint);
-    TRY(WriteWhole(chosen.cacert, TRY(std::move(authorities)), Readable::kByAll,
-                   Durability::kOrdinary));
+    chosen.cacert = TRY(SaveAuthorities(path, TRY(std::move(authorities))));
   }
   if (chosen.key.empty()) chosen.key = WithoutLineEnd(ReadHiddenLine("Key: "));
   if (chosen.key.empty()) return Fail(Code::kInvalid, "no key was given");
   const Settings settings = TRY(ReadSettings(chosen, environment, {}));
   ApiClient client(settings);
   TRY(client.Call(endpoints::kGetNamespace, {settings.name_space}));
+  // The system has verified a public name. The addresses of the nodes need the cluster's authority.
+  if (client.settings().url.starts_with("https:") && settings.authorities.empty()) {
+    const std::string authorities = client.Call(endpoints::kGetAuthority).value_or("");
+    if (!authorities.empty()) chosen.cacert = TRY(SaveAuthorities(path, authorities));
+  }
 
   json login = {
       {"apiurl", settings.url}, {"namespace", settings.name_space}, {"key", settings.key}};

@@ -58,10 +58,11 @@ Result<void> Report(auto& database, const NodeRecord& node) {
       " disk_limit_gb = ?, key_ring = ?, virt_type = ?, overhead_mb = ?, mtu = ?, mesh_key = ?, "
       "mesh_stage = ?,"
       " mesh_problem = LEFT(?, 1024), public_ip = ?, hardware = ?, undo_seconds = ?,"
+      " public_url = ?,"
       " knows_schema = ?, knew_at = heartbeat WHERE name = ? AND state <> 'deleted'",
       node.limit.cpus, node.limit.memory_mb, node.limit.disk_gb, node.key_ring, node.virt_type,
       node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, node.public_ip,
-      ToString(node.hardware), node.undo_s, NewestStep(), node.name));
+      ToString(node.hardware), node.undo_s, node.public_url, NewestStep(), node.name));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node.name);
   return {};
 }

@@ -1,3 +1,6 @@
 -- SPDX-License-Identifier: Apache-2.0
 -- The holder has announced a restart of its daemon, and keeps the role until then.
 ALTER TABLE roles ADD COLUMN kept_until DOUBLE NOT NULL DEFAULT 0;
+
+-- The URL of the node's API with the name of its public certificate. Invitations use it.
+ALTER TABLE nodes ADD COLUMN public_url VARCHAR(300) NOT NULL DEFAULT '';
