@@ -75,7 +75,8 @@ std::string Fingerprint(const KeyRing& ring) {
 std::vector<KeyRing> RotationSteps(const KeyRing& present, const Key& fresh) {
   SF_CHECK(!present.empty());
   KeyRing added = present;
-  if (added.size() < kMaxKeys) added.push_back(fresh);
+  if (added.size() == kMaxKeys) added.pop_back();
+  added.push_back(fresh);
   KeyRing promoted = added;
   std::rotate(promoted.begin(), promoted.end() - 1, promoted.end());
   return {added, promoted, {promoted.front()}};

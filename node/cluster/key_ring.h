@@ -32,7 +32,8 @@ std::string Fingerprint(const KeyRing& ring);
 
 /// The rings that all nodes have to use, one after the other, so that at each moment every node can
 /// decrypt the packets of every other: first the new key is added, then it is put first, then it is
-/// alone. Can be repeated from any point where an earlier rotation stopped.
+/// alone. Can be repeated from any point where an earlier rotation stopped, once all nodes use
+/// `present`.
 std::vector<KeyRing> RotationSteps(const KeyRing& present, const gossip::Seal::Key& fresh);
 
 }  // namespace sf

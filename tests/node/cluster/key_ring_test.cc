@@ -49,8 +49,7 @@ TEST_CASE("KeyRing: each step of a rotation can decrypt the packets of its neigh
   const KeyRing start = GENERATE(*ParseKeyRing(kA), *ParseKeyRing(kA + " " + kB),
                                  *ParseKeyRing(kA + " " + kB + " " + std::string(64, 'c')));
   std::vector<KeyRing> rings = RotationSteps(start, fresh);
-  CHECK(rings.back().size() == 1);
-  CHECK(rings.back() != KeyRing{start.front()});
+  CHECK(rings.back() == KeyRing{fresh});
   rings.insert(rings.begin(), start);
   const auto opens = [](const KeyRing& ring, const gossip::Seal::Key& key) {
     return std::find(ring.begin(), ring.end(), key) != ring.end();
