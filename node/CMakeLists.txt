@@ -33,7 +33,9 @@ sf_library(sf_daemon
   daemon/parts.cc
   daemon/settings.cc
   daemon/storage_checks.cc
-  daemon/storage_lock.cc)
+  daemon/storage_lock.cc
+  daemon/database_identity.cc
+  daemon/new_secrets.cc)
 target_link_libraries(sf_daemon
   PUBLIC sf_cluster sf_api sf_http sf_config sf_reconcile sf_store sf_compute sf_net sf_images sf_templates sf_base
   PRIVATE PkgConfig::SYSTEMD)

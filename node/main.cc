@@ -22,12 +22,14 @@
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/move_database.h"
+#include "node/commands/database/own_database.h"
 #include "node/commands/database/run_database.h"
 #include "node/commands/encrypt.h"
 #include "node/commands/firewall_check.h"
 #include "node/commands/host_check.h"
 #include "node/commands/lost_found.h"
 #include "node/commands/members.h"
+#include "node/commands/rotate_secrets.h"
 #include "node/commands/setup.h"
 #include "node/control/access/keys.h"
 #include "node/daemon/daemon.h"
@@ -132,6 +134,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kBootstrapSystemKey: return BootstrapSystemKey(invocation);
     case Command::kMembers: return ShowMembers(invocation);
     case Command::kRotateClusterKey: return RotateKey(invocation.config);
+    case Command::kRotateSecrets: return RotateSecrets(invocation);
     case Command::kEncrypt: return Encrypt(invocation);
     case Command::kBackup: return Backup(invocation);
     case Command::kRestore: return RestoreDatabase(invocation);
@@ -143,7 +146,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kCloseDatabase: return CloseDatabase(invocation.config);
     case Command::kAdmitToDatabase:
     case Command::kDenyDatabase: return ChangeDatabaseClients(invocation);
-    case Command::kGuardDatabase: return GuardLocalCopy();
+    case Command::kGuardDatabase: TRY(InstallNextIdentity()); return GuardLocalCopy();
     case Command::kRunDatabase: return RunDatabase();
     case Command::kLostFound:
     case Command::kExportLost:

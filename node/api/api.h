@@ -44,8 +44,9 @@ struct ApiOptions {
   bool https = false;
   std::function<std::string()> public_key = {};  ///< Returns that of the present certificate.
   std::function<bool(const std::string&)> is_public_name = {};  ///< Call it only with `https`.
-  std::map<std::string, std::string> join_options = {};  ///< with the password of the database
-  std::optional<IpAddress> publish_address = {};         ///< of all published ports
+  /// They include the present password of the database.
+  std::function<std::map<std::string, std::string>()> join_options = {};
+  std::optional<IpAddress> publish_address = {};  ///< of all published ports
   Wake wake = {};
   /// The output of ping(8) for an address, run on this node inside a network that it serves.
   std::function<Result<std::vector<std::string>>(const NetworkId&, IpAddress)> ping = {};

@@ -75,6 +75,14 @@ Result<bool> TrustDatabase(const Config& config, const std::string& authority) {
   return true;
 }
 
+std::filesystem::path DatabasePasswordPath(const Config& config) {
+  return config.storage_path / "database_password";
+}
+
+std::string DatabasePassword(const Config& config) {
+  return store::PasswordsOf(ToDatabaseOptions(config)).front();
+}
+
 bool HasDatabase(const Config& config) {
   Config now = config;
   RecallDatabaseHosts(now);
@@ -87,6 +95,7 @@ store::DatabaseOptions ToDatabaseOptions(const Config& config) {
   for (const auto& host : config.sql.hosts) options.hosts.push_back({host.name, host.port});
   options.user = config.sql.user;
   options.password = config.sql.password;
+  if (IsOwnDatabase(config)) options.password_file = DatabasePasswordPath(config).string();
   options.database = config.sql.database;
   options.connections = config.database_connections;
   options.unverified_without_file = IsOwnDatabase(config);

@@ -32,6 +32,11 @@ std::filesystem::path DatabaseAuthorityPath(const Config& config);
 /// Writes that file, unless `authority` is empty. Returns whether the file has changed.
 Result<bool> TrustDatabase(const Config& config, const std::string& authority);
 
+/// The file with the password of that database after a rotation. The daemon cannot write node.conf.
+std::filesystem::path DatabasePasswordPath(const Config& config);
+/// The password in that file, or else the one in SQL_URL.
+std::string DatabasePassword(const Config& config);
+
 /// Whether this host has that database, or a copy of it.
 bool HasDatabase(const Config& config);
 

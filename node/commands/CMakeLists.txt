@@ -24,5 +24,6 @@ sf_library(sf_commands
   backup/node_files.cc
   backup/restore.cc
   backup/revive.cc
-  backup/save.cc)
+  backup/save.cc
+  rotate_secrets.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

@@ -76,9 +76,10 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
 
 /// The files in STORAGE_PATH that belong to a cluster.
 constexpr const char* kMemories[] = {
-    "secrets.json",  "local_api.json", "picture.json",   "role.json",      "peers",
-    "certificates",  "node_name",      "database_hosts", "moved_database", "database_authority.pem",
-    "wireguard.key", "wireguard.conf", "api.sock",       "reviving"};
+    "secrets.json",   "local_api.json",         "picture.json",  "role.json",
+    "peers",          "certificates",           "node_name",     "database_hosts",
+    "moved_database", "database_authority.pem", "wireguard.key", "wireguard.conf",
+    "api.sock",       "database_password",      "reviving"};
 
 Result<void> AskForName(const Config& config) {
   fmt::print(

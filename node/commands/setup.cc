@@ -272,6 +272,7 @@ Result<void> Join(const Invocation& invocation) {
     if (found != shared.end() && found->second != own) options[name] = found->second;
   }
   config.sql = TRY(ParseSqlUrl(shared.at("SQL_URL")));
+  TRY(RemoveAll(DatabasePasswordPath(config)));
   TRY(MakeFolders(config.storage_path));
   if (shared.contains(store::kServerAuthority) && options.contains("SQL_TLS_CA") &&
       !Exists(options["SQL_TLS_CA"])) {

@@ -46,8 +46,8 @@ const passwd* FindCaller() {
 }
 
 /// Unique for each user and node, so that no key replaces another.
-std::string KeyName(const passwd& user, const Config& config) {
-  std::string name = fmt::format("{}-{}", user.pw_name, config.node_name);
+std::string KeyName(std::string_view user, std::string_view node) {
+  std::string name = fmt::format("{}-{}", user, node);
   const auto is_foreign = [](unsigned char c) {
     return std::isalnum(c) == 0 && c != '.' && c != '-' && c != '_';
   };
@@ -103,8 +103,8 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
             : ". It has another address: to use this one, remove the file and repeat setup");
   }
   const std::string key = RandomHex(kKeyBytes);
-  TRY(store.namespaces.PutKey(kSystemNamespace,
-                              TRY(control::MakeKey(KeyName(*user, config), key))));
+  TRY(store.namespaces.PutKey(
+      kSystemNamespace, TRY(control::MakeKey(KeyName(user->pw_name, config.node_name), key))));
   nlohmann::json settings = {
       {"apiurl", ApiUrl(config)}, {"namespace", kSystemNamespace.value}, {"key", key}};
   if (!config.api_tls_cert.empty()) settings["cacert"] = config.api_tls_ca;
@@ -112,6 +112,15 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
   if (!acting) return Fail(Code::kInternal, "cannot act as {}", user->pw_name);
   TRY(WriteWhole(path, settings.dump(2) + "\n", Readable::kByOwner, Durability::kOrdinary));
   return fmt::format("{} has the address and a key for sf", path.string());
+}
+
+NodeId NodeOfKey(const std::string& key_name, const std::vector<NodeId>& nodes) {
+  for (std::size_t dash = 0; (dash = key_name.find('-', dash + 1)) != std::string::npos;) {
+    for (const NodeId& node : nodes) {
+      if (KeyName(key_name.substr(0, dash), node.value) == key_name) return node;
+    }
+  }
+  return {};
 }
 
 void RemoveUserSettings(const Config& config) {

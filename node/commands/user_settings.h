@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "node/base/result.h"
 #include "node/options/config.h"
@@ -15,6 +16,10 @@ std::string ApiUrl(const Config& config);
 /// Gives the user who called sudo a key of the namespace `system`, and writes ~/.shakenfist, so
 /// that `sf` works at once. An existing file is not changed. Returns what to tell the user.
 Result<std::string> WriteUserSettings(const Config& config, store::Store& store);
+
+/// Returns the node on which such a key gets this name, or an empty name. If several of `nodes`
+/// fit, as "web-1" and "1" do, the longest counts.
+NodeId NodeOfKey(const std::string& key_name, const std::vector<NodeId>& nodes);
 
 /// Removes that file, if it is for this node.
 void RemoveUserSettings(const Config& config);

@@ -26,14 +26,6 @@ std::string ToDate(Clock::time_point time) {
 
 constexpr std::chrono::days kRenewBefore{30};
 constexpr std::string_view kAuthoritySetting = "authority";
-constexpr std::string_view kCertificateBegins = "-----BEGIN CERTIFICATE-----";
-
-/// The setting is the authority's key, followed by its certificate.
-Result<http::CertifiedKey> ReadAuthority(store::Store& store) {
-  const std::string text = TRY(store.cluster.Get(kAuthoritySetting));
-  const std::size_t at = std::min(text.find(kCertificateBegins), text.size());
-  return http::CertifiedKey{text.substr(at), text.substr(0, at)};
-}
 
 bool IsGood(const std::filesystem::path& path, const std::string& ip) {
   const auto text = ReadSecret(path);
@@ -49,10 +41,6 @@ Result<void> Issue(const Config& config, const http::CertifiedKey& authority) {
   const std::string host(Trimmed(name.value_or("")));
   const http::CertifiedKey made = TRY(http::IssueCertificate(
       authority, config.node_name, config.node_ip, IsHostName(host) ? host : ""));
-  std::error_code error;
-  std::filesystem::create_directory(path.parent_path(), error);
-  TRY(WriteWhole(AuthorityPath(config.storage_path), authority.certificate, Readable::kByAll,
-                 Durability::kLasting));
   // Includes the authority, because a joining machine recognises the node by it. A single file, so
   // that key and certificate are replaced together.
   TRY(WriteWhole(path, made.key + made.certificate + authority.certificate, Readable::kByOwner,
@@ -211,19 +199,30 @@ Result<std::string> AuthorityFingerprint(const std::filesystem::path& storage) {
   return http::Fingerprint(TRY(ReadWhole(AuthorityPath(storage))));
 }
 
+Result<void> TrustAuthority(const Config& config, const store::SharedSecret& authority) {
+  const auto path = AuthorityPath(config.storage_path);
+  const std::string certificates = store::CertificatesOf(authority);
+  if (ReadWhole(path) == certificates) return {};
+  std::error_code ignored;
+  std::filesystem::create_directory(path.parent_path(), ignored);
+  return WriteWhole(path, certificates, Readable::kByAll, Durability::kLasting);
+}
+
 Result<void> EnsureNodeCertificate(const Config& config, store::Store& store) {
   const auto path = NodeCertificatePath(config.storage_path);
   if (config.api_tls_cert != path) return {};
-  const http::CertifiedKey authority = TRY(ReadAuthority(store));
-  const auto known = ReadWhole(AuthorityPath(config.storage_path));
-  if (known && *known == authority.certificate && IsGood(path, config.node_ip)) return {};
-  return Issue(config, authority);
+  const store::SharedSecret authority = TRY(store::ReadSharedSecrets(store.database)).authority;
+  if (authority.used.empty()) return Fail(Code::kNotFound, "the cluster has no authority");
+  TRY(TrustAuthority(config, authority));
+  const std::string issuer = store::CertificatesOf({authority.used});
+  if (ReadWhole(path).value_or("").ends_with(issuer) && IsGood(path, config.node_ip)) return {};
+  return Issue(config, {issuer, authority.used});
 }
 
 Result<void> RenewNodeCertificate(const Config& config, store::Store& store) {
   const auto path = NodeCertificatePath(config.storage_path);
   if (config.api_tls_cert != path || IsGood(path, config.node_ip)) return {};
-  return Issue(config, TRY(ReadAuthority(store)));
+  return EnsureNodeCertificate(config, store);
 }
 
 }  // namespace sf

@@ -11,6 +11,7 @@
 #include "node/base/result.h"
 #include "node/http/tls.h"
 #include "node/options/config.h"
+#include "node/store/nodes/shared_secrets.h"
 #include "node/store/store.h"
 
 namespace sf {
@@ -98,8 +99,11 @@ Result<bool> HasAuthority(store::Store& store);
 /// The fingerprint of the file at AuthorityPath().
 Result<std::string> AuthorityFingerprint(const std::filesystem::path& storage);
 
+/// Writes the file at AuthorityPath().
+Result<void> TrustAuthority(const Config& config, const store::SharedSecret& authority);
+
 /// Issues a certificate if API_TLS_CERT is NodeCertificatePath(), and that one is missing, is for
-/// another address, expires within a month, or is from another cluster.
+/// another address, expires within a month, or is from another authority.
 Result<void> EnsureNodeCertificate(const Config& config, store::Store& store);
 /// The same for a node that stays in its cluster. Asks the database only if there is a need.
 Result<void> RenewNodeCertificate(const Config& config, store::Store& store);

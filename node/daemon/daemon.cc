@@ -275,6 +275,7 @@ void Daemon::Stop() {
   networks_.meshes.Stop();
   networks_.public_ports.Stop();
   networks_.database.Stop();
+  secrets_job_.Stop();
   files_.copies.Stop();
   front_.groups.Stop();
   networks_.services.Stop([this] { core_.cluster->Leave([this] { core_.loop.Stop(); }); });
@@ -301,6 +302,7 @@ void Daemon::Tick() {
   networks_.meshes.Tick();
   networks_.public_ports.Tick();
   networks_.database.Tick();
+  secrets_job_.Tick();
   files_.copies.Tick();
   core_.cluster->Tick();
   core_.rows.Tick();

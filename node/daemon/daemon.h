@@ -8,8 +8,11 @@
 #include <string>
 
 #include "node/base/log.h"
+#include "node/base/periodic_job.h"
+#include "node/base/published.h"
 #include "node/daemon/parts.h"
 #include "node/reconcile/instances/due_instances.h"
+#include "node/store/nodes/shared_secrets.h"
 
 namespace sf {
 
@@ -60,12 +63,26 @@ class Daemon {
   void TendFiles();           // It runs on a worker.
   void BringBooksUpToDate();  // It runs on a worker.
 
+  // These run on a worker.
+  PeriodicJob::Finish FollowSecrets();
+  Result<void> TakeSecrets();
+  void TakeTokenSecret(const store::SharedSecret& secret);
+  Result<void> TakeAuthority(const store::SharedSecret& authority);
+
   Core core_;
   const api::Wake wake_ = [this](const NodeId& node) { WakeNode(node); };
   FileParts files_{core_, wake_};
   NetworkParts networks_{core_, wake_};
   GuestParts guests_{core_, files_, networks_, std::bind_front(&Daemon::Report, this)};
   ApiParts front_{core_, files_, networks_, guests_, wake_};
+
+  /// It has the key of RefreshCertificates(), because both write the same files.
+  PeriodicJob secrets_job_{core_.loop, core_.workers, "certificates", /*period_ticks=*/60,
+                           [this] { return FollowSecrets(); }};
+  LastError secrets_error_;
+  Published<std::string> rotation_;  ///< See store::SharedSecrets.
+  /// Only the job that writes heartbeats uses it.
+  std::string token_secret_ = core_.first.secrets.token_secret;
 
   std::atomic<double> ram_ratio_ = 0;  ///< See RamRatio().
   std::atomic<std::int64_t> overhead_mb_ = 0;

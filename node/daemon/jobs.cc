@@ -46,6 +46,7 @@ NodeRecord Daemon::Describe() {
   networks_.meshes.Describe(node);
   node.hardware = guests_.hardware.Describe(ram_ratio_);
   node.public_url = core_.certificates->PublicUrl();
+  node.rotation = *rotation_.Read();
   return node;
 }
 
@@ -81,6 +82,7 @@ void Daemon::FollowRows(const store::FreshRows& rows) {
   const auto trusts = TrustDatabase(core_.config, rows->cluster.database_authority);
   log::IfFailed("using TLS to the database", trusts);
   if (trusts == true) core_.store->database.Reconnect();
+  if (rows->cluster.rotation != *rotation_.Read()) secrets_job_.Wake();
   const auto view = core_.view();
   for (const NodeId& node : reconcile::DeleteDue(core_.store->instances, rows, *view, core_.self)) {
     WakeNode(node);
@@ -124,7 +126,7 @@ void Daemon::FollowKeys(const std::string& key_ring) {
     log::Info("key ring changed keys={}", keys.size());
     (void)core_.workers.Submit("heartbeat", [this, keys] {
       core_.keys.Write(keys);
-      RememberSecrets(core_.config, {core_.cluster_id, core_.first.secrets.token_secret, keys});
+      RememberSecrets(core_.config, {core_.cluster_id, token_secret_, keys});
       Heartbeat();
     });
   });

@@ -4,6 +4,7 @@
 #include "compute/process_usage.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
+#include "node/cluster/database_hosts.h"
 #include "node/control/groups/group_members.h"
 #include "node/daemon/host_metrics.h"
 #include "node/options/config.h"
@@ -218,7 +219,12 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
                [&core](const std::string& name) {
                  return core.certificates->server()->IsPublicName(name);
                },
-           .join_options = SharedOptions(core.config),
+           .join_options =
+               [&core] {
+                 Config now = core.config;
+                 now.sql.password = DatabasePassword(now);
+                 return SharedOptions(now);
+               },
            .publish_address = core.config.publish_address,
            .wake = wake,
            .ping = std::bind_front(&reconcile::NetworkServices::Ping, &networks.services),

@@ -13,6 +13,7 @@
 
 #include "node/base/check.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/http/openssl_handle.h"
 
 namespace sf::http {
@@ -26,6 +27,7 @@ constexpr days kCertificateLifetime{365};
 constexpr days kSharedLifetime{36500};
 /// The clocks of nodes may differ.
 constexpr seconds kBackdated{3600};
+constexpr std::size_t kSubjectMarkBytes = 4;
 
 struct Signer {
   X509* certificate;
@@ -35,6 +37,12 @@ struct Signer {
 /// By their number in OpenSSL, with their value as in its configuration files.
 using Extensions = std::vector<std::pair<int, std::string>>;
 
+void AddToSubject(X509* certificate, const char* field, const std::string& text) {
+  SF_CHECK(X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate), field, MBSTRING_UTF8,
+                                      reinterpret_cast<const unsigned char*>(text.c_str()), -1, -1,
+                                      0) == 1);
+}
+
 Certificate BeginCertificate(const std::string& name, days lifetime, EVP_PKEY* key) {
   Certificate certificate(X509_new());
   SF_CHECK(certificate != nullptr && X509_set_version(certificate.get(), X509_VERSION_3) == 1);
@@ -43,11 +51,8 @@ Certificate BeginCertificate(const std::string& name, days lifetime, EVP_PKEY* k
   BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate.get()));
   X509_gmtime_adj(X509_getm_notBefore(certificate.get()), -kBackdated.count());
   X509_gmtime_adj(X509_getm_notAfter(certificate.get()), seconds(lifetime).count());
-  for (const auto& [field, text] : {std::pair("O", std::string("Shaken Fist")), {"CN", name}}) {
-    SF_CHECK(X509_NAME_add_entry_by_txt(
-                 X509_get_subject_name(certificate.get()), field, MBSTRING_UTF8,
-                 reinterpret_cast<const unsigned char*>(text.c_str()), -1, -1, 0) == 1);
-  }
+  AddToSubject(certificate.get(), "O", "Shaken Fist");
+  AddToSubject(certificate.get(), "CN", name);
   SF_CHECK(X509_set_pubkey(certificate.get(), key) == 1);
   return certificate;
 }
@@ -95,6 +100,8 @@ Result<Certificate> ReadCertificate(const std::string& text) {
 CertifiedKey CreateSelfSigned(const std::string& name, days lifetime, const std::string& usage) {
   const PrivateKey key = MakeKey();
   const Certificate certificate = BeginCertificate(name, lifetime, key.get());
+  // During a rotation two of them are trusted, and TLS libraries find an issuer by its subject.
+  AddToSubject(certificate.get(), "OU", RandomHex(kSubjectMarkBytes));
   Sign(certificate.get(), {certificate.get(), key.get()},
        {{NID_basic_constraints, "critical,CA:TRUE"},
         {NID_key_usage, "critical," + usage},

@@ -58,6 +58,7 @@ struct NodeRecord {
   Hardware hardware = {};
   std::int64_t undo_s = 0;      ///< its option UNDO_TIME
   std::string public_url = {};  ///< of its API, with the name in API_PUBLIC_CERT
+  std::string rotation = {};    ///< identifies the shared secrets in use there
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);

@@ -61,6 +61,7 @@ const std::map<std::string, Command> kCommands = {
     {"bootstrap-system-key", Command::kBootstrapSystemKey},
     {"members", Command::kMembers},
     {"rotate-cluster-key", Command::kRotateClusterKey},
+    {"rotate-secrets", Command::kRotateSecrets},
     {"encrypt", Command::kEncrypt},
     {"backup", Command::kBackup},
     {"restore", Command::kRestore},
@@ -165,6 +166,18 @@ void AddBackupCommands(CLI::App& app, CommandLine& line) {
   restore->add_flag("--replace", line.replace);
 }
 
+void AddRotationCommands(CLI::App& app, CommandLine& line) {
+  app.add_subcommand("rotate-cluster-key",
+                     "Replace the cluster's gossip key without an interruption.");
+  auto* const rotate = app.add_subcommand("rotate-secrets",
+                                          "Replace the secrets that the nodes share, and withdraw "
+                                          "the keys of deleted machines. Guests keep\n"
+                                          "running. --authority also replaces the certificate "
+                                          "authority, after which clients log in again.");
+  rotate->add_flag("--authority", line.new_authority);
+  rotate->add_flag("--yes", line.yes, "Do not ask.");
+}
+
 void AddLostFoundCommands(CLI::App& app, CommandLine& line) {
   auto* const list =
       app.add_subcommand("lost-found",
@@ -191,8 +204,7 @@ void AddCommands(CLI::App& app, CommandLine& line) {
   app.add_subcommand("members",
                      "Print the members of the cluster and their state, as this node sees them.")
       ->add_flag("--json", line.json);
-  app.add_subcommand("rotate-cluster-key",
-                     "Replace the cluster's gossip key without an interruption.");
+  AddRotationCommands(app, line);
   auto* const encrypt = app.add_subcommand(
       "encrypt",
       "encrypt mesh puts the frames of guests into WireGuard, and with --off takes them out. "

@@ -118,6 +118,7 @@ enum class Command {
   kBootstrapSystemKey,
   kMembers,
   kRotateClusterKey,
+  kRotateSecrets,
   kEncrypt,
   kBackup,
   kRestore,
@@ -146,6 +147,7 @@ struct Invocation {
   Command command = Command::kRun;
   std::string encrypted;  ///< For kEncrypt: "mesh" or "database".
   bool off = false;
+  bool new_authority = false;               ///< kRotateSecrets
   Config config;                            ///< Not for commands without options.
   std::string text;                         ///< kPrint: help, version or the settings in force.
   bool json = false;                        ///< kMembers

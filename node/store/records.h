@@ -226,6 +226,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("hardware", node.hardware);
   field("undo_seconds", node.undo_s);
   field("public_url", node.public_url);
+  field("rotation", node.rotation);
 }
 
 void ListFields(NamespaceKey& key, auto field) {

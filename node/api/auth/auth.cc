@@ -153,7 +153,7 @@ Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string
                        {"jti", MakeUuid()}};
   const std::string content =
       ToBase64Url(R"({"alg":"HS256","typ":"JWT"})") + "." + ToBase64Url(claims.dump());
-  return Token{content + "." + SignatureOf(content, secret_),
+  return Token{content + "." + SignatureOf(content, secret_.Read()->used),
                std::chrono::floor<std::chrono::seconds>(end - now), CallerOf(name_space, match)};
 }
 
@@ -161,8 +161,12 @@ Result<Auth::Token> Auth::LogIn(const NamespaceId& name_space, const std::string
 Result<Auth::Claims> Auth::Verify(const std::string& token) const {
   const std::size_t dot = token.rfind('.');
   const std::string content = token.substr(0, dot);
+  const auto is_signed_with = [&](const std::string& key) {
+    return !key.empty() && IsSameSecret(token.substr(dot + 1), SignatureOf(content, key));
+  };
+  const auto secret = secret_.Read();
   if (dot == std::string::npos ||
-      !IsSameSecret(token.substr(dot + 1), SignatureOf(content, secret_))) {
+      !(is_signed_with(secret->used) || is_signed_with(secret->spare))) {
     return Fail(Code::kUnauthorized, "token refused: not signed by this cluster");
   }
   try {

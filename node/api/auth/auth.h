@@ -13,11 +13,13 @@
 #include "node/api/auth/known_keys.h"
 #include "node/api/auth/login_limit.h"
 #include "node/base/id.h"
+#include "node/base/published.h"
 #include "node/base/result.h"
 #include "node/model/caller.h"
 #include "node/model/namespace.h"
 #include "node/store/access/namespace_store.h"
 #include "node/store/cache/current_picture.h"
+#include "node/store/nodes/shared_secrets.h"
 
 namespace sf::api {
 
@@ -39,11 +41,15 @@ class Auth {
        std::string local_token, std::string zone, int login_failures)
       : rows_(rows),
         namespaces_(namespaces),
-        secret_(std::move(secret)),
         local_token_(std::move(local_token)),
         zone_(std::move(zone)),
         limit_(login_failures),
-        hashes_(kHashesAtOnce) {}
+        hashes_(kHashesAtOnce) {
+    UseSecret({std::move(secret)});
+  }
+
+  /// Tokens that were signed with any other secret end. Thread: any.
+  void UseSecret(store::SharedSecret secret) { secret_.Write(std::move(secret)); }
 
   /// Whether an address may try a key of a namespace: not after many wrong ones. Call before
   /// LogIn().
@@ -98,7 +104,7 @@ class Auth {
 
   store::CurrentPicture& rows_;
   const store::NamespaceStore& namespaces_;
-  const std::string secret_;
+  Published<store::SharedSecret> secret_;
   const std::string local_token_;
   const std::string zone_;
   LoginLimit limit_;

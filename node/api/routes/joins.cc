@@ -27,7 +27,7 @@ Result<std::map<std::string, std::string>> Join(Context& api, const Call& call,
                 source);
   }
 
-  auto options = api.join_options;
+  auto options = api.join_options();
   // The copies of the database may have moved since this daemon started.
   if (const std::string hosts = TRY(api.store.cluster.DatabaseHosts()); !hosts.empty()) {
     SqlUrl url = TRY(ParseSqlUrl(options.at("SQL_URL")));

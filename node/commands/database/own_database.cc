@@ -14,6 +14,7 @@
 #include "node/daemon/settings.h"
 #include "node/http/authority.h"
 #include "node/process/child_process.h"
+#include "node/store/nodes/shared_secrets.h"
 
 namespace sf {
 namespace {
@@ -87,9 +88,15 @@ Result<void> GiveToService(const fs::path& path) {
   return {};
 }
 
+/// The file gets its owner before its name, so that the service can read it after a power cut.
 Result<void> WriteIdentity(const std::string& text) {
-  TRY(WriteWhole(kDatabaseIdentity, text, Readable::kByOwner, Durability::kLasting));
-  return GiveToService(kDatabaseIdentity);
+  const std::string next = std::string(kDatabaseIdentity) + ".new";
+  TRY(WriteWhole(next, text, Readable::kByOwner, Durability::kOrdinary));
+  TRY(GiveToService(next));
+  TRY(RunChild({"sync", next}, {}));
+  TRY(ReplaceFile(next, kDatabaseIdentity));
+  TRY(RunChild({"sync", fs::path(next).parent_path()}, {}));
+  return RemoveAll(kNextDatabaseIdentity);
 }
 
 /// Installs into a temporary folder, so that the final folder is always complete.
@@ -184,6 +191,7 @@ Result<SqlUrl> PlanOwnDatabase(const Config& config) {
                 FolderOf(config).string());
   }
   TRY(WriteWhole(kDatabaseSettings, SettingsText(config), Readable::kByAll, Durability::kLasting));
+  TRY(RemoveAll(DatabasePasswordPath(config)));
   return SqlUrl{
       {{config.node_ip, store::kOwnDatabasePort}}, kName, RandomHex(kPasswordBytes), kName};
 }
@@ -218,6 +226,7 @@ Result<void> CopyDatabase(const Config& config, store::Store& store) {
   FollowDatabaseHosts(config, store.database, TRY(store.cluster.DatabaseHosts()));
   if (HasDatabase(config) && Exists(FolderOf(config))) return StartService(UnitAction::kStart);
   TRY(CheckVersion(store));
+  TRY(store::CheckNoRotation(store.database));
   if (HasReplacedCopy(config)) TRY(RemoveOwnDatabase(config));
   if (TRY(compute::ReadDiskSpace(config.storage_path)).free_bytes < 2 * kSmallestCopyBytes) {
     return Fail(Code::kNoCapacity, "{} has less than {} MB free", config.storage_path.string(),
@@ -245,6 +254,11 @@ Result<void> CopyDatabase(const Config& config, store::Store& store) {
 Result<std::string> OwnAuthority() {
   const std::string identity = TRY(ReadWhole(kDatabaseIdentity));
   return identity.substr(std::min(identity.find("-----BEGIN CERTIFICATE"), identity.size()));
+}
+
+Result<void> InstallNextIdentity() {
+  if (!Exists(kNextDatabaseIdentity)) return {};
+  return WriteIdentity(TRY(ReadWhole(kNextDatabaseIdentity)));
 }
 
 Result<void> RestartOwnDatabase() { return StartService(UnitAction::kRestart); }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/base/result.h"
+#include "node/daemon/database_identity.h"
 #include "node/options/config.h"
 #include "node/store/store.h"
 
@@ -22,8 +23,6 @@ inline constexpr std::uint64_t kSmallestCopyBytes = 300 << 20;
 /// MariaDB reads its options from the first file, and root connects to it by the socket.
 inline constexpr const char* kDatabaseSettings = "/etc/shakenfist/database.cnf";
 inline constexpr const char* kDatabaseSocket = "/run/sf-database/socket";
-/// The key and the certificate that all copies share: see http::CreateSharedIdentity().
-inline constexpr const char* kDatabaseIdentity = "/etc/shakenfist/database.pem";
 
 /// Ports between the copies. The first is open while the database runs, the last one while it waits
 /// to start, and while a whole copy is received.
@@ -49,6 +48,9 @@ Result<void> CopyDatabase(const Config& config, store::Store& store);
 
 /// The certificate of kDatabaseIdentity. It signs those that the copies show to nodes.
 Result<std::string> OwnAuthority();
+
+/// Installs kNextDatabaseIdentity, if there is one. Call while the copy does not run.
+Result<void> InstallNextIdentity();
 
 /// Returns when this host's copy is ready again.
 Result<void> RestartOwnDatabase();

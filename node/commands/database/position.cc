@@ -53,13 +53,12 @@ Result<DatabasePosition> ParseDatabasePosition(std::string_view text) {
 
 Result<std::vector<DatabasePeer>> AskDatabasePeers(const std::vector<std::string>& ips) {
   const std::string pem = TRY(ReadWhole(kDatabaseIdentity));
-  http::TlsServer identity;
-  TRY(identity.Use({kDatabaseIdentity, pem}, {kDatabaseIdentity, pem}));
+  const std::string keys = TRY(http::PublicKeysIn({kDatabaseIdentity, pem}));
   HttpClient client;
   std::vector<DatabasePeer> peers;
   for (const std::string& ip : ips) {
     HttpRequest request{.url = fmt::format("https://{}:{}/", ip, kTransferPort)};
-    request.trust.public_key = identity.public_key();
+    request.trust.public_key = keys;
     request.connect_timeout = request.timeout = kAnswerWithin;
     const auto answer = client.Request(request);
     DatabasePeer& peer = peers.emplace_back(DatabasePeer{ip});

@@ -4,6 +4,7 @@
 #include "node/base/architecture.h"
 #include "node/base/release.h"
 #include "node/store/features.h"
+#include "node/store/nodes/shared_secrets.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -45,6 +46,7 @@ Result<std::string> AdmitNode(Context& context, const JoinRequest& request,
                 "open; install {}",
                 ThisRelease());
   }
+  TRY(store::CheckNoRotation(context.store.database));
   TRY(context.store.join_tokens.Use(request.secret, name));
   if (!is_closed) return "";
   for (const std::string& each : {request.address, source}) {

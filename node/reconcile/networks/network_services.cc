@@ -70,6 +70,7 @@ NetworkServices::NetworkServices(Options options)
       folder_(settings_.folder),
       job_(options.loop, options.workers, "services", kServicesTicks,
            [this] { return [this, passed = Pass()] { OnPassed(passed); }; }) {
+  term_key_.Write(settings_.term_key);
   options.metrics.Gauge("shakenfist_network_services_networks", "Networks that this node serves.",
                         networks_served_);
   options.metrics.Gauge("shakenfist_network_services_failed_networks",
@@ -169,7 +170,7 @@ Result<void> NetworkServices::Serve(std::uint64_t term) {
   if (const auto wanted = Wanted(); wanted) {
     net::WantedServices services{.cluster_id = settings_.mesh.cluster_id,
                                  .term = term,
-                                 .term_key = settings_.term_key,
+                                 .term_key = *term_key_.Read(),
                                  .egress = wanted->egress};
     TRY(folder_.Write(std::move(services), wanted->networks, templates_, wanted->shield));
   } else if (wanted.error().code != Code::kUnavailable) {

@@ -93,6 +93,12 @@ class NetworkServices {
     return net::AreOpen(settings_.folder, ports);
   }
 
+  /// Replaces the key in the settings. Thread: any.
+  void UseTermKey(const net::TermKey& key) {
+    term_key_.Write(key);
+    Wake();
+  }
+
   /// Networks or their guests may have changed. Thread: any.
   void Wake() { job_.Wake(); }
   /// Call every second and after each change, with the present duty.
@@ -137,6 +143,7 @@ class NetworkServices {
   store::EventStore& events_;
   const ServicesSettings settings_;
   const OnCapable on_capable_;
+  Published<net::TermKey> term_key_;
   net::VxlanMesh mesh_;
   net::Docker docker_;                   // of the jobs called "services", as the next
   bool has_image_ = false;               ///< it was there when last looked at

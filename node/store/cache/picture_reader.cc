@@ -33,7 +33,7 @@ constexpr char kChanges[] =
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
     " UNION ALL SELECT 'cluster', name, value, '' FROM cluster"
     " WHERE name IN ('id', 'gossip_keys', 'database_hosts', 'database_authority', "
-    "'mesh_encryption', 'public_ports', 'saved_at', 'database_clients')"
+    "'mesh_encryption', 'public_ports', 'saved_at', 'database_clients', 'rotation')"
     " UNION ALL SELECT 'role', holder, CAST(term AS CHAR), '' FROM roles"
     " WHERE role = 'network-services'"
     " UNION ALL SELECT 'lease', uuid, CAST(lease AS CHAR), '' FROM instances WHERE lease > 0"
@@ -98,6 +98,7 @@ bool TakeClusterRow(const Row& row, ClusterRows& cluster) {
    : row.Text(1) == kSavedAt           ? cluster.saved_at
    : row.Text(1) == kPublicPorts       ? cluster.public_ports
    : row.Text(1) == kDatabaseClients   ? cluster.database_clients
+   : row.Text(1) == kRotation          ? cluster.rotation
                                        : cluster.database_hosts) = row.Text(2);
   return true;
 }

@@ -105,6 +105,11 @@ Result<void> JoinTokenStore::Add(const std::string& secret) {
   return {};
 }
 
+Result<void> JoinTokenStore::WithdrawUnused() {
+  TRY(database_.Execute("DELETE FROM join_tokens WHERE used_by = ''"));
+  return {};
+}
+
 Result<void> JoinTokenStore::Use(const std::string& secret, const NodeId& node) {
   const std::string digest = DigestOf(secret);
   if (TRY(database_.Execute("UPDATE join_tokens SET used_by = ?"
@@ -116,7 +121,8 @@ Result<void> JoinTokenStore::Use(const std::string& secret, const NodeId& node) 
   const auto rows =
       TRY(database_.Query("SELECT used_by FROM join_tokens WHERE digest = ?", digest));
   if (rows.empty()) {
-    return Fail(Code::kForbidden, "this cluster has not made the token; {}", kAskForAnother);
+    return Fail(Code::kForbidden, "this cluster has not made the token, or has withdrawn it; {}",
+                kAskForAnother);
   }
   const std::string& used_by = rows.front().Text(0);
   if (used_by.empty()) {

@@ -26,6 +26,8 @@ inline constexpr const char* kPublicPorts = "public_ports";
 /// The setting that closes that database. It lists, with commas, the word "nodes", the addresses of
 /// machines that have joined, and the netblocks that the operator admits.
 inline constexpr const char* kDatabaseClients = "database_clients";
+/// The setting with SharedSecrets::rotation.
+inline constexpr const char* kRotation = "rotation";
 
 /// The few settings that all nodes share. The first node that needs one stores it, and the others
 /// read it.
@@ -72,6 +74,7 @@ class JoinTokenStore {
   Result<void> Add(const std::string& secret);
   /// kForbidden, with the reason, unless it is valid. Of several calls only one succeeds.
   Result<void> Use(const std::string& secret, const NodeId& node);
+  Result<void> WithdrawUnused();
 
  private:
   Database& database_;

@@ -58,11 +58,12 @@ Result<void> Report(auto& database, const NodeRecord& node) {
       " disk_limit_gb = ?, key_ring = ?, virt_type = ?, overhead_mb = ?, mtu = ?, mesh_key = ?, "
       "mesh_stage = ?,"
       " mesh_problem = LEFT(?, 1024), public_ip = ?, hardware = ?, undo_seconds = ?,"
-      " public_url = ?,"
+      " public_url = ?, rotation = ?,"
       " knows_schema = ?, knew_at = heartbeat WHERE name = ? AND state <> 'deleted'",
       node.limit.cpus, node.limit.memory_mb, node.limit.disk_gb, node.key_ring, node.virt_type,
       node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, node.public_ip,
-      ToString(node.hardware), node.undo_s, node.public_url, NewestStep(), node.name));
+      ToString(node.hardware), node.undo_s, node.public_url, node.rotation, NewestStep(),
+      node.name));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node.name);
   return {};
 }
@@ -192,6 +193,13 @@ Result<void> NodeStore::SetDrained(const NodeId& node, bool drained) {
 
 Result<std::vector<NodeRecord>> NodeStore::List() const {
   return SelectNodes(database_, /*with_use=*/true);
+}
+
+Result<std::vector<NodeId>> NodeStore::ListDeleted() const {
+  std::vector<NodeId> names;
+  for (const Row& row : TRY(database_.Query("SELECT name FROM nodes WHERE state = 'deleted'")))
+    names.emplace_back(row.Text(0));
+  return names;
 }
 
 Result<std::vector<NodeRecord>> SelectNodes(Database& database, bool with_use) {

@@ -39,6 +39,7 @@ class NodeStore {
   Result<void> SetDrained(const NodeId& node, bool drained);
   /// All nodes except deleted ones, by name, with what their instances use.
   Result<std::vector<NodeRecord>> List() const;
+  Result<std::vector<NodeId>> ListDeleted() const;
   Result<NodeRecord> Find(const NodeId& node) const;
   /// Puts the instances of `node` in error, because it was silent for `silence_s`, and returns
   /// their number. Only the holder of the role may do that: kConflict, without any change, unless

@@ -4,3 +4,6 @@ ALTER TABLE roles ADD COLUMN kept_until DOUBLE NOT NULL DEFAULT 0;
 
 -- The URL of the node's API with the name of its public certificate. Invitations use it.
 ALTER TABLE nodes ADD COLUMN public_url VARCHAR(300) NOT NULL DEFAULT '';
+
+-- The value of the cluster setting of this name whose secrets the node uses.
+ALTER TABLE nodes ADD COLUMN rotation VARCHAR(36) NOT NULL DEFAULT '';

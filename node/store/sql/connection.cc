@@ -105,6 +105,20 @@ Result<void> AddTlsOptions(const DatabaseOptions& options, sql::ConnectOptionsMa
   return {};
 }
 
+/// During a rotation, the server may have either of two passwords.
+sql::Connection* ConnectWithAny(sql::ConnectOptionsMap& map,
+                                const std::vector<std::string>& passwords) {
+  constexpr int kAccessDenied = 1045;
+  for (std::size_t i = 0;; ++i) {
+    map["password"] = sql::SQLString(passwords.at(i));
+    try {
+      return get_driver_instance()->connect(map);
+    } catch (const sql::SQLException& e) {
+      if (e.getErrorCode() != kAccessDenied || i + 1 == passwords.size()) throw;
+    }
+  }
+}
+
 }  // namespace
 
 struct Session::Connection::Prepared {
@@ -175,7 +189,6 @@ Result<void> Session::Connection::Open(std::chrono::milliseconds timeout,
   sql::ConnectOptionsMap map;
   map["hostName"] = sql::SQLString(fmt::format("tcp://{}:{}", host_.name, host_.port));
   map["userName"] = sql::SQLString(options_.user);
-  map["password"] = sql::SQLString(options_.password);
   map["schema"] = sql::SQLString(options_.database);
   map["OPT_CONNECT_TIMEOUT"] = seconds(timeout);
   map["OPT_READ_TIMEOUT"] = seconds(read_timeout);
@@ -199,7 +212,7 @@ Result<void> Session::Connection::Open(std::chrono::milliseconds timeout,
       " /*!80000 , transaction_isolation = 'READ-COMMITTED' */",
       seconds(most / 2), kIdleLimit.count(), seconds(most), seconds(2 * most));
   const auto opened = Guarded<bool>(counters_.connects, [&] {
-    connection_.reset(get_driver_instance()->connect(map));
+    connection_.reset(ConnectWithAny(map, PasswordsOf(options_)));
     const std::unique_ptr<sql::Statement> plain(connection_->createStatement());
     plain->execute(settings);
     return true;

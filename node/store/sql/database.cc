@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <sstream>
 #include <thread>
 #include <utility>
 
+#include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/published.h"
 #include "node/base/test_point.h"
@@ -40,6 +42,16 @@ T ParseNumber(const std::string& text) {
 }
 
 }  // namespace
+
+std::vector<std::string> PasswordsOf(const DatabaseOptions& options) {
+  std::vector<std::string> passwords;
+  if (!options.password_file.empty()) {
+    std::istringstream lines(ReadWhole(options.password_file).value_or(""));
+    for (std::string line; std::getline(lines, line);) passwords.push_back(line);
+  }
+  passwords.push_back(options.password);
+  return passwords;
+}
 
 const std::string& Row::Text(std::size_t column) const {
   static const std::string kEmpty;

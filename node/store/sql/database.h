@@ -56,7 +56,13 @@ struct DatabaseOptions {
   std::chrono::seconds statement_timeout{5};
   /// Maximum time that a call waits for a free connection and for a database that is away.
   std::chrono::milliseconds patience{5000};
+  /// A file with newer passwords, one on each line. It is read for each connection, and need not
+  /// exist.
+  std::string password_file = {};
 };
+
+/// Returns the passwords to try, in order: those of the file, and then `password`.
+std::vector<std::string> PasswordsOf(const DatabaseOptions& options);
 
 /// A connection while one thread uses it. Each statement is prepared once per connection. Values
 /// are always bound, and never part of a statement's text.

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/rotate_secrets.h"
+
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <functional>
+#include <iostream>
+#include <map>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "node/base/file.h"
+#include "node/base/fingerprint.h"
+#include "node/base/log.h"
+#include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/cluster/database_hosts.h"
+#include "node/cluster/key_rotation.h"
+#include "node/commands/user_settings.h"
+#include "node/daemon/database_identity.h"
+#include "node/daemon/settings.h"
+#include "node/http/authority.h"
+#include "node/store/features.h"
+#include "node/store/nodes/shared_secrets.h"
+
+namespace sf {
+namespace {
+
+constexpr std::size_t kRotatedBytes = 32;
+/// In one step, all copies of the database restart.
+constexpr std::chrono::minutes kRotationStepLimit{10};
+
+void PrintAtOnce(const std::string& line) {
+  fmt::print("{}\n", line);
+  std::fflush(stdout);
+}
+
+Result<void> AskToWithdraw(const std::vector<std::string>& keys) {
+  fmt::print(
+      "These keys of system are named after deleted machines: {}\nWithdraw them, and go on? [y/N] ",
+      fmt::join(keys, ", "));
+  std::fflush(stdout);
+  std::string answer;
+  std::getline(std::cin, answer);
+  if (Lowered(answer).starts_with('y')) return {};
+  return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
+}
+
+/// One run of the command. Call its functions in their order.
+class SecretsRotation {
+ public:
+  SecretsRotation(const Invocation& invocation, store::Store& store)
+      : invocation_(invocation), config_(invocation.config), store_(store) {}
+
+  /// Checks that every node and every copy of the database can follow.
+  Result<void> Prepare();
+  Result<void> WithdrawKeys();
+  Result<void> Rotate();
+  Result<void> PrintWhatRemains() const;
+
+ private:
+  Result<void> PrepareDatabase();
+  void MakeSpares();
+  Result<void> TakeStep(const std::string& done);
+  Result<void> AwaitStep();
+  Result<void> AwaitEach(const std::function<bool(const NodeRecord&)>& is_done) const;
+  Result<void> CheckTakesPart(const NodeRecord& node) const;
+
+  const Invocation& invocation_;
+  const Config& config_;
+  store::Store& store_;
+  std::map<NodeId, NodeRecord> nodes_;  ///< as of the start
+  store::SharedSecrets secrets_;
+};
+
+Result<void> SecretsRotation::CheckTakesPart(const NodeRecord& node) const {
+  if (!nodes_.contains(node.name)) {
+    return Fail(Code::kConflict,
+                "node {} has joined meanwhile: if it must not get the new secrets, switch it off "
+                "and delete it",
+                node.name);
+  }
+  if (node.state == "stopped" ||
+      std::chrono::duration<double>(node.silent_for) > RotationPatience().silence)
+    return Fail(Code::kConflict, "node {} is off, and would be locked out: start or delete it",
+                node.name);
+  return {};
+}
+
+Result<void> SecretsRotation::AwaitEach(
+    const std::function<bool(const NodeRecord&)>& is_done) const {
+  const auto deadline = std::chrono::steady_clock::now() + kRotationStepLimit;
+  for (;; std::this_thread::sleep_for(RotationPatience().poll)) {
+    const bool is_late = std::chrono::steady_clock::now() > deadline;
+    const auto nodes = store_.nodes.List();
+    if (!nodes && nodes.error().code == Code::kUnavailable && !is_late) continue;
+    if (!nodes) return tl::unexpected(nodes.error());
+    std::vector<std::string> waiting;
+    for (const NodeRecord& node : *nodes) {
+      TRY(CheckTakesPart(node));
+      if (!is_done(node)) waiting.push_back(node.name.value);
+    }
+    if (waiting.empty()) return {};
+    if (is_late) {
+      return Fail(Code::kTimeout,
+                  "these nodes have not taken the secrets: {}; journalctl -u sf-node says why",
+                  fmt::join(waiting, ", "));
+    }
+  }
+}
+
+// The password changes before the wait, so every copy has it before the nodes drop the other one.
+Result<void> SecretsRotation::AwaitStep() {
+  if (!secrets_.database_password.spare.empty()) TRY(store::ApplyDatabasePassword(store_.database));
+  return AwaitEach([this](const NodeRecord& node) { return node.rotation == secrets_.rotation; });
+}
+
+Result<void> SecretsRotation::Prepare() {
+  TRY(store_.nodes.CheckAllKnow(store::kRotationSchema));
+  secrets_ = TRY(store::ReadSharedSecrets(store_.database));
+  if (invocation_.new_authority && secrets_.authority.used.empty()) {
+    return Fail(Code::kConflict,
+                "sf-node setup did not make the certificates of this cluster: leave out "
+                "--authority, and see docs/https.md");
+  }
+  for (const NodeRecord& node : TRY(store_.nodes.List())) nodes_.emplace(node.name, node);
+  if (!nodes_.contains(NodeId(config_.node_name)))
+    return Fail(Code::kConflict, "this machine is no node: run this command on a node");
+  PrintAtOnce("Waiting for a heartbeat of each node.");
+  TRY(AwaitEach(
+      [this](const NodeRecord& node) { return node.last_seen != nodes_.at(node.name).last_seen; }));
+  if (!secrets_.rotation.empty()) TRY(AwaitStep());
+  return IsOwnDatabase(config_) ? PrepareDatabase() : Result<void>();
+}
+
+Result<void> SecretsRotation::PrepareDatabase() {
+  const auto hosts = ParseSqlHosts(TRY(store_.cluster.DatabaseHosts())).value_or(config_.sql.hosts);
+  for (const SqlUrl::Host& host : hosts) {
+    if (std::ranges::none_of(nodes_, [&](const auto& node) { return node.second.ip == host.name; }))
+      return Fail(Code::kConflict,
+                  "the copy of the database at {} is on no node, and would be locked out: see sudo "
+                  "sf-node database",
+                  host.name);
+    if (TRY(CountConnectedCopies(config_, host.name)) > hosts.size()) {
+      return Fail(Code::kConflict,
+                  "a deleted machine still runs its copy of the database, and would get the new "
+                  "secrets: switch it off");
+    }
+  }
+  if (secrets_.database_password.used.empty())
+    secrets_.database_password.used = DatabasePassword(config_);
+  // A database without Galera has its identity only in the file.
+  if (!secrets_.database_identity.used.empty()) return {};
+  if (!HasDatabase(config_))
+    return Fail(Code::kConflict, "run this command on the machine with the database");
+  if (Exists(kDatabaseIdentity))
+    secrets_.database_identity.used = TRY(ReadWhole(kDatabaseIdentity));
+  return {};
+}
+
+Result<void> SecretsRotation::WithdrawKeys() {
+  std::vector<NodeId> machines = TRY(store_.nodes.ListDeleted());
+  for (const auto& node : nodes_) machines.push_back(node.first);
+  std::vector<std::string> keys;
+  for (const NamespaceKey& key : TRY(store_.namespaces.Keys(kSystemNamespace))) {
+    const NodeId machine = NodeOfKey(key.name, machines);
+    if (!key.IsLesser() && !machine.empty() && !nodes_.contains(machine)) keys.push_back(key.name);
+  }
+  if (!keys.empty() && !invocation_.yes && ::isatty(STDIN_FILENO) == 1) TRY(AskToWithdraw(keys));
+  for (const std::string& key : keys) {
+    TRY(store_.namespaces.DeleteKey(kSystemNamespace, key));
+    PrintAtOnce(fmt::format("The key {} of a deleted machine is withdrawn.", key));
+  }
+  return store_.join_tokens.WithdrawUnused();
+}
+
+void SecretsRotation::MakeSpares() {
+  const auto text = [](const http::CertifiedKey& made) { return made.key + made.certificate; };
+  secrets_.token_secret.spare = RandomHex(kRotatedBytes);
+  secrets_.authority.spare =
+      invocation_.new_authority ? text(http::CreateAuthority(config_.zone)) : "";
+  if (!IsOwnDatabase(config_)) return;
+  secrets_.database_password.spare = RandomHex(kRotatedBytes);
+  if (!secrets_.database_identity.used.empty())
+    secrets_.database_identity.spare = text(http::CreateSharedIdentity("database"));
+}
+
+Result<void> SecretsRotation::TakeStep(const std::string& done) {
+  TRY(store::WriteSharedSecrets(store_.database, secrets_));
+  TRY(AwaitStep());
+  PrintAtOnce(done);
+  return {};
+}
+
+Result<void> SecretsRotation::Rotate() {
+  PrintAtOnce("The secrets change now. That takes some minutes.");
+  // This key comes first, because the database admits each machine that gossips with it.
+  if (config_.gossip_key_file.empty()) {
+    TRY(RotateClusterKey(store_, [](const std::string&) {}));
+    PrintAtOnce("Gossip has a new key.");
+  }
+  const auto all = {&secrets_.token_secret, &secrets_.database_password,
+                    &secrets_.database_identity, &secrets_.authority};
+  MakeSpares();
+  TRY(TakeStep("All nodes accept the new secrets."));
+  for (store::SharedSecret* const secret : all) {
+    if (!secret->spare.empty()) std::swap(secret->used, secret->spare);
+  }
+  TRY(TakeStep("All nodes use the new secrets."));
+  for (store::SharedSecret* const secret : all) secret->spare.clear();
+  return TakeStep("All nodes refuse the old secrets.");
+}
+
+Result<void> SecretsRotation::PrintWhatRemains() const {
+  std::vector<std::string> names;
+  names.reserve(nodes_.size());
+  for (const auto& node : nodes_) names.push_back(node.first.value);
+  fmt::print("\nThese nodes have the new secrets: {}. Take a new backup.\n",
+             fmt::join(names, ", "));
+  if (invocation_.new_authority) {
+    fmt::print(
+        "Clients on other machines log in again, with their old keys:\n"
+        "  sf login {} --namespace NAME --fingerprint {}\n",
+        ApiUrl(config_), FingerprintOf(store::CertificatesOf(secrets_.authority)));
+  }
+  const auto keys = TRY(store_.namespaces.Find(kSystemNamespace)).key_names;
+  fmt::print("\nThese are unchanged:\n* The keys of users. The namespace system has: {}\n",
+             fmt::join(keys, ", "));
+  if (!invocation_.new_authority && !secrets_.authority.used.empty()) {
+    fmt::print(
+        "* The certificate authority. With a deleted machine or an old backup, somebody can pose "
+        "as\n"
+        "  a node, and collect the keys of clients. --authority ends that.\n");
+  }
+  if (!IsOwnDatabase(config_)) fmt::print("* The password of your own database, in SQL_URL.\n");
+  if (!config_.gossip_key_file.empty()) fmt::print("* The key in GOSSIP_KEY_FILE.\n");
+  if (std::ranges::any_of(nodes_, [](const auto& node) { return !node.second.public_url.empty(); }))
+    fmt::print("* The public certificate. Revoke it if a deleted machine had it.\n");
+  return {};
+}
+
+}  // namespace
+
+Result<void> RotateSecrets(const Invocation& invocation) {
+  // Each restart of a copy would log a warning.
+  log::SetUp(log::Level::kError, invocation.config.log_format);
+  const auto store = OpenStore(invocation.config);
+  SecretsRotation rotation(invocation, *store);
+  TRY(rotation.Prepare());
+  TRY(rotation.WithdrawKeys());
+  if (const auto done = rotation.Rotate(); !done) {
+    return Fail(done.error().code, "{}. The old secrets may still work, so repeat this command",
+                done.error().message);
+  }
+  return rotation.PrintWhatRemains();
+}
+
+}  // namespace sf

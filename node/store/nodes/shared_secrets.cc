@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/store/nodes/shared_secrets.h"
+
+#include <algorithm>
+#include <map>
+
+#include "node/base/uuid.h"
+#include "node/store/nodes/cluster_store.h"
+
+namespace sf::store {
+namespace {
+
+/// Maps the names of the settings to the members of `secrets`.
+std::map<std::string, std::string*> SecretSettings(SharedSecrets& secrets) {
+  return {{"token_secret", &secrets.token_secret.used},
+          {"token_secret_spare", &secrets.token_secret.spare},
+          {"database_password", &secrets.database_password.used},
+          {"database_password_spare", &secrets.database_password.spare},
+          {"database_identity", &secrets.database_identity.used},
+          {"database_identity_spare", &secrets.database_identity.spare},
+          {"authority", &secrets.authority.used},
+          {"authority_spare", &secrets.authority.spare}};
+}
+
+std::string WithoutPrivateKey(const std::string& pem) {
+  return pem.substr(std::min(pem.find("-----BEGIN CERTIFICATE-----"), pem.size()));
+}
+
+}  // namespace
+
+std::string CertificatesOf(const SharedSecret& secret) {
+  return WithoutPrivateKey(secret.used) + WithoutPrivateKey(secret.spare);
+}
+
+Result<SharedSecrets> ReadSharedSecrets(Database& database) {
+  SharedSecrets secrets;
+  auto settings = SecretSettings(secrets);
+  settings[kRotation] = &secrets.rotation;
+  for (const Row& row : TRY(database.Query("SELECT name, value FROM cluster"))) {
+    if (settings.contains(row.Text(0))) *settings[row.Text(0)] = row.Text(1);
+  }
+  return secrets;
+}
+
+Result<void> WriteSharedSecrets(Database& database, SharedSecrets& secrets) {
+  TRY(ClusterStore(database).GetOrMake(kRotation, ""));
+  const std::string next = MakeUuid();
+  const auto write = [&](Session& session) -> Result<void> {
+    if (TRY(session.Execute("UPDATE cluster SET value = ? WHERE name = ? AND value = ?", next,
+                            kRotation, secrets.rotation)) == 0)
+      return Fail(Code::kConflict, "another sf-node rotate-secrets runs at the same time");
+    for (const auto& [name, value] : SecretSettings(secrets)) {
+      TRY(value->empty()
+              ? session.Execute("DELETE FROM cluster WHERE name = ?", name)
+              : session.Execute("REPLACE INTO cluster (name, value) VALUES (?, ?)", name, *value));
+    }
+    if (secrets.database_identity.used.empty()) return {};
+    // Nodes that do not verify the database have no such row, and get none.
+    TRY(session.Execute("UPDATE cluster SET value = ? WHERE name = ?",
+                        CertificatesOf(secrets.database_identity), kDatabaseAuthority));
+    return {};
+  };
+  TRY(database.Transaction<void>(write));
+  secrets.rotation = next;
+  return {};
+}
+
+Result<void> CheckNoRotation(Database& database) {
+  if (TRY(ReadSharedSecrets(database)).token_secret.spare.empty()) return {};
+  return Fail(Code::kConflict,
+              "the cluster is changing its secrets: wait for sudo sf-node rotate-secrets, or "
+              "repeat it if it was interrupted");
+}
+
+// The server closes an idle connection. So a command that was suspended between these statements
+// cannot set a password that a later rotation has dropped.
+Result<void> ApplyDatabasePassword(Database& database) {
+  return database.OnOneConnection<void>([](Session& session) -> Result<void> {
+    const auto hash =
+        TRY(session.Query("SELECT PASSWORD(value) FROM cluster WHERE name = 'database_password'"));
+    if (hash.empty()) return Fail(Code::kNotFound, "the database's password is not stored");
+    return session.ExecuteScript(fmt::format("SET PASSWORD = '{}'", hash.front().Text(0)));
+  });
+}
+
+}  // namespace sf::store
