@@ -224,7 +224,8 @@ void ListApiFields(ClientView& view, auto field) {
   field("oldest_system", view.oldest_system,
         {.about = "The system that has built it. It also runs on later ones."});
   field("public_key", view.public_key,
-        {.about = "For curl --pinnedpubkey. Null without HTTPS, and behind a proxy."});
+        {.about =
+             "For curl --pinnedpubkey. Null without HTTPS, behind a proxy, and at a public name."});
   field("fingerprint", view.fingerprint,
         {.about = "For sf login --fingerprint. Null as well without API_TLS_CA."});
 }
