@@ -11,6 +11,9 @@ import { loadTerminal } from "./terminal.js";
 
 const LOADERS = { console: loadTerminal, screen: loadScreen };
 const REGULAR_END = 1000; // a code of WebSocket
+const RETRY_PAUSE = 2000; // milliseconds, like the next two
+const LONGEST_OUTAGE = 300000;
+const STEADY = 10000; // A connection that ends sooner is part of the same outage.
 // Browsers do not show the node's reason if it refuses a WebSocket.
 const REFUSED = "The node has refused the connection";
 
@@ -44,38 +47,58 @@ export function showStream(place, { live, rename }, ref, kind) {
   connect();
 
   // A connection of this page that is still open may be taken over without a question.
-  async function connect(take = connection.stream?.readyState === WebSocket.OPEN) {
-    const present = replace({});
-    const isPresent = () => connection === present;
+  function connect(take = connection.stream?.readyState === WebSocket.OPEN) {
+    replace({});
     tell("connecting");
+    return attempt(take);
+  }
+
+  /** During an `outage`, the last view stays until the node gives a ticket. */
+  async function attempt(take, outage) {
+    let present = connection;
     try {
       const [open, instance] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
-      if (isPresent()) rename(`${instance.name}: ${kind}`);
+      if (connection === present) rename(`${instance.name}: ${kind}`);
       morph(help, helpFor(instance, kind));
       const ticket = await call("POST", path("instances", ref, "ticket"), { to: kind, take });
-      if (!isPresent()) return;
-      const stream = openStream(ticket.path);
-      present.stream = stream;
-      present.sizeItem = `shakenfist.console.${instance.uuid}`;
-      present.view = open(surface, stream, { size: recall(present.sizeItem), modify: keys.modify });
-      let cause = REFUSED;
-      stream.addEventListener("open", () => {
-        cause = "The connection was lost";
-        tell("connected");
-        use("focus");
-      });
-      stream.addEventListener("close", ({ code, reason }) => {
-        if (code === REGULAR_END) cause = "The instance has closed the connection";
-        if (isPresent()) tell("disconnected", reason || cause);
-      });
+      if (connection !== present) return;
+      present = replace({ stream: openStream(ticket.path), sizeItem: `shakenfist.console.${instance.uuid}` });
+      present.view = open(surface, present.stream, { size: recall(present.sizeItem), modify: keys.modify });
+      follow(present.stream, outage);
     } catch (error) {
+      if (connection !== present) return;
+      if (outage && (error.status === 0 || error.status >= 500)) retry(outage);
       // Somebody else uses the console. The rest of that message is for the command line.
-      const inUse = error.field === "take";
-      if (isPresent()) tell("disconnected", inUse ? error.message.split(";")[0] : error.message, inUse);
+      else if (error.field === "take") tell("disconnected", outage?.why ?? error.message.split(";")[0], true);
+      else tell("disconnected", error.message);
     }
   }
 
+  function follow(stream, outage) {
+    let openedAt = null;
+    stream.addEventListener("open", () => {
+      openedAt = Date.now();
+      tell("connected");
+      use("focus");
+    });
+    stream.addEventListener("close", ({ code, reason }) => {
+      if (connection.stream !== stream) return;
+      if (code === REGULAR_END) return tell("disconnected", reason || "The instance has closed the connection");
+      if (!openedAt) return outage ? retry(outage) : tell("disconnected", REFUSED);
+      const since = outage && Date.now() - openedAt < STEADY ? outage.since : Date.now();
+      retry({ since, why: reason || "The connection was lost" });
+    });
+  }
+
+  /** The page never takes a console from somebody else by itself. */
+  function retry(outage) {
+    if (Date.now() - outage.since > LONGEST_OUTAGE) return tell("disconnected", outage.why);
+    tell("connecting", outage.why);
+    connection.timer = setTimeout(() => attempt(false, outage), RETRY_PAUSE);
+  }
+
   function replace(next) {
+    clearTimeout(connection.timer);
     connection.view?.close();
     connection.stream?.close();
     surface.replaceChildren();
