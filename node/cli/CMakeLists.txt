@@ -80,7 +80,11 @@ sf_library(sf_cli
   verbs/status.cc
   verbs/stored_images.cc
   verbs/streams.cc
-  verbs/node_removal.cc)
+  verbs/node_removal.cc
+  run/guest_spool.cc
+  run/outage.cc
+  run/spooled_run.cc
+  ssh/dialogue.cc)
 target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 
 add_executable(sf main.cc stamp.cc)

@@ -112,7 +112,9 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
 
   Outgoing call{&endpoint, PathOf(endpoint, names), body.is_null() ? "" : JsonText(body),
                 options.needs_newer_node};
-  if (endpoint.repeat == endpoints::Repeat::kWithKey) call.idempotency_key = MakeUuid();
+  if (endpoint.repeat == endpoints::Repeat::kWithKey)
+    call.idempotency_key =
+        options.idempotency_key.empty() ? MakeUuid() : std::string(options.idempotency_key);
   const auto deadline = std::chrono::steady_clock::now() + settings_.patience;
   for (int attempt = 1;; ++attempt) {
     Result<std::string> answer = CallOnce(call);

@@ -51,6 +51,8 @@ struct CallOptions {
   bool (*caller_waits)(const Error&) = nullptr;
   /// This gets the node's own answer, which may have fields that this release does not know.
   std::string* text = nullptr;
+  /// A caller that repeats a call gives each attempt the same key. By default, a call has its own.
+  std::string_view idempotency_key = {};
 };
 
 inline constexpr CallOptions kAtNewerNode = {.needs_newer_node = true};
@@ -126,6 +128,9 @@ class ApiClient {
 
   /// Passes on a warning of the cluster, unless a dry run or another call has given it already.
   void WarnOnce(const std::string& text);
+
+  /// From now on, these URLs are tried if the present node does not answer.
+  void FailOverTo(std::vector<std::string> urls) { settings_.others = std::move(urls); }
 
   /// From now on, names are those of this namespace, and lists have only its objects.
   void ActIn(const std::string& name_space) { acting_ = name_space; }

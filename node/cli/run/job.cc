@@ -7,11 +7,15 @@
 #include <atomic>
 #include <future>
 #include <iterator>
+#include <optional>
 #include <system_error>
+#include <utility>
 
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/files/transfer.h"
+#include "node/cli/run/outage.h"
+#include "node/cli/run/spooled_run.h"
 #include "node/cli/verbs/instance_request.h"
 
 namespace sf::cli {
@@ -21,7 +25,7 @@ namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
 constexpr std::string_view kEnterWork = "mkdir -p work && cd work";
-/// Another node needs this time to take over the networks.
+/// After a failure or a signal, sf waits only until another node can have taken over the networks.
 constexpr auto kCopyOutPatience = 20s;
 
 Result<fs::path> ReadOutPath(const std::string& typed) {
@@ -50,9 +54,20 @@ std::string_view StartCommand(const std::vector<std::string>& words) {
   return is_program && !words.front().starts_with('-') ? R"(exec "$@")" : R"("$@")";
 }
 
+std::string SetWords(const Job& job) {
+  std::string line = "set --";
+  for (const std::string& word : All(job.given, "command")) line += " " + ShellQuoted(word);
+  return line + "\n";
+}
+
+std::string SpooledScript(const Job& job) {
+  return fmt::format("{}{} && eval {} || exit {}\n{}", SetWords(job), kEnterWork,
+                     ShellQuoted(ExportScript(job.variables)), kJobFailed,
+                     StartCommand(All(job.given, "command")));
+}
+
 /// The script `receive` sets $sf_exports, which applies only to the command. The shell stays, to
 /// report a signal as a status. It outlives the command's signals, and prints nothing about them.
-/// It also leads a process group, which Dropbear does not arrange.
 std::string CommandScript(const Job& job, const std::string& receive = "sf_exports=") {
   const std::string wrapper =
       fmt::format(R"sh({0} && {1} || exit {2}
@@ -61,15 +76,7 @@ exec 3>&2 2>/dev/null
 (exec 2>&3 3>&-; eval "$sf_exports" || exit {2}; {3})
 exit $?)sh",
                   receive, kEnterWork, kJobFailed, StartCommand(All(job.given, "command")));
-  std::string words;
-  for (const std::string& word : All(job.given, "command")) words += " " + ShellQuoted(word);
-  return fmt::format(R"sh(set --{}
-sf_wrapper={}
-if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then
-  exec setsid sh -c "$sf_wrapper" sh "$@"
-fi
-eval "$sf_wrapper")sh",
-                     words, ShellQuoted(wrapper));
+  return SetWords(job) + AsGroupLeader(wrapper);
 }
 
 /// Offers a text of any size as the input of a program, without a file.
@@ -127,8 +134,22 @@ Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input) {
                                                 ::isatty(STDOUT_FILENO) == 1 &&
                                                 ::isatty(STDERR_FILENO) == 1,
                                     .gets_signals = Has(job.given, "command")};
+  if (!streams.terminal) {
+    const std::optional<int> status = TRY(RunSpooled(ssh, SpooledScript(job), streams));
+    if (status) return *status;
+  }
   return job.variables.empty() ? ssh.Run(CommandScript(job), streams)
                                : RunWithVariables(ssh, job, streams);
+}
+
+/// Begins a copy again if its connection breaks.
+template <class Copy>
+auto RepeatBrokenCopy(const Copy& copy) {
+  constexpr int kAttempts = 10;
+  for (int attempt = 1;; ++attempt) {
+    auto done = copy();
+    if (done || done.error().code != Code::kUnavailable || attempt == kAttempts) return done;
+  }
 }
 
 Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
@@ -136,7 +157,11 @@ Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
   std::vector<fs::path> digested;
   if (IsRoundTrip(job)) digested = job.out;
   if (job.digests_all) digested.emplace_back(".");
-  auto sent = SendFolder(ssh, Text(job.given, "in"), std::string(kEnterWork), digested);
+  std::string_view unlock;  // An earlier attempt may have left read-only folders.
+  auto sent = RepeatBrokenCopy([&] {
+    const std::string before(std::exchange(unlock, "chmod -R u+rwX work 2>/dev/null; "));
+    return SendFolder(ssh, Text(job.given, "in"), before + std::string(kEnterWork), digested);
+  });
   if (sent || sent.error().code != Code::kConflict) return sent;
   return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), sent.error().message);
 }
@@ -203,9 +228,10 @@ Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
   if (!has_begun) return tl::unexpected(status.error());
 
   const HeldInterruption::Grace grace;
-  ssh.SetPatience(kCopyOutPatience);
+  ssh.SetPatience(status && signal == 0 ? kLongestOutage : kCopyOutPatience);
   for (const fs::path& path : job.out) {
-    const auto copied = CopyOut(ssh, path, IsRoundTrip(job) ? &sent : nullptr);
+    const auto copied =
+        RepeatBrokenCopy([&] { return CopyOut(ssh, path, IsRoundTrip(job) ? &sent : nullptr); });
     if (copied) continue;
     const std::string why = fmt::format("--out {}: {}", path.string(), copied.error().message);
     if (status == 0 && signal == 0) {

@@ -20,14 +20,6 @@ constexpr auto kLongestBoot = 1h;
 constexpr auto kConsolePeriod = 1s;
 constexpr int kComparedBytes = 1024;
 
-Result<void> CheckRuns(const InstanceView& instance) {
-  const bool is_built = instance.state == InstanceState::kCreated;
-  if (is_built && instance.power_state == PowerState::kOn) return {};
-  return Fail(Code::kConflict, "{} is {}{}{}", instance.name, is_built ? "" : "in state ",
-              is_built ? ToString(instance.power_state) : ToString(instance.state),
-              instance.error_message ? ": " + *instance.error_message : "");
-}
-
 /// Waits for an SSH server, and for the end of a boot that is known to be under way.
 class ServerWatch {
  public:
@@ -89,6 +81,14 @@ std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
 }
 
 }  // namespace
+
+Result<void> CheckRuns(const InstanceView& instance) {
+  const bool is_built = instance.state == InstanceState::kCreated;
+  if (is_built && instance.power_state == PowerState::kOn) return {};
+  return Fail(Code::kConflict, "{} is {}{}{}", instance.name, is_built ? "" : "in state ",
+              is_built ? ToString(instance.power_state) : ToString(instance.state),
+              instance.error_message ? ": " + *instance.error_message : "");
+}
 
 LoginView LoginOf(ApiClient& client, const InstanceView& instance) {
   return instance.login ? *instance.login : LoginOnOlderNode(client, instance.uuid);

@@ -13,6 +13,9 @@
 
 namespace sf::cli {
 
+/// Returns kConflict, with the state of `instance`, unless it runs.
+Result<void> CheckRuns(const InstanceView& instance);
+
 /// Returns the login of `instance`.
 LoginView LoginOf(ApiClient& client, const InstanceView& instance);
 

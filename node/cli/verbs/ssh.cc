@@ -13,16 +13,12 @@
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/cli/run/output_relay.h"
+#include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
 namespace {
 
-/// A script first prints its process ID and this. Without it, the exit status is that of something
-/// else, such as a forced command that refuses root.
-constexpr std::string_view kBegun = "sf:begun;";
 constexpr std::size_t kLongestLog = 16 << 20;
-constexpr std::chrono::seconds kSignalLoginTime{30};
-constexpr std::chrono::seconds kTimeAfterSignal{10};
 
 bool Mentions(const std::string& log, std::string_view text) {
   return log.find(text) != std::string::npos;
@@ -57,6 +53,25 @@ std::string ForAnyShell(std::string_view script) {
   return fmt::format(R"sh(exec sh -c 'eval "$(printf "{}")"')sh", escaped);
 }
 
+std::string AsGroupLeader(std::string_view script) {
+  return fmt::format(R"sh(sf_wrapper={}
+if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then
+  exec setsid sh -c "$sf_wrapper" sh "$@"
+fi
+eval "$sf_wrapper")sh",
+                     ShellQuoted(script));
+}
+
+// POSIX fixes the numbers of the signals that sf holds. A command such as timeout makes a process
+// group of its own, so all groups of the session get the signal.
+std::string SignalScript(int signal, std::string_view leader) {
+  return fmt::format(
+      "exec 2>/dev/null; others=$(cat /proc/[0-9]*/stat | "
+      R"sh(sed -n "s/.*) . [0-9]* \([0-9]*\) {1} .*/\1/p" | sort -u); kill -{0} -{1} || exit; )sh"
+      "for group in $others; do test $group = {1} || kill -{0} -$group || :; done",
+      signal, leader);
+}
+
 // ssh expands % and ${} in the name, and has no escape for the latter. So it gets links, which end
 // with the folder of the secret files.
 Result<std::string> IdentityOption(const std::string& file) {
@@ -79,6 +94,7 @@ int NoInput() {
 SshSession::SshSession(const ApiClient& client, std::string uuid, SecretFile known_hosts,
                        bool trusts_first, Options options)
     : client_(client),
+      asker_(client.settings()),
       uuid_(std::move(uuid)),
       known_hosts_(std::move(known_hosts)),
       trusts_first_(trusts_first),
@@ -117,13 +133,54 @@ Result<std::vector<std::string>> SshSession::Words(const SecretFile& log, bool t
   return words;
 }
 
-Result<int> SshSession::Run(const std::string& script, const Streams& streams) {
-  Result<int> status;
-  TRY(WaitUntil(client_, [&](Elapsed waited) {
-    status = Try(script, streams);
-    return status || status.error().code != Code::kNotReady || waited >= options_.patience;
+Result<void> SshSession::CheckInstance() {
+  const std::lock_guard lock(asking_);
+  const auto instance = asker_.Call(endpoints::kGetInstance, {uuid_});
+  if (instance) {
+    const bool may_answer =
+        instance->state == InstanceState::kCreated && instance->power_state != PowerState::kOff;
+    return may_answer ? Result<void>() : CheckRuns(*instance);
+  }
+  const Error& error = instance.error();
+  if (error.code != Code::kUnauthorized && error.code != Code::kNotFound) return {};
+  return Fail(Code::kForbidden, "the cluster refuses access to the machine: {}", error.message);
+}
+
+template <class Attempt>
+auto SshSession::UntilLoggedIn(const Attempt& attempt) -> decltype(attempt()) {
+  decltype(attempt()) result;
+  TRY(WaitUntil(client_, [&](Elapsed waited) -> Result<bool> {
+    result = attempt();
+    if (result || result.error().code != Code::kNotReady || waited >= options_.patience)
+      return true;
+    return CheckInstance().map([] { return false; });
   }));
-  return status;
+  return result;
+}
+
+Result<int> SshSession::Run(const std::string& script, const Streams& streams) {
+  return UntilLoggedIn([&] { return Try(script, streams); });
+}
+
+Result<std::unique_ptr<Dialogue>> SshSession::Talk(const std::string& script, const Check& check) {
+  return UntilLoggedIn([&] { return TryToTalk(script, check); });
+}
+
+Result<std::unique_ptr<Dialogue>> SshSession::TryToTalk(const std::string& script,
+                                                        const Check& check) {
+  const SecretFile log_file = TRY(SecretFile::Make());
+  std::vector<std::string> words = TRY(Words(log_file, /*terminal=*/false));
+  // A dialogue can be resumed, so it gives up a silent connection sooner. The first option wins.
+  words.insert(words.begin() + 1, {"-oServerAliveInterval=3", "-oConnectTimeout=30"});
+  words.push_back(ForAnyShell(script));
+  broken_.Take();
+  auto dialogue = TRY(Dialogue::Start(words));
+  if (TRY(dialogue->Exchange("", kBegun, check))) return dialogue;
+  const int status = TRY(dialogue->ssh().Wait(check));
+  auto failure =
+      WhyNotBegun(status, ReadWhole(log_file.path(), kLongestLog).value_or(""), dialogue->answer());
+  if (failure.value().code == Code::kUnavailable) failure.value().code = Code::kNotReady;
+  return failure;
 }
 
 Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
@@ -154,13 +211,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
   TRY(options_.check());
 
   const std::string log = ReadWhole(log_file.path(), kLongestLog).value_or("");
-  if (!relay.has_begun()) {
-    if (status == kSshFailed) return WhyNoLogin(log);
-    const std::string_view said = Trimmed(relay.greeting());
-    return Fail(Code::kForbidden,
-                "the guest runs no command for {}; name its user with -l{}{:.300}", options_.user,
-                said.empty() ? "" : ". It says: ", said);
-  }
+  if (!relay.has_begun()) return WhyNotBegun(status, log, relay.greeting());
   // ssh exits with 255 after its own errors, but so may a script. Only its log tells them apart.
   const std::string why = broken_.Take();
   const bool has_ended = streams.terminal
@@ -179,17 +230,18 @@ bool SshSession::PassSignal(const std::string& greeting) {
     if (std::chrono::steady_clock::now() < deadline) return {};
     return Fail(Code::kUnavailable, "the guest does not answer");
   };
-  // POSIX fixes the numbers of the signals that sf holds. A command such as timeout makes a process
-  // group of its own, so all groups of the session get the signal.
-  constexpr std::string_view kScript = R"sh(exec 2>/dev/null
-others=$(cat /proc/[0-9]*/stat | sed -n 's/.*) . [0-9]* \([0-9]*\) {1} .*/\1/p' | sort -u)
-kill -{0} -{1} || exit
-for group in $others; do test $group = {1} || kill -{0} -$group || :; done)sh";
-  return Try(fmt::format(kScript, HeldInterruption::Signal(), *leader),
+  return Try(SignalScript(HeldInterruption::Signal(), std::to_string(*leader)),
              {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
 }
 
-tl::unexpected<Error> SshSession::WhyNoLogin(const std::string& log) {
+tl::unexpected<Error> SshSession::WhyNotBegun(int status, const std::string& log,
+                                              std::string_view output) {
+  if (status != kSshFailed) {
+    const std::string_view said = Trimmed(output);
+    return Fail(Code::kForbidden,
+                "the guest runs no command for {}; name its user with -l{}{:.300}", options_.user,
+                said.empty() ? "" : ". It says: ", said);
+  }
   std::string why = broken_.Take();
   if (why.empty()) why = LastError(log);
   if (Mentions(log, "Entering interactive session"))

@@ -6,11 +6,13 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "node/cli/args/secret_file.h"
+#include "node/cli/ssh/dialogue.h"
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/verbs/streams.h"
@@ -19,6 +21,16 @@ namespace sf::cli {
 
 /// ssh ends with this status after its own errors.
 inline constexpr int kSshFailed = 255;
+
+/// A signal has the first time to reach a script, which then has the second time to end.
+inline constexpr std::chrono::seconds kSignalLoginTime{30};
+inline constexpr std::chrono::seconds kTimeAfterSignal{10};
+
+/// Returns a script in which `script` leads a process group. Dropbear does not arrange that.
+std::string AsGroupLeader(std::string_view script);
+
+/// Returns one line that sends `signal` to such a script, whose process ID is `leader`.
+std::string SignalScript(int signal, std::string_view leader);
 
 /// Returns a command that has sh run `script`. It means the same to sh, fish and csh, one of which
 /// is the user's login shell.
@@ -34,6 +46,10 @@ Result<std::string> IdentityOption(const std::string& file);
 class SshSession {
  public:
   using Check = std::function<Result<void>()>;
+
+  /// A script first prints a greeting that ends with this. Without it, the exit status is that of
+  /// something else, such as a forced command that refuses root.
+  static constexpr std::string_view kBegun = "sf:begun;";
 
   struct Options {
     std::string user;
@@ -52,7 +68,8 @@ class SshSession {
     /// A signal that sf holds goes to the process group that the script leads, which then has some
     /// seconds to end.
     bool gets_signals = false;
-    Check check = {};  ///< It applies only to this script.
+    Check check = {};              ///< It applies only to this script.
+    Check check_when_broken = {};  ///< An error ends the attempts of RunSpooled() to reconnect.
   };
   /// Returns the exit status of `script`, which runs once at most. If nobody reads its output any
   /// more, that is the status of a program that SIGPIPE has ended.
@@ -61,6 +78,16 @@ class SshSession {
   /// script may have run in part.
   Result<int> Run(const std::string& script, const Streams& streams);
 
+  /// Starts a `script` that prints its own greeting, which is the first answer of the dialogue. The
+  /// script may be started several times. Only `check` ends the wait.
+  Result<std::unique_ptr<Dialogue>> Talk(const std::string& script, const Check& check);
+  /// Makes one attempt at that. kNotReady: another one may work.
+  Result<std::unique_ptr<Dialogue>> TryToTalk(const std::string& script, const Check& check);
+
+  /// Returns an error if the cluster says that no later login can work.
+  Result<void> CheckInstance();
+
+  const Check& check() const { return options_.check; }
   void UseIdentity(const std::string& file) { options_.identities = {file}; }
   void SetPatience(std::chrono::seconds patience) { options_.patience = patience; }
   const std::string& user() const { return options_.user; }
@@ -70,13 +97,18 @@ class SshSession {
              Options options);
 
   Result<std::vector<std::string>> Words(const SecretFile& log, bool terminal) const;
+  /// Repeats `attempt` while it returns kNotReady, within the patience.
+  template <class Attempt>
+  auto UntilLoggedIn(const Attempt& attempt) -> decltype(attempt());
   /// kNotReady: the script has not begun, and may be tried again.
   Result<int> Try(const std::string& script, const Streams& streams);
   /// Sends the held signal to the script that has printed `greeting`. Returns whether it arrived.
   bool PassSignal(const std::string& greeting);
-  tl::unexpected<Error> WhyNoLogin(const std::string& log);
+  tl::unexpected<Error> WhyNotBegun(int status, const std::string& log, std::string_view output);
 
   const ApiClient& client_;
+  std::mutex asking_;
+  ApiClient asker_;  ///< CheckInstance() uses it, because the port may be using the other client.
   const std::string uuid_;
   const SecretFile known_hosts_;
   const bool trusts_first_;

@@ -69,11 +69,11 @@ class Run(RunTest):
     def test_the_instance_of_a_killed_job_is_deleted_in_time(self):
         self.test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing()
 
-    def test_a_broken_stream_fails_and_still_brings_only_harmless_files(self):
+    def test_a_lost_stream_fails_and_still_brings_only_harmless_files(self):
         status, _, errors = self.on_tiny("--out", "out", "--", "sh", "-c", """
             mkdir -p out; cd out; echo once >>runs; chown 7:7 runs; chmod 6755 runs
             mknod disk b 254 0; ln -s /etc/passwd absolute; ln -s ../.. above
-            kill -9 $(cut -d' ' -f4 /proc/$PPID/stat)""")
+            kill -9 0""")
         self.assertEqual(FAILED, status, errors)
         self.assertRegex(errors, "was left out; 2 more did not arrive either\n.*the connection broke: ")
         self.assertEqual([(stat.S_IFREG | 0o755, b"once\n")], list(content(self.here / "out").values()))

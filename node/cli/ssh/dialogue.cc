@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/ssh/dialogue.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include "node/base/descriptor_flags.h"
+
+namespace sf::cli {
+
+Result<std::unique_ptr<Dialogue>> Dialogue::Start(const std::vector<std::string>& ssh_words) {
+  Pipe input = TRY(MakePipe());
+  Pipe output = TRY(MakePipe());
+  auto dialogue = std::make_unique<Dialogue>();
+  dialogue->ssh_ =
+      TRY(Program::Start(ssh_words, input.from.get(), output.to.get(), Program::Group::kShielded));
+  dialogue->to_ = std::move(input.to);
+  dialogue->from_ = std::move(output.from);
+  NonBlocking(dialogue->to_.get());
+  return dialogue;
+}
+
+Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
+                                const Check& check) {
+  constexpr std::size_t kLongestAnswer = 8 << 20;
+  constexpr int kCheckMs = 100;
+  std::array<char, 64 << 10> bytes;
+  answer_.clear();
+  while (!answer_.ends_with(mark)) {
+    TRY(check());
+    if (answer_.size() > kLongestAnswer)
+      return Fail(Code::kConflict, "the guest's answer is too long");
+    std::array<pollfd, 2> ends = {
+        {{.fd = from_.get(), .events = POLLIN, .revents = 0},
+         {.fd = request.empty() ? -1 : to_.get(), .events = POLLOUT, .revents = 0}}};
+    if (::poll(ends.data(), ends.size(), kCheckMs) <= 0) continue;
+    if (ends[0].revents != 0) {
+      const ssize_t count = ::read(from_.get(), bytes.data(), bytes.size());
+      if (count <= 0) return false;
+      answer_.append(bytes.data(), static_cast<std::size_t>(count));
+    } else {
+      const ssize_t count = ::write(to_.get(), request.data(), request.size());
+      if (count < 0 && errno != EAGAIN) return false;
+      if (count > 0) request.remove_prefix(static_cast<std::size_t>(count));
+    }
+  }
+  answer_.resize(answer_.size() - mark.size());
+  return true;
+}
+
+}  // namespace sf::cli
