@@ -8,6 +8,8 @@
 
 #include "node/base/terminal_text.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/cli/run/outage.h"
 #include "node/cli/run/take_member.h"
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/instance_request.h"
@@ -39,7 +41,10 @@ Result<InstanceView> CreateWhenFree(ApiClient& client, const json& request) {
   int looks = 0;
   TRY(WaitUntil(client, [&](Elapsed) {
     if (looks++ % kLooksPerAttempt != 0) return false;
-    made = client.CallWithJson(endpoints::kCreateInstance, {}, request);
+    const std::string key = MakeUuid();
+    made = OutlastOutage(client, [&] {
+      return client.CallWithJson(endpoints::kCreateInstance, {}, request, {.idempotency_key = key});
+    });
     if (made || made.error().reason != Reason::kDeviceBusy) return true;
     if (looks == 1) fmt::print(stderr, "sf: {}; waiting for it\n", Printable(made.error().message));
     return false;
@@ -73,6 +78,7 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
       new FreshMachine(client, std::move(job), key, std::move(identity)));
   const Job& own = machine->job_;
   TRY(machine->AddOwnKey());
+  TRY(UseAllNodes(client));
   const bool is_taken = Has(own.given, "from");
   TakenMember member;
   if (is_taken) member = TRY(TakeMember(client, own, machine->keys_));
@@ -84,9 +90,13 @@ Result<std::unique_ptr<FreshMachine>> FreshMachine::Start(ApiClient& client, Job
                 "this node has an older release, which knows no leases; upgrade it, or use --keep");
   if (is_taken && Has(own.given, "delete-after")) {
     const std::int64_t seconds = TRY(Seconds("--delete-after", Text(own.given, "delete-after")));
-    TRY(client.Call(endpoints::kSetDeleteAfter, {member.instance.uuid}, {seconds}));
+    TRY(OutlastOutage(client, [&] {
+      return client.Call(endpoints::kSetDeleteAfter, {member.instance.uuid}, {seconds});
+    }));
   }
-  if (is_taken && !member.own_key) TRY(AwaitKey(client, member.instance.uuid));
+  if (is_taken && !member.own_key)
+    TRY(OutlastOutage(client,
+                      [&] { return AwaitKey(client, member.instance.uuid, kLongestOutage); }));
   TRY(machine->AwaitBoot());
   TRY(machine->Connect(member.own_key));
   return machine;
@@ -126,8 +136,9 @@ Result<InstanceView> FreshMachine::Create() {
                   ? CreateWhenFree(client_, body)
                   : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
   // The cluster deletes the network once the machine is gone.
-  if (const auto deleted = client_.Call(endpoints::kDeleteNetwork, {network_}); !deleted)
-    Warn(deleted.error().message);
+  const auto deleted = OutlastOutage(
+      client_, [this] { return client_.Call(endpoints::kDeleteNetwork, {network_}); });
+  if (!deleted) Warn(deleted.error().message);
   return made;
 }
 

@@ -28,6 +28,8 @@ class FreshMachine {
   Result<JobEnd> RunJob(int input);
 
   SshSession& ssh() { return *ssh_; }
+  /// Ends the session, whose thread may still use the client for a login that was given up.
+  void Disconnect() { ssh_.reset(); }
   const Guest& guest() const { return guest_; }
   const LeasedMachine& lease() const { return *lease_; }
   /// Returns the public keys that the machine got for the job, one per line.

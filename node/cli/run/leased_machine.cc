@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/cli/output/terminal.h"
+#include "node/cli/run/outage.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/instance_view.h"
 
@@ -26,7 +27,10 @@ LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bo
 LeasedMachine::~LeasedMachine() {
   if (keep_) return;
   renewer_.request_stop();
-  const auto deleted = client_.Call(endpoints::kDeleteInstance, {uuid_});
+  constexpr auto kRestartOfDaemon = 20s;
+  const auto deleted = OutlastOutage(
+      client_, [this] { return client_.Call(endpoints::kDeleteInstance, {uuid_}); },
+      kRestartOfDaemon);
   if (!deleted && deleted.error().code != Code::kNotFound)
     Warn("the machine ends with its lease, because it cannot be deleted now: " +
          deleted.error().message);
@@ -44,10 +48,12 @@ void LeasedMachine::Renew(const std::stop_token& stop, Settings settings) {
   std::mutex mutex;
   std::unique_lock lock(mutex);
   std::condition_variable_any sleeper;
-  while (!gone_ && !sleeper.wait_for(lock, stop, 10s, [&] { return stop.stop_requested(); })) {
-    if (const auto renewed = client.Call(endpoints::kRenewLease, {uuid_});
-        renewed || renewed.error().code == Code::kUnavailable)
-      continue;
+  bool is_late = false;
+  const auto is_stopped = [&stop] { return stop.stop_requested(); };
+  while (!gone_ && !sleeper.wait_for(lock, stop, is_late ? 2s : 10s, is_stopped)) {
+    const auto renewed = client.Call(endpoints::kRenewLease, {uuid_});
+    is_late = !renewed && renewed.error().code == Code::kUnavailable;
+    if (renewed || is_late) continue;
     const auto instance = client.Call(endpoints::kGetInstance, {uuid_});
     gone_ = instance && IsEnding(instance->state);
   }

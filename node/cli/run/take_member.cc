@@ -10,6 +10,7 @@
 
 #include "node/base/uuid.h"
 #include "node/cli/output/progress.h"
+#include "node/cli/run/outage.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/groups.h"
@@ -80,6 +81,35 @@ Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& gro
               group, key->identity);
 }
 
+/// Takes a member, also if an answer is lost. A name of the user's choice may be that of another
+/// job, so then only the job's key identifies its member. One that is not found ends with its
+/// lease.
+Result<InstanceView> TakeDespiteOutage(ApiClient& client, const GroupView& group, const Job& job,
+                                       const TakeRequest& request) {
+  const bool can_identify = request.ssh_key || !Has(job.given, "name");
+  const auto is_ours = [&](const InstanceView& one) {
+    return can_identify && one.name == job.name && one.name_space == group.name_space &&
+           one.ssh_key.value_or("").ends_with(request.ssh_key.value_or(""));
+  };
+  Result<InstanceView> taken;
+  bool is_repeat = false;
+  const auto take = [&]() -> Result<void> {
+    if (std::exchange(is_repeat, true)) {
+      const auto all = TRY(client.Call(endpoints::kListInstances));
+      if (const auto found = std::ranges::find_if(all, is_ours); found != all.end()) {
+        taken = *found;
+        return {};
+      }
+    }
+    taken = client.Call(endpoints::kTakeMember, {group.uuid}, request);
+    const bool would_leak = job.keep && !can_identify;
+    if (taken || taken.error().reason == Reason::kNoMemberReady || would_leak) return {};
+    return tl::unexpected(taken.error());
+  };
+  TRY(OutlastOutage(client, take));
+  return taken;
+}
+
 }  // namespace
 
 Result<GroupView> FindGroupOf(ApiClient& client, const Job& job) {
@@ -101,10 +131,10 @@ Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::str
         HasAgentChannel(wanted.side_channels) && waited - agent_was_possible <= kAgentDelay;
     if (!may_have_agent) TRY(CheckOpens(key, group.name));
     if (may_have_agent && key && !key->IsUnprotected()) key.reset();
-    const auto taken = client.Call(endpoints::kTakeMember, {group.uuid},
-                                   {.name = job.name,
-                                    .ssh_key = key ? std::nullopt : std::optional(keys),
-                                    .lease = !job.keep});
+    const auto taken = TakeDespiteOutage(client, group, job,
+                                         {.name = job.name,
+                                          .ssh_key = key ? std::nullopt : std::optional(keys),
+                                          .lease = !job.keep});
     if (taken) {
       member = {*taken, key};
       return true;

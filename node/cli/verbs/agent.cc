@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <cstdio>
@@ -36,7 +37,9 @@ struct Completed {
 
 /// The node limits the time of an operation (AGENT_DEADLINE), so patience counts only while no node
 /// answers.
-Result<Completed> Await(ApiClient& client, AgentOperationView operation) {
+Result<Completed> Await(ApiClient& client, AgentOperationView operation,
+                        std::chrono::seconds least_patience = {}) {
+  const auto patience = std::max(client.patience(), least_patience);
   using enum AgentOperationState;
   Completed completed;
   Elapsed answered{};
@@ -49,9 +52,9 @@ Result<Completed> Await(ApiClient& client, AgentOperationView operation) {
                   operation.state == kError ? operation.error_message.value_or("") : state);
     }
     if (!std::exchange(completed.answer, "").empty()) answered = waited;
-    if (waited - answered >= client.patience()) {
+    if (waited - answered >= patience) {
       return Fail(Code::kNotReady, "agent operation {} is still {} after {} s; it continues",
-                  operation.uuid, state, client.patience().count());
+                  operation.uuid, state, patience.count());
     }
     progress.Show("agent operation", state);
     return false;
@@ -192,11 +195,12 @@ Result<Outcome> PutFile(ApiClient& client, const Arguments& given, Style style) 
 
 }  // namespace
 
-Result<void> AwaitKey(ApiClient& client, const std::string& instance) {
+Result<void> AwaitKey(ApiClient& client, const std::string& instance,
+                      std::chrono::seconds least_patience) {
   const auto operations =
       TRY(client.Call(endpoints::kListAgentOperations, {instance}, {.all = true}));
   if (operations.empty()) return {};
-  const CommandResult result = TRY(Await(client, operations.back())).result;
+  const CommandResult result = TRY(Await(client, operations.back(), least_patience)).result;
   if (result.return_code.value_or(0) == 0) return {};
   return Fail(Code::kConflict, "the instance {} is yours, but has not taken the key: {}", instance,
               result.errors);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <vector>
 
 #include "node/cli/args/verb.h"
@@ -8,7 +9,9 @@
 namespace sf::cli {
 
 /// Waits until the agent has added the key with which `instance` was taken out of its group.
-Result<void> AwaitKey(ApiClient& client, const std::string& instance);
+/// It outlasts an outage of `least_patience`, also if the client has less patience.
+Result<void> AwaitKey(ApiClient& client, const std::string& instance,
+                      std::chrono::seconds least_patience = {});
 
 /// Has the agent of an instance run `command` as root. An error unless its status is 0.
 Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,

@@ -2,6 +2,7 @@
 // sf build runs a command on a fresh machine, and keeps its disk as an image.
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <optional>
@@ -11,10 +12,13 @@
 #include <vector>
 
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/run/build_input.h"
 #include "node/cli/run/build_recipe.h"
 #include "node/cli/run/fresh_machine.h"
+#include "node/cli/run/outage.h"
+#include "node/cli/run/spooled_run.h"
 #include "node/cli/verbs/stored_images.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
@@ -64,8 +68,14 @@ sync
 fstrim -a 2>/dev/null || true)sh";
 
 /// Removes everything that would let the builder log in, or give all instances of the image the
-/// same identity.
-Result<void> CleanGuest(FreshMachine& machine) {
+/// same identity. So sf cannot connect again, and the guest also reports success on its console.
+Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
+  constexpr int kSearchedBytes = 32 << 10;
+  const std::string id = RandomHex(8);
+  // sudo may log the script on the console, so the script does not spell the report out.
+  const std::string clean =
+      fmt::format("{}\nprintf 'sf build %s is clean\\n' {} 2>/dev/null >/dev/console || true",
+                  kCleanScript, id);
   std::string keys;
   std::istringstream words(machine.keys() + "\n" + machine.guest().instance.ssh_key.value_or(""));
   for (std::string word; words >> word;) {
@@ -76,8 +86,21 @@ if test "$(id -u)" != 0; then
   if command -v sudo >/dev/null; then as_root='sudo -n'; else as_root='doas -n'; fi
 fi
 $as_root sh -c {} sh "$PWD/work"{})sh",
-                                         ShellQuoted(kCleanScript), keys);
-  if (TRY(machine.ssh().Run(script, {.input = NoInput(), .output = STDERR_FILENO})) == 0) return {};
+                                         ShellQuoted(clean), keys);
+  ApiClient client(settings);
+  bool has_reported = false;
+  const auto check_console = [&]() -> Result<void> {
+    const std::string console = ConsoleEnd(client, machine.guest(), kSearchedBytes);
+    has_reported = console.find(id + " is clean") != std::string::npos;
+    return has_reported ? Fail(Code::kConflict, "the script has ended") : Result<void>();
+  };
+  const SshSession::Streams streams{
+      .input = NoInput(), .output = STDERR_FILENO, .check_when_broken = check_console};
+  auto spooled = RunSpooled(machine.ssh(), script, streams);
+  if (has_reported) return {};
+  std::optional<int> status = TRY(std::move(spooled));
+  if (!status) status = TRY(machine.ssh().Run(script, streams));
+  if (status == 0) return {};
   return Fail(Code::kConflict, "the guest could not be cleaned; its user {} needs sudo for that",
               machine.ssh().user());
 }
@@ -85,7 +108,14 @@ $as_root sh -c {} sh "$PWD/work"{})sh",
 /// Returns the instance when it is off.
 Result<InstanceView> ShutDown(ApiClient& client, const FreshMachine& machine) {
   InstanceView instance = machine.guest().instance;
-  TRY(client.Call(endpoints::kShutDownInstance, {instance.uuid}));
+  int attempts = 0;
+  const auto asked = OutlastOutage(client, [&] {
+    ++attempts;
+    return client.Call(endpoints::kShutDownInstance, {instance.uuid});
+  });
+  // A call whose answer was lost may have switched the guest off.
+  if (!asked && (attempts == 1 || asked.error().code != Code::kConflict))
+    return tl::unexpected(asked.error());
   Progress progress;
   const auto is_off = [&](Elapsed waited) -> Result<bool> {
     TRY(machine.lease().Check());
@@ -99,27 +129,54 @@ Result<InstanceView> ShutDown(ApiClient& client, const FreshMachine& machine) {
   return instance;
 }
 
+/// Asks for a snapshot. If the answer is lost, the list tells whether the call has arrived.
+Result<AskedSnapshot> BeginSnapshot(ApiClient& client, const std::string& instance) {
+  const auto list = [&] { return client.Call(endpoints::kListSnapshots, {instance}); };
+  const std::vector<SnapshotView> earlier = TRY(OutlastOutage(client, list));
+  bool is_repeat = false;
+  return OutlastOutage(client, [&]() -> Result<AskedSnapshot> {
+    if (std::exchange(is_repeat, true)) {
+      const std::vector<SnapshotView> present = TRY(list());
+      for (const SnapshotView& one : present) {
+        if (std::ranges::count(earlier, one.blob_uuid, &SnapshotView::blob_uuid) == 0)
+          return AskedSnapshot{.artifact_uuid = one.uuid, .blob_uuid = one.blob_uuid};
+      }
+    }
+    const auto by_device = TRY(client.Call(endpoints::kTakeSnapshot, {instance}));
+    if (!by_device.empty()) return by_device.begin()->second;
+    return Fail(Code::kConflict, "the machine has no disk that could be kept");
+  });
+}
+
+/// Returns kInternal if the snapshot has failed.
+Result<void> AwaitDiskCopy(ApiClient& client, const FreshMachine& machine,
+                           const AskedSnapshot& asked) {
+  std::vector<SnapshotView> all;
+  Progress progress;
+  const auto is_complete = [&](Elapsed) -> Result<bool> {
+    TRY(machine.lease().Check());
+    progress.Show("build", "copying the disk");
+    const auto taken = std::ranges::find(all, asked.blob_uuid, &SnapshotView::blob_uuid);
+    if (taken == all.end()) return false;
+    if (taken->state != SnapshotState::kError) return taken->state == SnapshotState::kCreated;
+    return Fail(Code::kInternal, "the snapshot has failed: {}", taken->error_message.value_or(""));
+  };
+  return Watch(client, endpoints::kListSnapshots, {machine.guest().instance.uuid}, all,
+               is_complete);
+}
+
+// A snapshot fails if its node restarts. The guest is off, so the next one has the same content.
 Result<void> SnapshotAndName(ApiClient& client, const FreshMachine& machine,
                              const std::string& name, const json& metadata) {
-  const std::string& instance = machine.guest().instance.uuid;
-  const auto by_device = TRY(client.Call(endpoints::kTakeSnapshot, {instance}));
-  if (by_device.empty()) return Fail(Code::kConflict, "the machine has no disk that could be kept");
-  const AskedSnapshot& asked = by_device.begin()->second;
-  std::vector<SnapshotView> snapshots;
-  Progress progress;
-  auto done =
-      Watch(client, endpoints::kListSnapshots, {instance}, snapshots, [&](Elapsed) -> Result<bool> {
-        TRY(machine.lease().Check());
-        progress.Show("build", "copying the disk");
-        const auto taken = std::ranges::find(snapshots, asked.blob_uuid, &SnapshotView::blob_uuid);
-        if (taken == snapshots.end()) return false;
-        if (taken->state != SnapshotState::kError) return taken->state == SnapshotState::kCreated;
-        return Fail(Code::kConflict, "the snapshot has failed: {}",
-                    taken->error_message.value_or(""));
-      });
-  if (done) done = NameImage(client, name, {.blob_uuid = asked.blob_uuid, .metadata = metadata});
-  DeleteInterimArtifact(client, asked.artifact_uuid);
-  return done;
+  constexpr int kAttempts = 3;
+  for (int attempt = 1;; ++attempt) {
+    const AskedSnapshot asked = TRY(BeginSnapshot(client, machine.guest().instance.uuid));
+    const ImageAdd image{.blob_uuid = asked.blob_uuid, .metadata = metadata};
+    auto done = AwaitDiskCopy(client, machine, asked);
+    if (done) done = OutlastOutage(client, [&] { return NameImage(client, name, image); });
+    DeleteInterimArtifact(client, asked.artifact_uuid);
+    if (done || done.error().code != Code::kInternal || attempt == kAttempts) return done;
+  }
 }
 
 /// Returns whether `image` belongs to this namespace, and the same recipe has made it.
@@ -177,12 +234,14 @@ Result<Outcome> Build(ApiClient& client, const Arguments& given, Style style) {
   }
   recipe.UseInput(input.Close());
   if (Has(given, "in")) recipe.UseFiles(end.sent);
-  TRY(CleanGuest(*machine));
+  TRY(CleanGuest(client.settings(), *machine));
+  machine->Disconnect();
   const InstanceView instance = TRY(ShutDown(client, *machine));
   recipe.UseBasesOf(instance);
   TRY(SnapshotAndName(client, *machine, name,
                       {{kOriginKey, OriginOf(job, instance)}, {kRecipeKey, recipe.Digest()}}));
-  const ImageView image = TRY(AskImage(client, name, &answer));
+  const ImageView image =
+      TRY(OutlastOutage(client, [&] { return AskImage(client, name, &answer); }));
   for (const std::string& group : image.groups)
     Hint(fmt::format("its members get the new image with sf group roll {}", group));
   const std::string size = BytesInWords(static_cast<double>(image.size.value_or(0)));
