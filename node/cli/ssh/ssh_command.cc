@@ -2,12 +2,16 @@
 // sf ssh logs in with the user's own ssh and its settings.
 #include <unistd.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "node/base/file.h"
+#include "node/base/text.h"
+#include "node/cli/run/outage.h"
 #include "node/cli/run/output_relay.h"
+#include "node/cli/run/spooled_run.h"
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_keys.h"
@@ -73,6 +77,11 @@ Result<void> OfferKey(const ApiClient& client, const Guest& guest,
   return AddKeyByAgent(own, guest.instance.uuid, key.text);
 }
 
+std::string NamedUser(const Arguments& given) {
+  const std::string& login = Text(given, "login");
+  return login.empty() ? SplitUser(Text(given, "instance")).user : login;
+}
+
 Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView& instance) {
   const bool has_identity = Has(given, "identity");
   // The wait for a guest can be long. The login is tried all the same, because the image or the
@@ -94,8 +103,7 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView&
     words.insert(words.end(), {"-oStrictHostKeyChecking=yes", "-oUpdateHostKeys=no",
                                "-oUserKnownHostsFile=" + known_hosts.path()});
   }
-  std::string user = Text(given, "login");
-  if (user.empty()) user = SplitUser(Text(given, "instance")).user;
+  std::string user = NamedUser(given);
   if (user.empty()) user = guest.login.user.value_or("");
   if (!user.empty()) words.push_back("-l" + user);
   for (const std::string& file : has_identity ? All(given, "identity") : IdentitiesFor(guest))
@@ -114,10 +122,34 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView&
   return status;
 }
 
+/// Runs the command as sf run does, but gives its words to the login shell, as ssh does.
+Result<int> RunReconnecting(ApiClient& client, const Arguments& given,
+                            const InstanceView& instance) {
+  Guest guest = TRY(ReachGuest(client, instance));
+  SshSession::Options options{
+      .user = NamedUser(given), .identities = All(given, "identity"), .patience = kLongestOutage};
+  if (options.identities.empty()) options.identities = IdentitiesFor(guest);
+  const auto ssh = TRY(SshSession::Open(client, guest, options));
+  std::string line;
+  for (const std::string& word : All(given, "command")) line += (line.empty() ? "" : " ") + word;
+  const std::string script = R"(exec "${SHELL:-sh}" -c )" + ShellQuoted(line);
+  const std::optional<int> status = TRY(RunSpooled(*ssh, script, {}));
+  if (status) return *status;
+  return ssh->Run(script, {});
+}
+
 Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) {
-  const InstanceView instance =
-      TRY(client.Call(endpoints::kGetInstance, {SplitUser(Text(given, "instance")).instance}));
-  const auto status = LogIn(client, given, instance);
+  const bool reconnects = Has(given, "reconnect");
+  if (reconnects && (!Has(given, "command") || Has(given, "tty") || Has(given, "forward") ||
+                     Has(given, "no-command")))
+    return Fail(Code::kInvalid, "--reconnect needs a command, and does not go with -t, -L or -N");
+  const auto find = [&]() -> Result<InstanceView> {
+    if (reconnects) TRY(UseAllNodes(client));
+    return client.Call(endpoints::kGetInstance, {SplitUser(Text(given, "instance")).instance});
+  };
+  const InstanceView instance = TRY(reconnects ? OutlastOutage(client, find) : find());
+  const auto status =
+      reconnects ? RunReconnecting(client, given, instance) : LogIn(client, given, instance);
   if (!status) fmt::print(stderr, "sf: {}\n", Printable(status.error().message));
   return Outcome{.text = {}, .status = status.value_or(kSshFailed)};
 }
@@ -140,6 +172,7 @@ Verb SshCommand() {
         {},
         Type::kMany},
        {"-N,--no-command", "only forward ports", {}, Type::kSwitch},
+       {"--reconnect", "let the command outlive a broken connection", {}, Type::kSwitch},
        {"-t,--tty", "give the command a terminal", {}, Type::kSwitch}});
   verb.run = &Ssh;
   return verb;

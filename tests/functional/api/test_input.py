@@ -26,6 +26,7 @@ ELSEWHERE = {
     "test_sf_files": ("instance snapshot --label",),
     "test_cloud_init": ("instance ssh --login", "instance ssh --identity"),
     "test_ssh": ("instance ssh --tty",),
+    "test_broken_jobs": ("instance ssh --reconnect",),
     "test_ssh_config": ("instance ssh --forward", "instance ssh --no-command"),
     "test_image_names": ("image delete --yes",),
     "test_no_surprises": ("instance snapshot --yes", "image share --yes", "namespace delete --yes"),
