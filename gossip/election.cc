@@ -56,6 +56,12 @@ Wishes Election::SetCapable(bool capable, Time now) {
   return Finish(now);
 }
 
+Wishes Election::SetDrained(std::set<NodeId> drained, Time now) {
+  Wake(now);
+  drained_ = std::move(drained);
+  return Finish(now);
+}
+
 Wishes Election::OnRow(const Tenure& row, Time now) {
   Wake(now);
   const Time asked = asked_.value_or(now);
@@ -192,9 +198,11 @@ Time Election::ClaimDue() const {
 }
 
 Time Election::HandOverDue() const {
-  if (!Serving() || (capable_ && !leaving_)) return Time::max();
-  if (row_ != known_ || row_state_ != Row::kAnswers || !Successor()) return Time::max();
-  return std::max(leaving_ ? next_claim_ : capable_since_ + config_.incapable_after, next_claim_);
+  if (!Serving() || row_ != known_ || row_state_ != Row::kAnswers) return Time::max();
+  if (leaving_ && Successor()) return next_claim_;
+  if (drained_.contains(self_) && FirstOther(drained_)) return next_claim_;
+  if (capable_ || !Successor()) return Time::max();
+  return std::max(capable_since_ + config_.incapable_after, next_claim_);
 }
 
 /// Time::max() if the holder is there.
@@ -213,16 +221,23 @@ bool Election::CouldServe(const Member& member) const {
   return advert != nullptr && advert->role.ready;
 }
 
+// Drains do not count here. Nodes learn of them at different times, and would wait for each other.
 bool Election::FirstInRank() const {
-  const std::optional<NodeId> first = Holds() ? std::nullopt : Successor();
+  const std::optional<NodeId> first = Holds() ? std::nullopt : FirstOther({});
   return !first || RankOf(self_) <= RankOf(*first);
 }
 
-/// The first in rank among the other nodes.
 std::optional<NodeId> Election::Successor() const {
+  const std::optional<NodeId> undrained = FirstOther(drained_);
+  return undrained ? undrained : FirstOther({});
+}
+
+/// The first in rank among the other nodes that could serve.
+std::optional<NodeId> Election::FirstOther(const std::set<NodeId>& except) const {
   std::optional<NodeId> first;
   for (const Member& member : members_) {
     const NodeId& name = member.said.name;
+    if (except.contains(name)) continue;
     if (CouldServe(member) && (!first || RankOf(name) < RankOf(*first))) first = name;
   }
   return first;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "gossip/advert.h"
@@ -90,6 +91,8 @@ class Election {
   [[nodiscard]] Wishes Tick(Time now);
   /// Whether this host could serve: Docker answers, and the mesh NIC is up. False at first.
   [[nodiscard]] Wishes SetCapable(bool capable, Time now);
+  /// A drained holder hands over the row if a node that is not drained could serve.
+  [[nodiscard]] Wishes SetDrained(std::set<NodeId> drained, Time now);
   [[nodiscard]] Wishes OnRow(const Tenure& row, Time now);
   /// The database could not be reached, or did not answer in time.
   [[nodiscard]] Wishes OnRowAway(Time now);
@@ -132,6 +135,7 @@ class Election {
   Time HolderGoneSince() const;
   bool FirstInRank() const;
   std::optional<NodeId> Successor() const;
+  std::optional<NodeId> FirstOther(const std::set<NodeId>& except) const;
   bool CouldServe(const Member& member) const;
   std::vector<Address> WhomToGreet() const;
   void PlanNextTick(Time now);
@@ -148,6 +152,7 @@ class Election {
   bool capable_ = false;
   Time capable_since_;  // since when capable_ has its value
   bool leaving_ = false;
+  std::set<NodeId> drained_;
 
   // Whether this node can still rely on what it knows of its own tenure: see Doubt().
   bool confirmed_ = false;

@@ -263,6 +263,7 @@ void Cluster::Tick() {
   if (gossip.counters().received != std::exchange(received_, gossip.counters().received)) {
     role_->NoteContact();
   }
+  role_->Tick();
   PublishFigures();
 }
 

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
 
 #include "node/base/file.h"
@@ -33,6 +34,15 @@ RoleKeeper::RoleKeeper(EventLoop& loop, WorkerPool& workers, store::Store& store
 
 gossip::Time RoleKeeper::Now() {
   return std::chrono::time_point_cast<gossip::Duration>(std::chrono::steady_clock::now());
+}
+
+void RoleKeeper::Tick() {
+  const auto rows = rows_.Last();
+  std::set<NodeId> drained;
+  for (const NodeRecord& node : rows->nodes) {
+    if (node.drained) drained.insert(node.name);
+  }
+  Carry(election_.SetDrained(std::move(drained), Now()));
 }
 
 void RoleKeeper::Leave(std::function<void()> done) {

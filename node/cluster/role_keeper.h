@@ -31,6 +31,8 @@ class RoleKeeper {
   /// The members or their announcements have changed.
   void Wake() { Carry(election_.Tick(Now())); }
   void SetCapable(bool capable) { Carry(election_.SetCapable(capable, Now())); }
+  /// Call every second. Tells the election which nodes are drained.
+  void Tick();
   void NoteContact() { election_.NoteContact(Now()); }
   /// Hands over the role if this node has it. Calls `done` when nothing is left to do.
   void Leave(std::function<void()> done);

@@ -333,6 +333,18 @@ TEST_CASE("Election: a holder whose host cannot serve hands over if another node
   CHECK(alone.election->Serving());
 }
 
+TEST_CASE("Election: a drained holder hands over only to a node that is not drained") {
+  Bench bench(0);
+  bench.Say(bench.names[3], {.ready = false});
+  bench.Carry(bench.election->SetDrained({bench.self, bench.names[1], bench.names[2]}, bench.now));
+  bench.Run(seconds(60));
+  CHECK(bench.election->Serving());
+
+  bench.Say(bench.names[3], {.ready = true});
+  bench.Tick();
+  CHECK(bench.row == Tenure{2, bench.names[3]});
+}
+
 TEST_CASE("Election: a new holder greets its dead predecessor twice a second") {
   Bench bench(1, {4, Ranked()[0]});
   bench.Turn(bench.names[0], MemberState::kDead);
