@@ -39,7 +39,6 @@ Election::Election(ElectionConfig config, NodeId self, const Members& members,
       known_(std::move(remembered)),
       known_since_(now),
       remembered_(known_),
-      capable_since_(now),
       doubted_(now),
       last_call_(now),
       next_tick_(now) {}
@@ -51,7 +50,7 @@ Wishes Election::Tick(Time now) {
 
 Wishes Election::SetCapable(bool capable, Time now) {
   Wake(now);
-  if (capable_ != capable) capable_since_ = now;
+  if (capable_ != capable || !capable_since_) capable_since_ = now;
   capable_ = capable;
   return Finish(now);
 }
@@ -201,8 +200,8 @@ Time Election::HandOverDue() const {
   if (!Serving() || row_ != known_ || row_state_ != Row::kAnswers) return Time::max();
   if (leaving_ && Successor()) return next_claim_;
   if (drained_.contains(self_) && FirstOther(drained_)) return next_claim_;
-  if (capable_ || !Successor()) return Time::max();
-  return std::max(capable_since_ + config_.incapable_after, next_claim_);
+  if (capable_ || !capable_since_ || !Successor()) return Time::max();
+  return std::max(*capable_since_ + config_.incapable_after, next_claim_);
 }
 
 /// Time::max() if the holder is there.

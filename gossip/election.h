@@ -89,7 +89,8 @@ class Election {
   Election& operator=(const Election&) = delete;
 
   [[nodiscard]] Wishes Tick(Time now);
-  /// Whether this host could serve: Docker answers, and the mesh NIC is up. False at first.
+  /// Whether this host could serve: Docker answers, and the mesh NIC is up. Before the first
+  /// call, this node neither claims the row nor hands it over for that reason.
   [[nodiscard]] Wishes SetCapable(bool capable, Time now);
   /// A drained holder hands over the row if a node that is not drained could serve.
   [[nodiscard]] Wishes SetDrained(std::set<NodeId> drained, Time now);
@@ -150,7 +151,7 @@ class Election {
   Tenure remembered_;
   NodeId previous_holder_;
   bool capable_ = false;
-  Time capable_since_;  // since when capable_ has its value
+  std::optional<Time> capable_since_;  // since when capable_ has its value; none before a report
   bool leaving_ = false;
   std::set<NodeId> drained_;
 

@@ -188,6 +188,7 @@ void ListFields(WantedServices& services, auto field) {
 void ListFields(Heartbeat& heartbeat, auto field) {
   field("term", heartbeat.term, kRequired);
   field("deadline", heartbeat.deadline, kRequired);
+  field("restarts", heartbeat.restarts);
 }
 
 void ListFields(ServicesStatus::Network& network, auto field) {
@@ -249,7 +250,7 @@ std::string ToJson(const Heartbeat& heartbeat) { return Encoded(heartbeat).dump(
 
 Result<Heartbeat> ParseHeartbeat(std::string_view text, BootTime now) {
   const Heartbeat heartbeat = TRY(Decoded<Heartbeat>(ParseJson(text), "the heartbeat"));
-  if (heartbeat.deadline > now + kOrphanLimit) {
+  if (heartbeat.deadline > now + (heartbeat.restarts ? kRestartLimit : kOrphanLimit)) {
     return Fail(Code::kInvalid, "the heartbeat's deadline is too far ahead: not of this boot");
   }
   return heartbeat;

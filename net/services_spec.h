@@ -118,11 +118,14 @@ using BootTime = std::chrono::nanoseconds;
 
 /// How long networks are served without a heartbeat of the daemon.
 inline constexpr std::chrono::seconds kOrphanLimit{4};
+/// The same, after the daemon has announced its restart.
+inline constexpr std::chrono::seconds kRestartLimit{30};
 
 /// The daemon lives and holds the role: serve until `deadline`.
 struct Heartbeat {
   std::uint64_t term = 0;
   BootTime deadline = {};
+  bool restarts = false;
   auto operator<=>(const Heartbeat&) const = default;
 };
 
@@ -155,7 +158,7 @@ Result<WantedServices> ParseWantedServices(std::string_view text);
 /// Removes the hosts that cannot be served, and names that are not DNS labels, so that one of them
 /// does not stop the rest. Returns a sentence for each problem.
 std::vector<std::string> DropBadHosts(WantedNetwork& network);
-/// kInvalid if the deadline is further ahead than kOrphanLimit: it is from before a reboot.
+/// kInvalid if the deadline is further ahead than its limit: it is from before a reboot.
 Result<Heartbeat> ParseHeartbeat(std::string_view text, BootTime now);
 Result<ServicesStatus> ParseServicesStatus(std::string_view text);
 

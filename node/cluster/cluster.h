@@ -79,7 +79,10 @@ class Cluster {
   const RoleKeeper& role() const { return *role_; }
   void WakeRole() { role_->Wake(); }
   void SetCapable(bool capable) { role_->SetCapable(capable); }
-  /// Hands over the role if this node has it, and leaves the cluster. Calls `done` after that, or
+  void KeepRole(std::chrono::seconds time, const std::function<void(bool)>& done) {
+    role_->Keep(time, done);
+  }
+  /// Hands over the role unless it is kept, and leaves the cluster. Calls `done` after that, or
   /// after a timeout.
   void Leave(std::function<void()> done);
   /// Call every second.

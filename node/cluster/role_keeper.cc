@@ -8,6 +8,7 @@
 
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/store/features.h"
 
 namespace sf {
 
@@ -45,7 +46,25 @@ void RoleKeeper::Tick() {
   Carry(election_.SetDrained(std::move(drained), Now()));
 }
 
+void RoleKeeper::Keep(std::chrono::seconds time, const std::function<void(bool)>& done) {
+  // The services get as much time to end as after a crash.
+  const double seconds = static_cast<double>(time.count()) + store::RoleStore::kHolderSilence;
+  const auto keep = [this, seconds, done, term = election_.known().term] {
+    asked_to_keep_ = true;
+    auto recorded = store_.nodes.CheckAllKnow(store::kRestartSchema);
+    if (recorded) recorded = store_.role.Keep(self_, term, seconds);
+    log::IfFailed("keeping the network services through the restart", recorded);
+    loop_.Post([this, done, is_recorded = recorded.has_value()] {
+      kept_ = is_recorded;
+      done(kept_);
+    });
+  };
+  const bool holds = election_.known().holder == self_;
+  if (!holds || !workers_.Submit("role", keep)) done(false);
+}
+
 void RoleKeeper::Leave(std::function<void()> done) {
+  if (kept_) return done();
   on_left_ = std::move(done);
   Carry(election_.Leave(Now()));
 }
@@ -110,6 +129,8 @@ Result<Tenure> RoleKeeper::Ask(const RowRequest& request, bool serving) const {
   if (!moved && moved.error().code != Code::kConflict) return tl::unexpected(moved.error());
   if (serving) TRY(store_.nodes.Beat(self_));
   const store::RoleStore::Row row = TRY(store_.role.Read());
+  // The restart is over, so a crash must lead to a takeover in the usual time.
+  if (serving && row.kept && !asked_to_keep_) TRY(store_.role.EndKeeping(self_));
   return Tenure{row.term, row.holder};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -34,7 +35,11 @@ class RoleKeeper {
   /// Call every second. Tells the election which nodes are drained.
   void Tick();
   void NoteContact() { election_.NoteContact(Now()); }
-  /// Hands over the role if this node has it. Calls `done` when nothing is left to do.
+  /// Records in the database that no other node may take the role within `time` from now. Calls
+  /// `done` with whether that has succeeded.
+  void Keep(std::chrono::seconds time, const std::function<void(bool)>& done);
+  /// Hands over the role if this node has it, and does not keep it. Calls `done` when nothing is
+  /// left to do.
   void Leave(std::function<void()> done);
 
   bool Serving() const { return election_.Serving(); }
@@ -61,6 +66,8 @@ class RoleKeeper {
   gossip::Role told_;
   bool served_ = false;
   gossip::Time asked_ = gossip::Time::min();  ///< for the row
+  bool kept_ = false;
+  bool asked_to_keep_ = false;  ///< by this process; only the jobs called "role" use it
   std::function<void()> on_left_;
   EventLoop::Alarm alarm_;
 };

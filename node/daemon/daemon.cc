@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <functional>
 #include <set>
 #include <thread>
@@ -15,6 +16,7 @@
 #include "compute/process_usage.h"
 #include "net/guest_nics.h"
 #include "net/nat_rules.h"
+#include "net/services_folder.h"
 #include "net/services_spec.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
@@ -262,7 +264,7 @@ Result<void> Daemon::Run() {
   return {};
 }
 
-void Daemon::Stop() {
+void Daemon::Stop(Ending ending) {
   if (std::exchange(stopping_, true)) return;
   // This job runs after a running heartbeat, and before the row becomes "stopped". The state is
   // only informative, so the write may fail.
@@ -278,7 +280,21 @@ void Daemon::Stop() {
   secrets_job_.Stop();
   files_.copies.Stop();
   front_.groups.Stop();
-  networks_.services.Stop([this] { core_.cluster->Leave([this] { core_.loop.Stop(); }); });
+  LeaveCluster(ending);
+}
+
+void Daemon::LeaveCluster(Ending ending) {
+  const auto leave = [this] { core_.cluster->Leave([this] { core_.loop.Stop(); }); };
+  if (ending == Ending::kStop) return networks_.services.Stop(leave);
+  // This time begins before that in the database, so it also ends first.
+  const net::BootTime deadline = net::BootTimeNow() + net::kRestartLimit;
+  core_.cluster->KeepRole(net::kRestartLimit, [this, leave, deadline](bool kept) {
+    if (!kept) return networks_.services.Stop(leave);
+    log::Info("the network services run on during the restart seconds={}",
+              net::kRestartLimit.count());
+    TellServices();
+    networks_.services.Detach(deadline, leave);
+  });
 }
 
 void Daemon::WakeJobs() {
@@ -319,9 +335,11 @@ void Daemon::Tick() {
 }
 
 void Daemon::Schedule() {
-  for (const int signal : {SIGTERM, SIGINT}) {
-    core_.loop.OnSignal(signal, [this] { Stop(); });
-  }
+  core_.loop.OnSignal(SIGTERM, [this] { Stop(); });
+  // Under systemd, SIGINT announces a restart: see sf-node.service.
+  const bool is_service = std::getenv("NOTIFY_SOCKET") != nullptr;
+  core_.loop.OnSignal(SIGINT,
+                      [this, is_service] { Stop(is_service ? Ending::kRestart : Ending::kStop); });
   const auto refresh = [this] {
     (void)core_.workers.Submit("certificates", [this] { RefreshCertificates(); });
   };

@@ -45,7 +45,9 @@ class Daemon {
   Result<void> JoinCluster();
   void Schedule();
   void Tick();  ///< It is called every second.
-  void Stop();
+  enum class Ending { kStop, kRestart };
+  void Stop(Ending ending = Ending::kStop);
+  void LeaveCluster(Ending ending);
   void WakeJobs();  ///< It is called when the cached rows have changed.
   void WakeNode(const NodeId& node);
   void Report(const reconcile::Desired& desired, const reconcile::Actual& actual);

@@ -333,6 +333,14 @@ TEST_CASE("Election: a holder whose host cannot serve hands over if another node
   CHECK(alone.election->Serving());
 }
 
+TEST_CASE("Election: a holder that restarts keeps the row while it still examines its host") {
+  Bench bench(0);
+  bench.election.emplace(ElectionConfig{}, bench.self, bench.members, bench.directory,
+                         bench.remembered, bench.now);
+  bench.Run(seconds(20));
+  CHECK(bench.election->Serving());
+}
+
 TEST_CASE("Election: a drained holder hands over only to a node that is not drained") {
   Bench bench(0);
   bench.Say(bench.names[3], {.ready = false});

@@ -135,6 +135,10 @@ TEST_CASE("Services: a heartbeat from before a reboot is refused") {
   CHECK(ParseHeartbeat(ToJson(heartbeat), 97s).value() == heartbeat);
   CHECK(ParseHeartbeat(ToJson(heartbeat), 200s).value() == heartbeat);  // in the past
   CHECK(ParseHeartbeat(ToJson(heartbeat), 95s).error().code == sf::Code::kInvalid);
+
+  const Heartbeat last{.term = 3, .deadline = 100s, .restarts = true};
+  CHECK(ParseHeartbeat(ToJson(last), 70s).value() == last);
+  CHECK(ParseHeartbeat(ToJson(last), 69s).error().code == sf::Code::kInvalid);
 }
 
 TEST_CASE("Services: dnsmasq provides only what the network is configured for") {

@@ -33,7 +33,9 @@ std::set<IpAddress> ChoosePeers(const ClusterView& view, const std::vector<NodeR
                                 const std::set<IpAddress>& present) {
   std::set<IpAddress> peers, gone, self;
   for (const MemberView& member : view.members) {
-    (member.self ? self : IsGone(member, rows) ? gone : peers).insert(AddressOf(member));
+    // A node that has left with the role is restarting, and its gateways still work.
+    const bool serves = member.state == MemberState::kLeft && member.name == view.role.holder;
+    (member.self ? self : !serves && IsGone(member, rows) ? gone : peers).insert(AddressOf(member));
   }
   if (rows == nullptr) {
     std::ranges::set_difference(present, gone, std::inserter(peers, peers.end()));

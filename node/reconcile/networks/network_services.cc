@@ -88,12 +88,12 @@ NetworkServices::NetworkServices(Options options)
 }
 
 void NetworkServices::Tick(const Duty& duty) {
-  if (job_.stopped()) return;
   const auto before = duty_.Read();
   const bool changed = duty.serving != before->serving || duty.unsure != before->unsure;
   duty_.Write(duty);
   if (duty.serving && changed) Prolong();
   if (!duty.serving && !duty.unsure && changed) SayUntil(kAtOnce);
+  if (job_.stopped()) return;
   changed ? job_.Begin() : job_.Tick();
 }
 
@@ -145,6 +145,19 @@ void NetworkServices::Stop(std::function<void()> done) {
   const bool taken = workers_.Submit("services", [this, done] {
     if (const auto stopped = StopServing(); !stopped) {
       log::Warn("network services still run error={}", stopped.error().message);
+    }
+    loop_.Post(done);
+  });
+  if (!taken) done();
+}
+
+void NetworkServices::Detach(net::BootTime deadline, const std::function<void()>& done) {
+  job_.Stop();
+  const bool taken = workers_.Submit("services heartbeat", [this, deadline, done] {
+    if (const Duty duty = *duty_.Read(); duty.serving || duty.unsure) {
+      log::IfFailed(
+          "telling the services of the restart",
+          folder_.WriteHeartbeat({.term = duty.term, .deadline = deadline, .restarts = true}));
     }
     loop_.Post(done);
   });

@@ -109,6 +109,9 @@ class NetworkServices {
   void Prolong();
   /// Stops serving, so that two nodes never answer at the same time, and then calls `done`.
   void Stop(std::function<void()> done);
+  /// Lets the container serve without this daemon until `deadline`, and then calls `done`. No other
+  /// node may be able to take the role before that.
+  void Detach(net::BootTime deadline, const std::function<void()>& done);
 
   /// Networks that this node is to serve and cannot.
   std::uint64_t networks_failed() const { return networks_failed_; }    // any

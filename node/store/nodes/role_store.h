@@ -22,6 +22,7 @@ class RoleStore {
     std::uint64_t term = 0;
     /// Seconds since the holder's heartbeat by the database's clock; none if it has no node row.
     std::optional<double> heartbeat_age = {};
+    bool kept = false;  ///< Keep() was called, and EndKeeping() was not
   };
 
   static constexpr std::string_view kRole = "network-services";
@@ -34,10 +35,14 @@ class RoleStore {
 
   Result<Row> Read() const;
   /// `self` becomes the holder, in the term after `term`. kConflict if the row is no longer in
-  /// `term`, or if its holder's heartbeat is recent.
+  /// `term`, if its holder's heartbeat is recent, or if the role is kept for its holder.
   Result<void> Claim(const NodeId& self, std::uint64_t term);
   /// `self`, the holder in `term`, hands the role to `to`. kConflict if it is not the holder.
   Result<void> HandOver(const NodeId& self, const NodeId& to, std::uint64_t term);
+  /// No other node can claim the role for `seconds`, which must be below a minute. kConflict unless
+  /// `self` is the holder in `term`.
+  Result<void> Keep(const NodeId& self, std::uint64_t term, double seconds);
+  Result<void> EndKeeping(const NodeId& self);
 
  private:
   Database& database_;
