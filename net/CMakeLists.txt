@@ -28,7 +28,8 @@ sf_library(sf_net
   tap.cc
   term_notice.cc
   vxlan_mesh.cc
-  wireguard.cc)
+  wireguard.cc
+  guest_connections.cc)
 target_link_libraries(sf_net
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM
   PRIVATE sf_templates PkgConfig::NETLINK PkgConfig::NFTABLES PkgConfig::ARCHIVE)

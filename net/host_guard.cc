@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/guest_connections.h"
 #include "net/nat_rules.h"
 #include "net/netlink.h"
 #include "net/nftables.h"
@@ -99,6 +100,18 @@ Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Sender
        {"bandwidth", settings_.bandwidth > 0 ? json(settings_.bandwidth) : json(false)}});
 }
 
+Result<void> HostGuard::KeepConnections(Nftables& nftables, const std::set<std::string>& tables,
+                                        bool wanted) {
+  const std::string table = ConnectionsTable(settings_.cluster_id);
+  const bool exists = tables.contains("bridge " + table);
+  if (exists && !wanted) TRY(nftables.Run("delete table bridge " + table));
+  if (!wanted || (exists && notes_connections_)) return {};
+  const std::string rules = TRY(templates_.Render("connections.nft", {{"table", table}}));
+  TRY(nftables.Run(rules));
+  notes_connections_ = true;
+  return {};
+}
+
 Result<void> HostGuard::KeepAll(const Senders& senders) {
   const NodeLink node_link = NodeLink::Of(settings_.cluster_id);
   std::string bridges;
@@ -114,6 +127,7 @@ Result<void> HostGuard::KeepAll(const Senders& senders) {
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = HostTable(settings_.cluster_id);
   std::set<std::string> ours = TRY(nftables.Tables());
+  log::IfFailed("noting the connections of guests", KeepConnections(nftables, ours, !vnis.empty()));
   std::erase_if(ours, [&](const std::string& name) { return !name.ends_with(' ' + table); });
   if (ours.contains("inet " + table))
     dropped_ = nftables.Packets("inet " + table + " strangers").value_or(dropped());

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "net/mesh.h"
+#include "net/nftables.h"
 #include "node/base/result.h"
 #include "templates/render.h"
 
@@ -15,7 +16,8 @@ namespace sf::net {
 
 /// Keeps guests out of this host, and other hosts out of the meshes. The bridges of the meshes are
 /// links of the host, so it would answer packets that guests send to it or broadcast. These rules
-/// drop them first (bridges.nft). The mesh port accepts only nodes (mesh.nft).
+/// drop them first (bridges.nft). The mesh port accepts only nodes (mesh.nft). It also keeps
+/// connections.nft loaded while there are bridges.
 ///
 /// Thread: worker (blocks).
 class HostGuard {
@@ -45,6 +47,8 @@ class HostGuard {
  private:
   // These need mutex_.
   Result<void> KeepAll(const Senders& senders);
+  Result<void> KeepConnections(Nftables& nftables, const std::set<std::string>& tables,
+                               bool wanted);
   Result<std::string> MeshRules(const std::set<Vni>& vnis, const Senders& senders) const;
 
   const MeshSettings settings_;
@@ -54,7 +58,8 @@ class HostGuard {
   std::mutex mutex_;
   std::set<Vni> guarded_;
   Senders senders_;
-  std::optional<bool> untracked_;  ///< whether the host's own filter lets untracked packets pass
+  bool notes_connections_ = false;  ///< whether this process has loaded connections.nft
+  std::optional<bool> untracked_;   ///< whether the host's own filter lets untracked packets pass
 };
 
 }  // namespace sf::net

@@ -20,11 +20,14 @@
 #include <system_error>
 
 #include "node/base/check.h"
+#include "node/base/number.h"
 
 namespace sf::net {
 namespace {
 
 constexpr std::string_view kMagic = "sf-term1";
+constexpr std::string_view kNewGateway = "sf-gate1";
+constexpr int kLoopbackLink = 1;
 constexpr std::size_t kTermBytes = 8;
 constexpr std::size_t kMacBytes = crypto_generichash_BYTES;
 
@@ -40,7 +43,9 @@ std::string TagOf(std::string_view bytes, const TermKey& key) {
 }
 
 // More than arrive between two calls: guests cannot send such frames (guest.nft).
-constexpr int kMostAtOnce = 256;
+constexpr int kMostAtOnce = 4096;
+// After a takeover, all networks send their notices at once.
+constexpr int kNoticeBufferBytes = 2 << 20;
 
 }  // namespace
 
@@ -78,15 +83,42 @@ Result<TermSocket> TermSocket::Open() {
     return Fail(Code::kInternal, "no socket for notices of the term: {}",
                 std::generic_category().message(errno));
   }
+  (void)::setsockopt(socket.get(), SOL_SOCKET, SO_RCVBUFFORCE, &kNoticeBufferBytes, sizeof(int));
   return TermSocket(std::move(socket));
 }
 
 void TermSocket::Tell(int bridge, std::uint64_t term, const TermKey& key) const {
-  const std::string notice = TermNotice(term, key);
+  Broadcast(bridge, TermNotice(term, key));
+}
+
+// A host does not receive what it sends into a bridge.
+void TermSocket::TellNewGateway(int bridge) const {
+  Broadcast(bridge, kNewGateway);
+  Broadcast(kLoopbackLink, fmt::format("{}{}", kNewGateway, bridge));
+}
+
+std::set<int> TermSocket::HeardNewGateways() const {
+  std::set<int> bridges;
+  std::array<char, 256> bytes;
+  for (int i = 0; i < kMostAtOnce; ++i) {
+    sockaddr_ll from = {};
+    socklen_t from_size = sizeof(from);
+    const ssize_t size = ::recvfrom(socket_.get(), bytes.data(), bytes.size(), 0,
+                                    reinterpret_cast<sockaddr*>(&from), &from_size);
+    if (size < 0) break;
+    const std::string_view notice(bytes.data(), static_cast<std::size_t>(size));
+    if (!notice.starts_with(kNewGateway)) continue;
+    const int named = ToNumber<int>(notice.substr(kNewGateway.size())).value_or(0);
+    bridges.insert(from.sll_ifindex == kLoopbackLink ? named : from.sll_ifindex);
+  }
+  return bridges;
+}
+
+void TermSocket::Broadcast(int link, std::string_view notice) const {
   sockaddr_ll to = {};
   to.sll_family = AF_PACKET;
   to.sll_protocol = htons(kTermNoticeType);
-  to.sll_ifindex = bridge;
+  to.sll_ifindex = link;
   to.sll_halen = ETH_ALEN;
   std::fill_n(to.sll_addr, ETH_ALEN, 0xff);
   (void)::sendto(socket_.get(), notice.data(), notice.size(), 0,

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -43,7 +44,14 @@ class TermSocket {
   /// The highest term received since the last call; 0: none.
   std::uint64_t Heard(const TermKey& key) const;
 
+  /// Tells all daemons, also this host's, that the network of this bridge has a new gateway. This
+  /// notice needs no key, because it only causes keepalives in the network that it arrives in.
+  void TellNewGateway(int bridge) const;
+  /// The bridges for which that was told since the last call. It discards notices of the term.
+  std::set<int> HeardNewGateways() const;
+
  private:
+  void Broadcast(int link, std::string_view notice) const;
   explicit TermSocket(FileDescriptor socket) : socket_(std::move(socket)) {}
 
   FileDescriptor socket_;

@@ -40,6 +40,8 @@ constexpr std::uint32_t kFilteredMark = 0x40000000;  // see gateway_guard.nft
 // Otherwise the gateway would take the routes that guests advertise.
 constexpr char kWithoutIpv6[] =
     "table ip6 guard { chain shut { type filter hook prerouting priority raw; policy drop; }; }";
+constexpr int kGatewayNotices = 3;
+constexpr BootTime kBetweenNotices = std::chrono::seconds(3);
 constexpr std::size_t kMostRefused = 100;
 constexpr BootTime kFirstPause = std::chrono::milliseconds(100);
 constexpr BootTime kLongestPause = std::chrono::seconds(5);
@@ -363,6 +365,13 @@ Result<void> ServedNetwork::BeginForwarding(const Host& host) {
   TRY(host.netlink.Do(Forward{way_out_}));
   forwards_ = true;
   return {};
+}
+
+bool ServedNetwork::TakeNotice(BootTime now) {
+  if (!forwards_ || notices_ == kGatewayNotices || now < next_notice_) return false;
+  ++notices_;
+  next_notice_ = now + kBetweenNotices;
+  return true;
 }
 
 /// Inside the namespace: looks for routed addresses among the guests, like the network's own.

@@ -83,6 +83,9 @@ class ServedNetwork {
   /// Lets the host forward this network's packets. Call it when the host's rules are loaded: a flow
   /// that began earlier would stay untranslated.
   Result<void> BeginForwarding(const Host& host);
+  /// Whether the nodes should be told now that this gateway is new. That is due several times,
+  /// because frames can be lost, and neighbours may still send to the old gateway.
+  bool TakeNotice(BootTime now);
 
   /// Readable when dnsmasq has logged something; -1 if it logs elsewhere. dnsmasq answers no query
   /// while its log is full, so call ReadLog() at once.
@@ -119,6 +122,8 @@ class ServedNetwork {
   std::set<IpAddress> leading_here_ = {};  ///< floating and routed addresses
   std::set<IpAddress> routed_ = {};  ///< addresses that are routed on into the mesh, untranslated
   bool forwards_ = false;
+  int notices_ = 0;
+  BootTime next_notice_ = {};
   std::uint64_t over_cap_ = 0;
   std::string loaded_ = {};  ///< the same as rules_, unless a later step has failed
   FileDescriptor log_;       ///< of dnsmasq, if it refuses names

@@ -227,6 +227,7 @@ void Services::KeepEgress(BootTime now) {
   if (!egress_.has_rules()) return;
   for (auto& [uuid, served] : served_) {
     if (const auto begun = served.BeginForwarding(Host()); !begun) errors_[uuid] = begun.error();
+    if (served.TakeNotice(now)) terms_.TellNewGateway(served.bridge());
   }
 }
 

@@ -316,6 +316,7 @@ void Daemon::TellServices() {
 void Daemon::Tick() {
   guests_.reconciler.Tick();
   networks_.meshes.Tick();
+  networks_.connections.Tick();
   networks_.public_ports.Tick();
   networks_.database.Tick();
   secrets_job_.Tick();

@@ -13,6 +13,7 @@
 #include "node/daemon/storage_lock.h"
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
+#include "node/reconcile/networks/connection_keeper.h"
 #include "node/reconcile/networks/mesh_keeper.h"
 #include "node/reconcile/networks/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
@@ -78,6 +79,7 @@ struct NetworkParts {
   DatabaseGuard database;
   reconcile::MeshKeeper meshes;
   reconcile::MemberVoice voice;
+  reconcile::ConnectionKeeper connections;
   reconcile::NetworkServices services;
 };
 

@@ -31,6 +31,7 @@ sf_library(sf_reconcile
   networks/public_port_keeper.cc
   networks/wanted_networks.cc
   plan.cc
-  reconciler.cc)
+  reconciler.cc
+  networks/connection_keeper.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

@@ -148,7 +148,8 @@ class Guests(ThreeNodes):
         self.other.stop()
         self.other.start({"GUEST_BANDWIDTH": str(MBIT)})
         self.addCleanup(self.other.stop)
-        wait_for(lambda: "bridge" in self.bed.run(self.other.host, "nft", "list tables"), 30, "the limit is loaded")
+        wait_for(lambda: "bridge shakenfist_host" in self.bed.run(self.other.host, "nft", "list tables"), 30,
+                 "the limit is loaded")
         with stand_ins.running(self.bed, "infra", "iperf3", "-s"):
             wait_for(lambda: "5201" in self.bed.run("infra", "ss", "-lnt"), 10, "iperf3 listens")
             for direction in ("", "-R"):

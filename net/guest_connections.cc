@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/guest_connections.h"
+
+#include <arpa/inet.h>
+#include <fmt/ranges.h>
+#include <linux/if_packet.h>
+#include <net/ethernet.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <iomanip>
+#include <map>
+#include <sstream>
+#include <string_view>
+#include <thread>
+
+#include "net/netlink.h"
+#include "net/nftables.h"
+#include "node/base/file.h"
+#include "node/base/file_descriptor.h"
+#include "node/base/number.h"
+
+namespace sf::net {
+namespace {
+
+/// A tap drops packets if its guest does not take them fast enough.
+constexpr auto kBetweenKeepalives = std::chrono::microseconds(50);
+
+std::string Bytes16(std::uint32_t value) {
+  return {static_cast<char>(value >> 8), static_cast<char>(value)};
+}
+std::string Bytes32(std::uint32_t value) { return Bytes16(value >> 16) + Bytes16(value); }
+
+/// See RFC 1071. The number of bytes must be even.
+std::string InternetChecksum(std::string_view bytes) {
+  std::uint32_t sum = 0;
+  for (std::size_t i = 0; i < bytes.size(); i += 2)
+    sum += static_cast<std::uint8_t>(bytes[i]) * 256U + static_cast<std::uint8_t>(bytes[i + 1]);
+  while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
+  return Bytes16(~sum);
+}
+
+std::optional<GuestConnection> ParseConnection(const std::string& element) {
+  GuestConnection connection;
+  std::string dot, mac, guest, peer;
+  std::istringstream words(element);
+  words >> std::quoted(connection.tap) >> dot >> mac >> dot >> guest >> dot >>
+      connection.guest.port >> dot >> peer >> dot >> connection.peer.port;
+  const auto guest_address = IpAddress::Parse(guest), peer_address = IpAddress::Parse(peer);
+  if (!words || !guest_address || !peer_address || mac.size() != 3 * connection.mac.size() - 1)
+    return std::nullopt;
+  connection.guest.address = *guest_address;
+  connection.peer.address = *peer_address;
+  for (std::size_t i = 0; i < connection.mac.size(); ++i)
+    connection.mac[i] = ToNumber<std::uint8_t>(mac.substr(3 * i, 2), 16).value_or(0);
+  return connection;
+}
+
+Result<std::vector<GuestConnection>> ReadConnections(const std::string& cluster_id) {
+  Nftables nftables = TRY(Nftables::Open());
+  const std::string table = "bridge " + ConnectionsTable(cluster_id);
+  if (!TRY(nftables.Tables()).contains(table)) return std::vector<GuestConnection>();
+  return ParseConnections(TRY(nftables.Run(fmt::format("list set {} open", table))));
+}
+
+/// The links in the cluster's bridges, by name.
+Result<std::map<std::string, Link>> ReadBridgePorts(const std::string& cluster_id) {
+  const std::vector<Link> links = TRY(TRY(Netlink::Open()).Links());
+  std::set<int> ours;
+  for (const Link& link : links) {
+    if (link.alias.starts_with(fmt::format("shakenfist {} ", cluster_id))) ours.insert(link.index);
+  }
+  std::map<std::string, Link> ports;
+  for (const Link& link : links) {
+    if (ours.contains(link.master)) ports[link.name] = link;
+  }
+  return ports;
+}
+
+}  // namespace
+
+std::string ConnectionsTable(const std::string& cluster_id) {
+  return fmt::format("shakenfist_connections_{:.8}", cluster_id);
+}
+
+std::vector<GuestConnection> ParseConnections(const std::string& listed) {
+  std::vector<GuestConnection> connections;
+  std::istringstream elements(listed.substr(listed.rfind('{') + 1));
+  for (std::string element; std::getline(elements, element, ',');) {
+    if (const auto connection = ParseConnection(element)) connections.push_back(*connection);
+  }
+  return connections;
+}
+
+std::string KeepalivePacket(const GuestConnection& connection) {
+  constexpr std::uint32_t kHeaderBytes = 20, kVersionAndLength = 0x4500, kTimeToLive = 64;
+  constexpr std::uint32_t kLengthAndAck = 0x5010;
+  const std::string addresses =
+      Bytes32(connection.peer.address.value) + Bytes32(connection.guest.address.value);
+  const std::string ip = Bytes16(kVersionAndLength) + Bytes16(2 * kHeaderBytes) + Bytes32(0) +
+                         Bytes16(kTimeToLive << 8 | IPPROTO_TCP);
+  const std::string tcp = Bytes16(connection.peer.port) + Bytes16(connection.guest.port) +
+                          Bytes32(0) + Bytes32(0) + Bytes16(kLengthAndAck) + Bytes16(0xffff);
+  const std::string pseudo_header = addresses + Bytes16(IPPROTO_TCP) + Bytes16(kHeaderBytes);
+  return ip + InternetChecksum(ip + addresses) + addresses + tcp +
+         InternetChecksum(pseudo_header + tcp) + Bytes16(0);
+}
+
+Result<void> SendKeepalives(const std::string& cluster_id,
+                            const std::optional<std::set<int>>& bridges) {
+  const auto connections = TRY(ReadConnections(cluster_id));
+  if (connections.empty()) return {};
+  const auto taps = TRY(ReadBridgePorts(cluster_id));
+  const FileDescriptor sender(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (sender.get() < 0) return FailErrno("open", "a socket for keepalives");
+  for (const GuestConnection& connection : connections) {
+    const auto tap = taps.find(connection.tap);
+    if (tap == taps.end() || (bridges && !bridges->contains(tap->second.master))) continue;
+    sockaddr_ll to = {};
+    to.sll_family = AF_PACKET;
+    to.sll_protocol = htons(ETH_P_IP);
+    to.sll_ifindex = tap->second.index;
+    to.sll_halen = ETH_ALEN;
+    std::ranges::copy(connection.mac, std::begin(to.sll_addr));
+    const std::string packet = KeepalivePacket(connection);
+    // This fails for a guest that is off.
+    (void)::sendto(sender.get(), packet.data(), packet.size(), 0,
+                   reinterpret_cast<const sockaddr*>(&to), sizeof(to));
+    std::this_thread::sleep_for(kBetweenKeepalives);
+  }
+  return {};
+}
+
+// The connections are read first, so that a new guest does not count as deleted.
+Result<void> PruneConnections(const std::string& cluster_id) {
+  const auto connections = TRY(ReadConnections(cluster_id));
+  const auto taps = TRY(ReadBridgePorts(cluster_id));
+  std::string elements;
+  for (const auto& [tap, mac, guest, peer] : connections) {
+    if (taps.contains(tap)) continue;
+    elements += fmt::format("\"{}\" . {:02x} . {} . {} . {} . {}, ", tap, fmt::join(mac, ":"),
+                            ToString(guest.address), guest.port, ToString(peer.address), peer.port);
+  }
+  if (elements.empty()) return {};
+  Nftables nftables = TRY(Nftables::Open());
+  TRY(nftables.Run(fmt::format("delete element bridge {} open {{ {} }}",
+                               ConnectionsTable(cluster_id), elements)));
+  return {};
+}
+
+}  // namespace sf::net

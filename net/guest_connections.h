@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "net/link.h"
+#include "net/netlink_flows.h"
+#include "node/base/result.h"
+
+// A new gateway knows no flows, so a guest that only receives would wait for ever. Its host
+// therefore notes its connections (connections.nft), and sends it a keepalive for each one in the
+// peer's name. The guest's answer restores the translation, or fetches a reset.
+namespace sf::net {
+
+struct GuestConnection {
+  std::string tap;
+  Mac mac = {};
+  Endpoint guest;
+  Endpoint peer;
+  bool operator==(const GuestConnection&) const = default;
+};
+
+/// The name of the table of connections.nft.
+std::string ConnectionsTable(const std::string& cluster_id);
+
+/// Reads the elements of that table's set, as nft(8) lists it.
+std::vector<GuestConnection> ParseConnections(const std::string& listed);
+
+/// An IP packet from the peer with a bare ACK. Its sequence number is 0, which is almost surely
+/// outside the window, so the guest answers with an ACK and changes nothing (RFC 9293, 3.10.7.4).
+std::string KeepalivePacket(const GuestConnection& connection);
+
+/// Sends keepalives to the guests on the bridges with these indices, or on all bridges of the
+/// cluster. Thread: worker (blocks).
+Result<void> SendKeepalives(const std::string& cluster_id,
+                            const std::optional<std::set<int>>& bridges);
+
+/// Forgets the connections of deleted guests. Thread: worker (blocks).
+Result<void> PruneConnections(const std::string& cluster_id);
+
+}  // namespace sf::net
