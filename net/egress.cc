@@ -141,12 +141,15 @@ Result<void> Egress::Clear(const std::string& cluster_id, const WantedEgress& eg
 }
 
 Result<void> Egress::KeepRules(const EgressWish& wish) {
-  const bool changed = !rules_ || !kept_ || kept_->rules != wish.rules;
+  const bool begins = !rules_;
+  const bool changed = begins || !kept_ || kept_->rules != wish.rules;
   if (changed) TRY(ReplaceRules(wish.rules));
   const WantedEgress& egress = wish.egress;
   const auto is_outdated = [&](const Flow& flow) {
-    // It would stay with the network that had its port, or with none.
-    if (flow.to.address == egress.publish_address) return !wish.published.contains(flow.led_to);
+    // It would stay with the network that had its port, or with none. A flow from an earlier term
+    // has outdated sequence numbers.
+    if (flow.to.address == egress.publish_address)
+      return begins || !wish.published.contains(flow.led_to);
     // It began after the rules of a killed process had gone, and before its gateways had.
     return egress.masquerade && egress.floating.Contains(flow.seen_from.address) &&
            !egress.floating.Contains(flow.led_to.address);

@@ -35,6 +35,17 @@ std::uint32_t GroupOfWaysOut(const std::string& cluster_id) {
 
 namespace {
 
+/// The published ports by which clients must have reached these ports of guests. A guest with a
+/// floating address may have been called there instead.
+json ResumablePorts(const WantedNetwork& network) {
+  json ports = json::array();
+  for (const PublishedPort& port : network.published) {
+    if (std::ranges::count(network.floating, port.inside, &FloatingAddress::inside) > 0) continue;
+    ports.push_back({{"inside", ToString(port.inside)}, {"to", port.to}, {"port", port.port}});
+  }
+  return ports;
+}
+
 Result<std::string> PortRules(const WantedNetwork& network, const Templates& templates) {
   json guests = json::array();
   std::map<std::uint16_t, json> leads_to;
@@ -84,6 +95,8 @@ Result<std::string> PortRules(const WantedNetwork& network, const Templates& tem
                                         {"publishes", !published.empty()},
                                         {"published", published},
                                         {"spread", spread},
+                                        {"floating_gateway", outside[0]},
+                                        {"resumable", ResumablePorts(network)},
                                         {"has_guests", !guests.empty()},
                                         {"guests", guests},
                                         {"guards", !guarded.empty()},
@@ -181,6 +194,7 @@ Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgres
                        {"floating", ToString(egress.floating)},
                        {"router", egress.router},
                        {"masquerade", egress.masquerade},
+                       {"has_neighbours", egress.has_neighbours},
                        {"has_nodes", !nodes.empty()},
                        {"nodes", nodes},
                        {"has_databases", !databases.empty()},
