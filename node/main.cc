@@ -29,6 +29,7 @@
 #include "node/commands/host_check.h"
 #include "node/commands/lost_found.h"
 #include "node/commands/members.h"
+#include "node/commands/restart_check.h"
 #include "node/commands/rotate_secrets.h"
 #include "node/commands/setup.h"
 #include "node/control/access/keys.h"
@@ -86,7 +87,8 @@ Result<void> BootstrapSystemKey(const Invocation& invocation) {
 }
 
 Result<void> Check(const Config& config) {
-  const auto findings = CheckHost(config);
+  auto findings = CheckHost(config);
+  for (const Finding& finding : CheckRestarts(config)) findings.push_back(finding);
   fmt::print("{}", ToTable(findings));
   if (!AllWell(findings)) return Fail(Code::kUnavailable, "see the lines marked FAILED");
   return {};

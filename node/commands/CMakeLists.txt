@@ -25,5 +25,6 @@ sf_library(sf_commands
   backup/restore.cc
   backup/revive.cc
   backup/save.cc
-  rotate_secrets.cc)
+  rotate_secrets.cc
+  restart_check.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

@@ -72,6 +72,7 @@ if(NOT SF_CLIENT_ONLY)
   install(FILES libvirtd.conf DESTINATION lib/systemd/system/libvirtd.service.d RENAME shakenfist.conf)
   install(FILES sysctl.conf DESTINATION lib/sysctl.d RENAME 60-shakenfist.conf)
   install(FILES modules-load.conf DESTINATION lib/modules-load.d RENAME shakenfist.conf)
+  install(FILES needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME shakenfist.conf)
   install(FILES ${SF_MADE}/sf-node.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
@@ -107,7 +108,7 @@ set(CPACK_DEBIAN_NODE_PACKAGE_NAME shakenfist)
 set(CPACK_DEBIAN_NODE_PACKAGE_REPLACES shakenfist-client)
 set(CPACK_DEBIAN_NODE_PACKAGE_CONTROL_EXTRA
     ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
-    ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
+    ${CMAKE_CURRENT_SOURCE_DIR}/postrm ${CMAKE_CURRENT_SOURCE_DIR}/conffiles)
 set(CPACK_DEBIAN_NODE_DESCRIPTION
 "One daemon, sf-node, turns Linux machines into a place to run virtual
 machines, through a small HTTP API: libvirt for the machines, VXLAN for their
