@@ -2,21 +2,17 @@
 #include "net/guest_connections.h"
 
 #include <arpa/inet.h>
-#include <fmt/ranges.h>
 #include <linux/if_packet.h>
 #include <net/ethernet.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <iomanip>
-#include <map>
+#include <optional>
 #include <sstream>
 #include <string_view>
 #include <thread>
 
-#include "net/netlink.h"
 #include "net/nftables.h"
 #include "node/base/file.h"
 #include "node/base/file_descriptor.h"
@@ -44,17 +40,15 @@ std::string InternetChecksum(std::string_view bytes) {
 
 std::optional<GuestConnection> ParseConnection(const std::string& element) {
   GuestConnection connection;
-  std::string dot, mac, guest, peer;
+  std::string dot, guest, peer;
   std::istringstream words(element);
-  words >> std::quoted(connection.tap) >> dot >> mac >> dot >> guest >> dot >>
-      connection.guest.port >> dot >> peer >> dot >> connection.peer.port;
+  words >> connection.mac >> dot >> guest >> dot >> connection.guest.port >> dot >> peer >> dot >>
+      connection.peer.port;
   const auto guest_address = IpAddress::Parse(guest), peer_address = IpAddress::Parse(peer);
-  if (!words || !guest_address || !peer_address || mac.size() != 3 * connection.mac.size() - 1)
+  if (!words || !guest_address || !peer_address || connection.mac.size() != 3 * ETH_ALEN - 1)
     return std::nullopt;
   connection.guest.address = *guest_address;
   connection.peer.address = *peer_address;
-  for (std::size_t i = 0; i < connection.mac.size(); ++i)
-    connection.mac[i] = ToNumber<std::uint8_t>(mac.substr(3 * i, 2), 16).value_or(0);
   return connection;
 }
 
@@ -63,20 +57,6 @@ Result<std::vector<GuestConnection>> ReadConnections(const std::string& cluster_
   const std::string table = "bridge " + ConnectionsTable(cluster_id);
   if (!TRY(nftables.Tables()).contains(table)) return std::vector<GuestConnection>();
   return ParseConnections(TRY(nftables.Run(fmt::format("list set {} open", table))));
-}
-
-/// The links in the cluster's bridges, by name.
-Result<std::map<std::string, Link>> ReadBridgePorts(const std::string& cluster_id) {
-  const std::vector<Link> links = TRY(TRY(Netlink::Open()).Links());
-  std::set<int> ours;
-  for (const Link& link : links) {
-    if (link.alias.starts_with(fmt::format("shakenfist {} ", cluster_id))) ours.insert(link.index);
-  }
-  std::map<std::string, Link> ports;
-  for (const Link& link : links) {
-    if (ours.contains(link.master)) ports[link.name] = link;
-  }
-  return ports;
 }
 
 }  // namespace
@@ -108,24 +88,23 @@ std::string KeepalivePacket(const GuestConnection& connection) {
          InternetChecksum(pseudo_header + tcp) + Bytes16(0);
 }
 
-Result<void> SendKeepalives(const std::string& cluster_id,
-                            const std::optional<std::set<int>>& bridges) {
-  const auto connections = TRY(ReadConnections(cluster_id));
+Result<void> SendKeepalives(const std::string& cluster_id, const GuestBridges& guests) {
+  if (guests.empty()) return {};
+  auto connections = TRY(ReadConnections(cluster_id));
+  std::erase_if(connections, [&](const auto& one) { return !guests.contains(one.mac); });
   if (connections.empty()) return {};
-  const auto taps = TRY(ReadBridgePorts(cluster_id));
   const FileDescriptor sender(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (sender.get() < 0) return FailErrno("open", "a socket for keepalives");
   for (const GuestConnection& connection : connections) {
-    const auto tap = taps.find(connection.tap);
-    if (tap == taps.end() || (bridges && !bridges->contains(tap->second.master))) continue;
     sockaddr_ll to = {};
     to.sll_family = AF_PACKET;
     to.sll_protocol = htons(ETH_P_IP);
-    to.sll_ifindex = tap->second.index;
+    to.sll_ifindex = guests.at(connection.mac);
     to.sll_halen = ETH_ALEN;
-    std::ranges::copy(connection.mac, std::begin(to.sll_addr));
+    for (std::size_t i = 0; i < ETH_ALEN; ++i)
+      to.sll_addr[i] = ToNumber<std::uint8_t>(connection.mac.substr(3 * i, 2), 16).value_or(0);
     const std::string packet = KeepalivePacket(connection);
-    // This fails for a guest that is off.
+    // One guest that does not take its packets must not keep the others from theirs.
     (void)::sendto(sender.get(), packet.data(), packet.size(), 0,
                    reinterpret_cast<const sockaddr*>(&to), sizeof(to));
     std::this_thread::sleep_for(kBetweenKeepalives);
@@ -133,15 +112,13 @@ Result<void> SendKeepalives(const std::string& cluster_id,
   return {};
 }
 
-// The connections are read first, so that a new guest does not count as deleted.
-Result<void> PruneConnections(const std::string& cluster_id) {
+Result<void> PruneConnections(const std::string& cluster_id, const GuestBridges& guests) {
   const auto connections = TRY(ReadConnections(cluster_id));
-  const auto taps = TRY(ReadBridgePorts(cluster_id));
   std::string elements;
-  for (const auto& [tap, mac, guest, peer] : connections) {
-    if (taps.contains(tap)) continue;
-    elements += fmt::format("\"{}\" . {:02x} . {} . {} . {} . {}, ", tap, fmt::join(mac, ":"),
-                            ToString(guest.address), guest.port, ToString(peer.address), peer.port);
+  for (const auto& [mac, guest, peer] : connections) {
+    if (guests.contains(mac)) continue;
+    elements += fmt::format("{} . {} . {} . {} . {}, ", mac, ToString(guest.address), guest.port,
+                            ToString(peer.address), peer.port);
   }
   if (elements.empty()) return {};
   Nftables nftables = TRY(Nftables::Open());

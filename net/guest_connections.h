@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <optional>
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "net/link.h"
 #include "net/netlink_flows.h"
 #include "node/base/result.h"
 
@@ -16,8 +14,7 @@
 namespace sf::net {
 
 struct GuestConnection {
-  std::string tap;
-  Mac mac = {};
+  std::string mac;
   Endpoint guest;
   Endpoint peer;
   bool operator==(const GuestConnection&) const = default;
@@ -33,12 +30,13 @@ std::vector<GuestConnection> ParseConnections(const std::string& listed);
 /// outside the window, so the guest answers with an ACK and changes nothing (RFC 9293, 3.10.7.4).
 std::string KeepalivePacket(const GuestConnection& connection);
 
-/// Sends keepalives to the guests on the bridges with these indices, or on all bridges of the
-/// cluster. Thread: worker (blocks).
-Result<void> SendKeepalives(const std::string& cluster_id,
-                            const std::optional<std::set<int>>& bridges);
+/// Maps the MAC addresses of guests to the indices of their bridges.
+using GuestBridges = std::map<std::string, int>;
 
-/// Forgets the connections of deleted guests. Thread: worker (blocks).
-Result<void> PruneConnections(const std::string& cluster_id);
+/// Sends one for each connection of these guests. Thread: worker (blocks).
+Result<void> SendKeepalives(const std::string& cluster_id, const GuestBridges& guests);
+
+/// Forgets the connections of all other guests. Thread: worker (blocks).
+Result<void> PruneConnections(const std::string& cluster_id, const GuestBridges& guests);
 
 }  // namespace sf::net

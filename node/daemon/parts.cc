@@ -105,7 +105,7 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
                     database.Wake();
                   }}),
       voice(meshes, core.rows, core.config.node_lost_grace),
-      connections(core.loop, core.workers, core.cluster_id),
+      connections(core.loop, core.workers, core.rows, core.self, core.cluster_id),
       services({.loop = core.loop,
                 .workers = core.workers,
                 .rows = core.rows,

@@ -6,9 +6,11 @@
 
 #include "net/term_notice.h"
 #include "node/base/event_loop.h"
+#include "node/base/id.h"
 #include "node/base/periodic_job.h"
 #include "node/base/result.h"
 #include "node/base/worker_pool.h"
+#include "node/store/cache/current_picture.h"
 
 namespace sf::reconcile {
 
@@ -18,7 +20,8 @@ namespace sf::reconcile {
 /// Thread: loop.
 class ConnectionKeeper {
  public:
-  ConnectionKeeper(EventLoop& loop, WorkerPool& workers, std::string cluster_id);
+  ConnectionKeeper(EventLoop& loop, WorkerPool& workers, store::CurrentPicture& rows, NodeId self,
+                   std::string cluster_id);
 
   /// Call every second.
   void Tick() { job_.Tick(); }
@@ -26,6 +29,8 @@ class ConnectionKeeper {
  private:
   Result<void> Pass();  // worker
 
+  store::CurrentPicture& rows_;
+  const NodeId self_;
   const std::string cluster_id_;
   const Result<net::TermSocket> notices_ = net::TermSocket::Open();
   std::uint64_t passes_ = 0;  ///< Only the passes use it.
