@@ -106,7 +106,8 @@ Result<void> HostGuard::KeepConnections(Nftables& nftables, const std::set<std::
   const bool exists = tables.contains("bridge " + table);
   if (exists && !wanted) TRY(nftables.Run("delete table bridge " + table));
   if (!wanted || (exists && notes_connections_)) return {};
-  const std::string rules = TRY(templates_.Render("connections.nft", {{"table", table}}));
+  const std::string rules =
+      TRY(templates_.Render("connections.nft", {{"connections_table", table}}));
   TRY(nftables.Run(rules));
   notes_connections_ = true;
   return {};
