@@ -292,7 +292,7 @@ Result<void> GuestNics::RemoveAll(const std::vector<Link>& taps,
   if (!taps.empty()) TRY(TRY(Netlink::Open()).Do(changes));
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = RulesTable(cluster_id_);
-  const std::string sets = TRY(nftables.Run("list sets netdev"));
+  const std::string sets = TRY(nftables.RunTerse("list sets netdev"));
   std::string commands;
   for (const std::string& chain : chains) {
     // Some kernels remove a chain with its tap. Add it first, so that it can be deleted.

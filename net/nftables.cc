@@ -41,16 +41,31 @@ Result<std::string> Nftables::Run(const std::string& commands) {
   return output;
 }
 
+Result<std::string> Nftables::RunTerse(const std::string& commands) {
+  nft_ctx_output_set_flags(context_.get(), NFT_CTX_OUTPUT_HANDLE | NFT_CTX_OUTPUT_TERSE);
+  auto output = Run(commands);
+  nft_ctx_output_set_flags(context_.get(), NFT_CTX_OUTPUT_HANDLE);
+  return output;
+}
+
+// For "list tables" and "list counter", nft 1.0.6 reads all elements of all sets, even if terse.
 Result<std::set<std::string>> Nftables::Tables() {
-  std::istringstream lines(TRY(Run("list tables")));
+  std::istringstream lines(TRY(Run("list chains")));
   std::set<std::string> tables;
-  for (std::string word, family, name; lines >> word >> family >> name; std::getline(lines, word))
-    tables.insert(fmt::format("{} {}", family, name));
+  for (std::string word, family, name; lines >> word; std::getline(lines, word)) {
+    if (word == "table" && lines >> family >> name)
+      tables.insert(fmt::format("{} {}", family, name));
+  }
   return tables;
 }
 
 Result<std::uint64_t> Nftables::Packets(const std::string& counter) {
-  std::istringstream words(TRY(Run("list counter " + counter)));
+  const std::size_t name = counter.rfind(' ');
+  const std::string table = TRY(RunTerse("list table " + counter.substr(0, name)));
+  const std::size_t begin = table.find("counter" + counter.substr(name) + " {");
+  if (begin == table.npos)
+    return Fail(Code::kNotFound, "nftables: there is no counter {}", counter);
+  std::istringstream words(table.substr(begin, table.find('}', begin) - begin));
   std::uint64_t packets = 0;
   for (std::string word; words >> word;) {
     if (word == "packets") words >> packets;

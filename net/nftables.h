@@ -23,6 +23,8 @@ class Nftables {
 
   /// Runs `commands` in the syntax of nft(8), all or none, and returns their output.
   Result<std::string> Run(const std::string& commands);
+  /// The same without the elements of sets, which can take a second to read.
+  Result<std::string> RunTerse(const std::string& commands);
   Result<std::set<std::string>> Tables();  ///< each as "FAMILY NAME"
   /// The value of the counter "FAMILY TABLE NAME".
   Result<std::uint64_t> Packets(const std::string& counter);
