@@ -63,6 +63,10 @@ if(NOT SF_CLIENT_ONLY)
   install_sf(shakenfist lintian-overrides)
   manual_page(sf-node 8 daemon)
   install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+  install(PROGRAMS sf-upgrade DESTINATION ${CMAKE_INSTALL_BINDIR})
+  made(sf-upgrade.8 sf-upgrade ${HELP2MAN} --no-info --section 8 --version-string ${PROJECT_VERSION}
+       --name "upgrade a cluster of the Shaken Fist cloud" ${CMAKE_CURRENT_SOURCE_DIR}/sf-upgrade)
+  compressed(sf-upgrade.8)
   install(TARGETS sf-services RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
   install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts
           libexec/load-database-profile libexec/in-database-profile
@@ -73,7 +77,7 @@ if(NOT SF_CLIENT_ONLY)
   install(FILES sysctl.conf DESTINATION lib/sysctl.d RENAME 60-shakenfist.conf)
   install(FILES modules-load.conf DESTINATION lib/modules-load.d RENAME shakenfist.conf)
   install(FILES needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME shakenfist.conf)
-  install(FILES ${SF_MADE}/sf-node.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+  install(FILES ${SF_MADE}/sf-node.8.gz ${SF_MADE}/sf-upgrade.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(FILES monitoring/alerts.yml monitoring/grafana.json
