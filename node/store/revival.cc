@@ -11,8 +11,8 @@ namespace {
 
 constexpr const char* kForgetStatements[] = {
     // The first node makes these again, as in a new cluster.
-    "DELETE FROM cluster WHERE name IN ('gossip_keys', 'mesh_encryption', 'saved_at')"
-    " OR name = 'token_secret' OR name LIKE 'database\\_%'",
+    "DELETE FROM cluster WHERE name IN ('gossip_keys', 'mesh_encryption', 'saved_at')",
+    "DELETE FROM cluster WHERE name = 'token_secret' OR name LIKE 'database\\_%'",
     "DELETE FROM join_tokens",
     "DELETE FROM ports",
     "DELETE FROM blob_locations",

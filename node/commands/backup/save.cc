@@ -78,8 +78,8 @@ class FileSaver {
   Result<void> CopyFromAnyNode(const Blob& blob) const {
     auto holders = TRY(store_.image_sources.Holders(blob.uuid));
     if (holders.empty()) return Fail(Code::kNotFound, "no node has it");
-    std::ranges::partition(holders,
-                           [&](const BlobLocation& one) { return one.node == store_.self; });
+    std::partition(holders.begin(), holders.end(),
+                   [&](const BlobLocation& one) { return one.node == store_.self; });
     std::vector<std::string> causes;
     for (const BlobLocation& holder : holders) {
       auto done = CopyChecked(SourceOnNode(config_, blob, holder), holder.file_sha256,
@@ -88,7 +88,7 @@ class FileSaver {
       causes.push_back(fmt::format("node {}: {}", holder.node, done.error().message));
       if (done.error().code == Code::kCorrupt) fmt::print(stderr, "Warning: {}\n", causes.back());
     }
-    return Fail(Code::kUnavailable, "{}", fmt::format("{}", fmt::join(causes, "; ")));
+    return Fail(Code::kUnavailable, "{}", fmt::to_string(fmt::join(causes, "; ")));
   }
 
   const Config& config_;
