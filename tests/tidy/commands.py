@@ -24,6 +24,8 @@ FOLLOWED = {
     "A namespace as a file": "tests/functional/command_line/test_apply.py",
     "Certificates of your own": "tests/functional/access/test_tls.py",
     "Backup and restore": "tests/functional/database/test_backup.py",
+    "Saving a cluster": "tests/package/revival",
+    "Reviving a cluster": "tests/package/revival",
     "The sources": "tests/package/installation",
     "The first machine": "tests/package/installation",
     "What setup does": "tests/package/cluster",
