@@ -205,7 +205,7 @@ stage_scripts() {
   tests/package/provision
 }
 
-package_modules=(versions run cluster database)
+package_modules=(versions run cluster database revival)
 stage_package() {
   build "$preset" deb
   local name deb=(build/"$preset"/shakenfist_*.deb) packages

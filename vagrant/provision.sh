@@ -155,7 +155,7 @@ LIST
       vagrant) packages box && printf '%s\n' vagrant vagrant-libvirt rsync ;;
       bench) tr -s ' \n' '\n' <<'LIST'
         golang-go golang-github-hashicorp-memberlist-dev golang-github-hashicorp-serf-dev
-        nghttp2-client iproute2 iputils-ping nftables
+        nghttp2-client iproute2 iputils-ping nftables rsync time
 LIST
       ;;
       # With these an amd64 machine builds for arm64, and emulates it.

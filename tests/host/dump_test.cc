@@ -195,6 +195,27 @@ TEST_CASE("Load: no daemon takes an unfinished load for an empty database", "[ho
   if (!repeated) FAIL(repeated.error().message);
 }
 
+TEST_CASE("Load: many rows are committed before the cluster's id and the version", "[host]") {
+  sf::test::TestStore store;
+  REQUIRE(store.cluster.GetOrMake("id", "c1"));
+  Dumped dumped = DumpOf(store.database);
+  dumped.parts.push_back({{"table", "tombstones"}, {"columns", {"object", "ended_at"}}});
+  for (int i = 0; i < 6000; ++i) dumped.parts.push_back(json::array({std::to_string(i), "1"}));
+  Target target;
+  const DumpSource source = SourceOf(dumped.parts);
+  const auto looks_at_end = [&] {
+    auto part = source();
+    if (part.value()) return part;
+    Database other(target.options);
+    CHECK_FALSE(other.Query("SELECT * FROM tombstones")->empty());
+    CHECK(other.Query("SELECT * FROM cluster")->empty());
+    CHECK(other.Query("SELECT * FROM schema_version")->empty());
+    return part;
+  };
+  REQUIRE(Load(target.database, dumped.head.schema, false, looks_at_end));
+  CHECK(target.database.Query("SELECT * FROM tombstones")->size() == 6000);
+}
+
 TEST_CASE("Load: a database that is in use, has live nodes or has tables is not changed",
           "[host]") {
   sf::test::TestStore store;

@@ -130,7 +130,7 @@ class Machine:
             self.unshare.wait()
             cgroups.kill_and_remove(self.cgroup)
 
-    def run(self, command, typed="", user="", online=False):
+    def run(self, command, typed="", user="", online=False, seconds=600):
         """Runs a command in bash, as root, or as `user` with sudo. `online`: in the network of this
         machine, where apt reaches its mirror, and with time to compile."""
         try:
@@ -146,7 +146,7 @@ class Machine:
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
             self.commands.add(process)
             try:
-                said = process.communicate(typed, timeout=7200 if online else 600)
+                said = process.communicate(typed, timeout=7200 if online else seconds)
                 return subprocess.CompletedProcess(command, process.returncode, *said)
             finally:
                 self.commands.remove(process)
