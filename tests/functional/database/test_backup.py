@@ -5,7 +5,6 @@ that were created or deleted after the backup are treated as the manual says."""
 import hashlib
 import json
 import os
-import pathlib
 import pty
 import subprocess
 
@@ -281,7 +280,7 @@ class Backup(ThreeNodes):
         with subprocess.Popen(first.command("backup", "-"), env=first.environment(),
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE) as backup:
             begun = backup.stdout.read(1)  # the program now waits until the rest is read
-            seen = b"".join(self.command_lines())
+            seen = b"".join(self.command_lines(first.host))
             text = begun + backup.stdout.read()
             self.assertEqual(0, backup.wait(), backup.stderr.read())
         self.assertIn(b"backup\0-", seen)
@@ -295,9 +294,8 @@ class Backup(ThreeNodes):
             rows = f"SELECT * FROM {name} ORDER BY 1, 2"
             self.assertEqual(self.bed.sql(self.database, rows), self.bed.sql(other.database, rows))
 
-    @staticmethod
-    def command_lines():
-        for entry in pathlib.Path("/proc").glob("[0-9]*"):
+    def command_lines(self, host):
+        for entry in (self.bed.proc(host) / "root/proc").glob("[0-9]*"):
             try:
                 yield (entry / "cmdline").read_bytes()
             except OSError:
