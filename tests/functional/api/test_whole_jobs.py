@@ -9,7 +9,6 @@ import threading
 import uuid
 
 from support import disk_images
-from support.cluster import wait_for
 from support.sf_program import NOT_ALLOWED, REFUSED, UNREACHABLE, USAGE, SfTest
 
 
@@ -20,10 +19,7 @@ class Images(SfTest):
         return upload
 
     def add(self, name: str, upload: str):
-        def verdict():
-            answer = self.client.request("PUT", f"/images/{name}", {"upload_uuid": upload})
-            return answer.status != 406 and [answer]
-        return wait_for(verdict, 60, "the file is inspected")[0]
+        return self.client.insist("PUT", f"/images/{name}", {"upload_uuid": upload})
 
     def test_a_name_means_its_newest_file_whoever_has_added_it(self) -> None:
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "disk.qcow2"

@@ -204,7 +204,7 @@ class NoSurprises(SfTest):
         self.sf("image", "add", "test", file := self.file())
         self.sf("image", "add", "prod", file)
         self.box(disk=[{"base": "test"}])
-        answer = self.client.request("PUT", "/instances/box", {"name": "box", **BLANK, "disk": [{"base": "prod"}]})
+        answer = self.client.insist("PUT", "/instances/box", {"name": "box", **BLANK, "disk": [{"base": "prod"}]})
         self.assertIn(f"a rebuild still uses sf://label/{self.own}/test", answer.warning)
 
         self.sf("image", "add", self.own, file, client=self.admin)
@@ -255,9 +255,10 @@ class NoSurprises(SfTest):
         self.sf("instance", "delete-after", "box", "2h")
         box = {"name": "box", **BLANK}
         self.assertIn("box will be deleted at", self.apply("--dry-run", instances=[box]).stderr)
-        self.assertEqual("in_place", self.client.call("PUT", "/instances/box", {**box, "delete_after": 0})["verdict"])
+        lasting = self.client.insist("PUT", "/instances/box", {**box, "delete_after": 0})
+        self.assertEqual("in_place", lasting.json.get("verdict"), lasting)
         self.assertIsNone(self.client.show("box")["delete_at"])
-        leased = self.client.request("PUT", "/instances/box", {**box, "lease": True})
+        leased = self.client.insist("PUT", "/instances/box", {**box, "lease": True})
         self.assertTrue(leased.json["loses_disks"])
         self.assertIn("renewing its lease", leased.warning)
         self.assertIn("means 8 seconds",
@@ -269,7 +270,7 @@ class NoSurprises(SfTest):
         self.sf("instance", "rebuild", "box")
         box = {"name": "box", **BLANK, "delete_after": 86400, "metadata": {"a": "1"}}
         self.assertIn("box will be deleted at", self.apply("--dry-run", "--adopt", instances=[box]).stderr)
-        replaced = self.client.request("PUT", "/instances/box", {**box, "lease": True, "memory": 96, "replace": True})
+        replaced = self.client.insist("PUT", "/instances/box", {**box, "lease": True, "memory": 96, "replace": True})
         self.assertIn("renewing its lease", replaced.warning)
 
     def test_image_changes_only_the_image_and_other_flags_say_what_goes(self):

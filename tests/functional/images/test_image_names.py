@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 from support import disk_images
-from support.cluster import SF, Node, cluster, wait_for
+from support.cluster import SF, Node, cluster
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfTest
 
 
@@ -172,8 +172,7 @@ class ImageNames(SfTest):
         made = self.admin.call("POST", "/instances", {"name": "lesson", "namespace": self.client.namespace,
                                                       "image": f"label:{name}", "memory": 64, "network": []})
         self.client.wait(made["uuid"], "created")
-        answer, = wait_for(lambda: [one for one in [self.client.request("POST", "/instances/lesson/rebuild")]
-                                    if one.status != 406], 30, "the rebuild has an answer")
+        answer = self.client.insist("POST", "/instances/lesson/rebuild")
         self.assertEqual((200, made["disks"][0]["blob_uuid"]), (answer.status, answer.json["disks"][0]["blob_uuid"]))
         self.assertIn("the same image as before", answer.headers["Warning"])
 

@@ -42,10 +42,7 @@ class Changes(ThreeNodes):
         return self.client.wait(self.client.call("POST", "/instances", request)["uuid"], "created")
 
     def put(self, request, path="/instances/box"):
-        """Asks again while an image is being fetched."""
-        answer, = wait_for(lambda: [one for one in [self.client.request("PUT", path, request)] if one.status != 406],
-                           30, "the node has an answer")
-        return answer
+        return self.client.insist("PUT", path, request)
 
     def verdict(self, request, path="/instances/box"):
         answer = self.put(request, path)

@@ -79,7 +79,9 @@ class MarkedBox(SfCommands, ThreeNodes):
         return json.loads(self.sf("--json", "instance", "rebuild", "box", *flags))
 
     def change(self, **fields):
-        return self.client.call("PUT", "/instances/box", {**self.request, "replace": True, **fields})
+        answer = self.client.insist("PUT", "/instances/box", {**self.request, "replace": True, **fields})
+        self.assertEqual(200, answer.status, answer)
+        return answer.json
 
 
 class Returns(MarkedBox):

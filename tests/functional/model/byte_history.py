@@ -74,11 +74,7 @@ class ByteHistory(contextlib.AbstractContextManager):
     # ---- calls
 
     def call(self, actor, method, path, body=None):
-        """Asks again while the answer is "not yet", as clients do."""
-        def final_answer():
-            answer = self.clients[actor].request(method, path, body)
-            return answer.status != 406 and answer
-        answer = wait_for(final_answer, 30, f"{method} {path} has an answer")
+        answer = self.clients[actor].insist(method, path, body)
         self.story.append(f"{actor}: {method} {path} {json.dumps(body)}: {answer.status} {answer.warning}"
                           f"{'' if answer.status == 200 else answer.text}")
         return answer

@@ -124,6 +124,15 @@ class Client:
             return answer.json
         return answer.text
 
+    def insist(self, method, path, body=None):
+        """Like `request`, but asks again while the answer is "not yet" (406), as clients do."""
+        began = time.monotonic()
+        while (answer := self.request(method, path, body)).status == 406:
+            if time.monotonic() - began > patience(60):
+                raise self.wrong(method, path, answer, "a final answer")
+            pause_after(began)
+        return answer
+
     def refused(self, status, method, path, body=None):
         """Makes a call that must fail with this status, and returns its error text."""
         answer = self.request(method, path, body)
