@@ -13,6 +13,7 @@ from support.cluster import slow, wait_for
 from support.run_case import FAILED, RunTest
 from support.times import check_time, timed
 
+LEASE, RENEWAL = 90, 10  # seconds
 ODD = (b"a b", b"-n", b"it's $HOME *", b"line\nbreak", b"\xff\xfe", "größe".encode(), b"x" * 200)
 OWN_SERVER = """tar -C / -xf /boot/ssh.tar; mkdir -p ~/.ssh; cut -f2 /run/meta | grep ^ssh- >~/.ssh/authorized_keys
 /usr/bin/dropbearkey -t ed25519 -f /run/other >/dev/null; /usr/sbin/dropbear -r /run/other >/dev/null 2>&1"""
@@ -27,6 +28,7 @@ class Run(RunTest):
     def test_a_command_gets_its_words_streams_and_files_and_a_killed_job_leaves_nothing(self):
         secrets = self.here / "secrets"
         secrets.mkdir()
+        started_at = time.monotonic()
         killed = self.start(self.empty, "--memory", "128", "--name", "killed", TMPDIR=str(secrets))
         orphan = self.wait_created("killed")
         self.assertEqual([True], [b"PRIVATE KEY" in file.read_bytes() for file in secrets.glob("*/*")])
@@ -56,7 +58,7 @@ class Run(RunTest):
 
         self.wait_gone("killed", 120)
         check_time(time.monotonic() - killed_at, 120, "the instance of a killed job is deleted")
-        self.assertGreater(time.monotonic() - killed_at, 85)
+        self.assertGreater(time.monotonic() - max(started_at, killed_at - RENEWAL), LEASE)
         self.assertIn("nobody renewed its lease", self.client.history(orphan["uuid"]))
         self.assertEqual(renewed["version"], self.client.show(renewed["uuid"])["version"])
         self.assertEqual(events, self.client.events(renewed["uuid"]))
