@@ -2,6 +2,7 @@
 """Snapshots, screenshots and screens of instances, requested from nodes that do not host them."""
 
 import configparser
+import contextlib
 import signal
 import struct
 
@@ -140,9 +141,12 @@ class Snapshots(ThreeNodes):
             with self.subTest(step):
                 self.nodes[0].stop()
                 self.nodes[0].start(SF_CRASH_AT=f"snapshot:{step}")
-                blob = self.here.call("POST", f"/instances/{self.uuid}/snapshot")["vda"]["blob_uuid"]
+                before = {one["blob_uuid"] for one in self.listed(self.uuid)}
+                with contextlib.suppress(ConnectionError):  # The daemon may die before it has answered.
+                    self.here.call("POST", f"/instances/{self.uuid}/snapshot")
                 self.assertEqual(-signal.SIGKILL, self.nodes[0].ended(30))
                 self.nodes[0].start()
+                blob, = {one["blob_uuid"] for one in self.listed(self.uuid)} - before
                 failed = self.ended(self.uuid, blob)
                 self.assertEqual("error", failed["state"])
                 self.assertIn("stopped", failed["error_message"])
