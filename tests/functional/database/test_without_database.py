@@ -51,6 +51,7 @@ class Picture(ThreeNodes):
         self.test_all_nodes_list_the_same_soon_after_a_change_and_its_own_node_at_once()
 
     def test_an_unchanged_list_is_not_sent_again(self):
+        self.wait_well()  # The election of the network node changes all tags.
         admin = self.nodes[0].client()
         admin.call("POST", "/auth/namespaces", {"namespace": "looker", "key_name": "k", "key": "secret"})
         for client in (admin, self.nodes[0].client("looker", "secret")):
