@@ -2,6 +2,7 @@
 """Agents in guests: their state and their operations, requested from nodes that do not host them.
 The guest is a real one, with an agent of its own (tests/guests/agent.cc)."""
 
+import contextlib
 import hashlib
 import os
 import stat
@@ -9,6 +10,7 @@ import subprocess
 import tempfile
 import time
 
+from instances.test_first_instance import type_at
 from support import disk_images
 from support.case import guest
 from support.cluster import SF, cluster, slow, wait_for
@@ -57,6 +59,16 @@ class Agent(ThreeNodes):
 
     def execute(self, line):
         return self.ended(self.ask("execute", command_line=line))["results"]["0"]
+
+    @contextlib.contextmanager
+    def kept_busy(self):
+        """Yields an operation that lasts until the end of the context."""
+        gate = f"/tmp/gate-{os.urandom(4).hex()}"
+        try:
+            yield self.ask("execute", command_line=f"until [ -e {gate} ]; do sleep 0.5; done")
+        finally:
+            console = self.bed.address(self.nodes[0].host), self.here.show(self.uuid)["console_port"]
+            type_at(console, f"touch {gate}; echo opened-$?", "opened-0")
 
     def upload(self, data):
         upload = self.asked.call("POST", "/upload")["uuid"]
@@ -172,9 +184,10 @@ class Agent(ThreeNodes):
         self.asked.refused(404, "GET", f"/agentoperations/{self.uuid}")
 
     def test_operations_are_done_one_by_one_in_order(self):
-        asked = [self.ask("execute", command_line=f"echo {i} >>/tmp/order; sleep 0.3")
-                 for i in range(5)]
-        waiting = self.third.call("GET", f"/instances/{self.uuid}/agentoperations")
+        with self.kept_busy():
+            asked = [self.ask("execute", command_line=f"echo {i} >>/tmp/order; sleep 0.3")
+                     for i in range(5)]
+            waiting = self.third.call("GET", f"/instances/{self.uuid}/agentoperations")
         self.assertIn(asked[-1]["uuid"], [one["uuid"] for one in waiting])
         for operation in asked:
             self.ended(operation)
@@ -193,10 +206,10 @@ class Agent(ThreeNodes):
         self.assertEqual("next\n", self.execute("echo next")["stdout"])
 
     def test_one_that_is_deleted_is_given_up(self):
-        slow = self.ask("execute", command_line="sleep 5")
-        waiting = self.ask("execute", command_line="touch /tmp/never")
-        self.third.call("DELETE", f"/agentoperations/{waiting['uuid']}")
-        self.third.call("DELETE", f"/agentoperations/{slow['uuid']}")
+        with self.kept_busy() as slow:
+            waiting = self.ask("execute", command_line="touch /tmp/never")
+            self.third.call("DELETE", f"/agentoperations/{waiting['uuid']}")
+            self.third.call("DELETE", f"/agentoperations/{slow['uuid']}")
         self.assertEqual("deleted", self.asked.call(
             "GET", f"/agentoperations/{slow['uuid']}")["state"])
         self.assertEqual(1, self.execute("test -e /tmp/never")["return-code"])
