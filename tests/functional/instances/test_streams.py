@@ -232,7 +232,8 @@ class Streams(ThreeNodes):
 
     def test_an_upload_goes_on_after_the_guest_has_closed_its_half(self):
         console = self.open("console", take=True)
-        console.send(b"\n(nc -l -p 99 </dev/null | wc -c | sed s/^/GOT=/) & sleep 1; echo LISTENS$?\n")
+        console.send(b"\n(nc -l -p 99 </dev/null | wc -c | sed s/^/GOT=/) & ")
+        console.send(b"until netstat -ltn | grep -q ':99 '; do sleep 0.2; done; echo LISTENS$?\n")
         console.read(b"LISTENS0")
         upload = self.sf("instance", "forward", "web1", "99", "-")
         for pause in (0, 12):  # longer than a node waits for a client whose guest has hung up
