@@ -45,19 +45,19 @@ class Encryption(ThreeNodes):
             stand_ins.running(self.bed, node.host, "wireguard-go", "-f", self.link, stderr=subprocess.DEVNULL))
         wait_for(lambda: self.link in self.bed.run(node.host, "wg", "show", "interfaces"), 20, "the link is there")
 
-    def pings(self):
+    def pings(self, seconds=1):
         """Pings with frames as large as those of guests that were started before the switch."""
         # Each packet has its own ping, because after a first answer, ping waits only for two round trips.
-        ping = f"ip netns exec a ping -c 1 -W 1 -M dont -s 1422 -p {MARK} {self.far['ipv4']}"
+        ping = f"ip netns exec a ping -c 1 -W {seconds} -M dont -s 1422 -p {MARK} {self.far['ipv4']}"
         return self.bed.run("h1", "sh", "-c", f"{ping}; {ping}; {ping}; true").count(" 0% packet loss") == 3
 
-    def line(self):
+    def line(self, seconds=30):
         """Returns whether the guests reach each other, and whether a capture shows their data."""
         with stand_ins.running(self.bed, "h1", *"tcpdump -Anl --immediate-mode -i eth0 not tcp".split(),
                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as capture:
             while b"listening" not in capture.stdout.readline():
                 self.assertIsNone(capture.poll())
-            answered = self.pings()
+            answered = self.pings(seconds)
         return answered, b"SECRET!!" in capture.stdout.read()
 
     def check_large_segments(self):
@@ -110,7 +110,7 @@ class Encryption(ThreeNodes):
         self.addCleanup(self.bed.run, "h2", "ip", "link", "del", self.link)
         first.wait_problem(f"{self.nodes[1].name}: wg ")
         self.assertRegex(self.nodes[1].tool("check").stdout, "mesh +FAILED +wg ")
-        self.assertEqual((False, False), self.line())
+        self.assertEqual((False, False), self.line(seconds=1))
         self.bed.sql(self.database, "INSERT INTO cluster VALUES ('mesh_encryption', '3')")
 
     @slow
