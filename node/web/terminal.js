@@ -41,7 +41,10 @@ function openTerminal(place, stream, { size = SERIAL_SIZE, modify }) {
   if (canvas) terminal.loadAddon(canvas);
   terminal.open(place);
   const isVersion3 = !terminal.onData;
-  if (isVersion3) keepCursorAtSoftReset(terminal._core);
+  if (isVersion3) {
+    keepCursorAtSoftReset(terminal._core);
+    keepDrawing(terminal._core);
+  }
 
   const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
   let isFirst = true;
@@ -106,6 +109,14 @@ function keepCursorAtSoftReset(core) {
     softReset(...values);
     Object.assign(core.buffer, { x, y });
   };
+}
+
+/**
+ * Version 3 stops drawing while it is out of view. Of several changes that a busy browser reports together, it reads only
+ * the first, and so can miss that it is back.
+ */
+function keepDrawing(core) {
+  core.renderer.onIntersectionChange = () => {};
 }
 
 /** Returns how many columns and rows have room in `place`. A trial in the terminal would draw all glyphs of the font. */
