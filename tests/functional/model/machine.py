@@ -22,6 +22,7 @@ from model.world import World
 
 TENANTS = ("ann", "bob")
 PATIENCE = patience(60)
+ATTEMPTS = 3  # for a change that meets a report of the instance's node
 ROUTES = set()  # These routes have a step.
 COUNTS = collections.Counter()
 FAILURES = []  # Each entry is (calls, error).
@@ -96,7 +97,11 @@ class Machine(RuleBasedStateMachine):
 
     def send(self, namespace, key, line, body=None):
         login = base64.b64encode(f"{namespace}:{key}".encode()).decode()
-        answer = self.nodes[self.node].client().bare(*line.split(), body, {"Authorization": f"Basic {login}"})
+        for _ in range(ATTEMPTS):
+            answer = self.nodes[self.node].client().bare(*line.split(), body, {"Authorization": f"Basic {login}"})
+            if answer.status != 406 or "has just changed" not in answer.text:
+                break
+            time.sleep(int(answer.headers["Retry-After"]))
         if body is not None and not isinstance(body, bytes):
             self.calls.append(f"{namespace} at node {self.node + 1}: {line} {json.dumps(body)} -> {answer.status}")
         promise(answer.status != 500, "no call is an internal error", line, answer)
