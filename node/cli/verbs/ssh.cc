@@ -153,7 +153,8 @@ auto SshSession::UntilLoggedIn(const Attempt& attempt) -> decltype(attempt()) {
     result = attempt();
     if (result || result.error().code != Code::kNotReady || waited >= options_.patience)
       return true;
-    return CheckInstance().map([] { return false; });
+    TRY(CheckInstance());
+    return false;
   }));
   return result;
 }
