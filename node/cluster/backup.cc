@@ -109,7 +109,7 @@ constexpr std::string_view kOwnRows = "name LIKE 'database\\_%'";
 /// A restore must not undo a rotation of these.
 constexpr std::string_view kSecretRows = "name IN ('gossip_keys', 'token_secret', 'authority')";
 /// The state of a rotation. That of the backup is out of date.
-constexpr std::string_view kRotationRows = "(name = 'secrets_version' OR name LIKE '%\\_spare')";
+constexpr std::string_view kRotationRows = "(name = 'rotation' OR name LIKE '%\\_spare')";
 
 KeptSettings ReadKeptSettings(const Config& config, store::Database& database,
                               const std::string& cluster_id) {
