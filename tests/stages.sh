@@ -31,6 +31,7 @@ chaos          -        hosts compiler packages:test
 upgrade        -        hosts compiler packages:test
 client         -        hosts compiler packages:test
 provider       -        hosts compiler packages:test
+restarts       -        hosts compiler packages:test
 life           -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
 machine        -        hosts compiler packages:test
@@ -242,6 +243,13 @@ stage_life() {
   build "$preset" deb
   # shellcheck disable=SC2086  # a list of words
   tests/package/life build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)" ${SF_SEEDS:-1 2 3}
+}
+
+stage_restarts() {
+  build "$preset" deb
+  tests/guests/tiny
+  tests/package/restarts build/"$preset"/shakenfist_*.deb lan
+  tests/package/restarts build/"$preset"/shakenfist_*.deb rented
 }
 
 stage_client() {

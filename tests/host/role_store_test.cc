@@ -87,6 +87,21 @@ TEST_CASE("RoleStore: a holder that stopped, was deleted or never existed can be
   CHECK(roles.Now() == "n3 4");
 }
 
+TEST_CASE("RoleStore: a stopped holder keeps the role only for the announced time", "[host]") {
+  Roles roles;
+  REQUIRE(roles.row.Claim(roles.n1, 0));
+  CHECK(roles.row.Keep(roles.n2, 1, 59).error().code == Code::kConflict);
+  REQUIRE(roles.row.Keep(roles.n1, 1, 59));
+  REQUIRE(roles.nodes.SetState(roles.n1, "stopped"));
+  CHECK(roles.row.Claim(roles.n2, 1).error().code == Code::kConflict);
+
+  SECTION("the restart is over") { REQUIRE(roles.row.EndKeeping(roles.n1)); }
+  SECTION("the time is over") { roles.Age("roles", "kept_until", 60); }
+  SECTION("the clock was set back") { roles.Age("roles", "kept_until", -3600); }
+  CHECK(roles.row.Claim(roles.n2, 1));
+  CHECK_FALSE(roles.row.Read().value().kept);
+}
+
 TEST_CASE("RoleStore: only the holder can hand over, and only in its own term", "[host]") {
   Roles roles;
   REQUIRE(roles.row.Claim(roles.n1, 0));

@@ -31,7 +31,7 @@ FOLLOWED = {
     "What setup does": "tests/package/cluster",
     "Copies of the database": "tests/package/database",
     "Only the command line": "tests/package/installation",
-    "Upgrades": "tests/functional/releases/test_upgrade.py",
+    "Upgrading by hand": "tests/functional/releases/test_upgrade.py",
 }
 # Part of any other command -> the file that does the same, and the words there.
 DONE = {
@@ -65,6 +65,7 @@ DONE = {
     "sf-node join": ("tests/package/cluster", "sf-node join {token}"),
     "sf-node database": ("tests/package/database", "sf-node database"),
     "apt install ./shakenfist": ("tests/package/cluster", "dpkg -i /this.deb"),
+    "sf-upgrade": ("tests/package/restarts", "sf-upgrade /next.deb"),
     "sf node list": ("tests/package/cluster", "sf node list"),
     "systemctl enable --now sf-node": ("node/commands/systemd_unit.cc", '{"systemctl", "--quiet", verb, unit}'),
     "systemctl stop sf-node": ("tests/functional/nodes/test_clear_host.py", "node.stop()"),

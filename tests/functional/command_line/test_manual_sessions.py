@@ -240,6 +240,7 @@ class Sessions(ThreeNodes):
         self.follow(manual.section("A class with prepared labs"))
 
     def test_watching_and_draining(self):
+        self.keep_role_from(self.nodes[2])  # Otherwise the role would be moving during "sf status".
         self.prepare("sf instance create box tiny -p h3")
         self.addCleanup(self.type, "sf node undrain h3")
         draining = manual.section("Draining a node")

@@ -92,7 +92,7 @@ class Groups(GroupNodes, SfTest):
     @slow
     def test_a_member_of_a_frozen_node_is_silent_before_another_one_is_made(self):
         frozen = self.nodes[2]
-        self.keep_role_from(frozen)
+        self.wait_well()
         for other in self.nodes[:2]:
             self.addCleanup(self.client.call, "POST", f"/nodes/{other.name}/undrain")
             self.client.call("POST", f"/nodes/{other.name}/drain")
@@ -101,12 +101,14 @@ class Groups(GroupNodes, SfTest):
         self.assertEqual([frozen.name], [one["node"] for one in before])
         for other in self.nodes[:2]:
             self.client.call("POST", f"/nodes/{other.name}/undrain")
+        self.keep_role_from(frozen)
         address = self.herd("one")["one-1"]["interfaces"][0]["ipv4"]
 
         def answers():
             said = self.client.call("GET", f"/networks/served/ping/{address}")["stdout"]
             return any(line.startswith("64 bytes") for line in said)
-        self.assertTrue(answers())
+        wait_for(lambda: any(node.services()["networks"] for node in self.nodes[:2] if node.figure(
+            "network_services_serving")) and answers(), 30, "it answers")
         self.addCleanup(frozen.thaw)
         frozen.freeze()
         wait_for(lambda: not answers(), 40, "it is silent", self.nodes[0].tail)

@@ -52,7 +52,7 @@ class Herd(GroupNodes):
 
     def lose(self, which, members, how, bring_back=Node.start):
         lost = self.nodes[2]
-        self.keep_role_from(lost)
+        self.wait_well()
         for other in self.nodes[:2]:
             self.client.call("POST", f"/nodes/{other.name}/drain")
             self.addCleanup(self.client.call, "POST", f"/nodes/{other.name}/undrain")
@@ -60,6 +60,7 @@ class Herd(GroupNodes):
         self.assertEqual({lost.name}, {one["node"] for one in self.wait_complete()["members"]})
         for other in self.nodes[:2]:
             self.client.call("POST", f"/nodes/{other.name}/undrain")
+        self.keep_role_from(lost)
         before = self.instances()
         with measured(f"{members} members of a node {which} run elsewhere", aim=ELSEWHERE):
             how(lost)

@@ -23,7 +23,7 @@ from support.three_nodes import ThreeNodes
 NOW, NEXT = "node/sf-node", "node/sf-node-next"
 PAUSE = 0.02 if LONG else 0.15  # seconds between two reads of a client
 # Commands of the manual: one to run once, some for each node, and one to return to the old release.
-(ONCE, *EACH, BACK) = commands("Upgrades")
+(ONCE, *EACH, BACK) = commands("Upgrading by hand")
 
 
 class Usage(Background):

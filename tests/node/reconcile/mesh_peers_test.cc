@@ -47,6 +47,13 @@ TEST_CASE("ChoosePeers: all other nodes are peers, also suspected ones", "[mesh]
   CHECK(ChoosePeers(view, nullptr, {NodeIp(1)}) == std::set{NodeIp(2), NodeIp(3), NodeIp(4)});
 }
 
+TEST_CASE("ChoosePeers: a network node stays a peer while it restarts", "[mesh]") {
+  auto view = View({Member("a", 2, MemberState::kLeft), Member("b", 3, MemberState::kLeft)});
+  view.role.holder = NodeId("b");
+  const std::vector<NodeRecord> rows = {NodeRow("a", 2, 0), NodeRow("b", 3, 0)};
+  CHECK(ChoosePeers(view, &rows, {}) == std::set<IpAddress>{NodeIp(3)});
+}
+
 TEST_CASE("ChoosePeers: a stopped node stays a peer while it has instances", "[mesh]") {
   const auto left = View({Member("a", 2, MemberState::kLeft)});
   for (const ClusterView& view : {left, View({}), View({Member("a", 2, MemberState::kDead)})}) {

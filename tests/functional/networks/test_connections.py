@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests what becomes of TCP connections when the network node restarts, and when the gateways move. The host `infra` is
+the outside. tests/package/restarts does the same with systemd and real guests."""
+
+import itertools
+import select
+import subprocess
+
+from support import stand_ins
+from support.client import DEADLINE
+from support.cluster import Node, cluster, slow, wait_for
+from support.service import Service
+from support.three_nodes import ThreeNodes
+
+FLOATING_NETWORK = "192.168.89.0/24"
+PORTS = itertools.count(21900)
+# This program sends its input to the first client that greets it.
+SENDER = """
+import socket, sys
+listener = socket.create_server(("", int(sys.argv[1])))
+while not (link := listener.accept()[0]).recv(1):
+    pass
+for line in sys.stdin.buffer:
+    link.sendall(line)
+"""
+# This program connects, and then only receives.
+RECEIVER = """
+import contextlib, socket, sys, time
+for attempt in range(600):
+    with contextlib.suppress(OSError):
+        link = socket.create_connection((sys.argv[1], int(sys.argv[2])), 2)
+        break
+    time.sleep(0.2)
+link.settimeout(None)
+link.send(b"!")
+try:
+    for line in link.makefile():
+        print(line, end="", flush=True)
+except ConnectionResetError:
+    print("reset")
+"""
+Connection = tuple[subprocess.Popen, subprocess.Popen]
+
+
+class Connections(ThreeNodes):
+    prefix, port = "flows", 19890
+    kind = Service
+    guest = ("h3", "ip", "netns", "exec", "flows")
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.infra = cluster().bed.settings["BED_INFRA"]
+        cls.publish_address = f"{cls.infra.rpartition('.')[0]}.189"
+        cls.options = {"FLOATING_NETWORK": FLOATING_NETWORK, "PUBLISH_ADDRESS": cls.publish_address}
+        super().setUpClass()
+        cls.client = cls.nodes[2].client()
+        network = cls.client.call("POST", "/networks", {"name": "front", "netblock": "10.0.0.0/24"})
+        cls.nic = cls.enterClassContext(stand_ins.guest(cls.nodes[2], cls.client, "flows", network))
+
+    @classmethod
+    def tearDownClass(cls) -> None:
+        cls.doClassCleanups()
+        super().tearDownClass()
+        for node in cls.nodes:
+            node.tool("clear-host").check_returncode()
+
+    def network_node(self, but: Node | None = None) -> Service:
+        def serving() -> list[Service]:
+            found = [node for node in self.nodes if node.running() and node.figure("network_services_serving")]
+            return found if len(found) == 1 and found[0] is not but and found[0].services()["networks"] else []
+
+        return wait_for(serving, 60, "one node serves the network", self.nodes[2].tail)[0]
+
+    def move(self) -> None:
+        drained = self.network_node()
+        self.client.call("POST", f"/nodes/{drained.name}/drain")
+        self.network_node(but=drained)
+        self.client.call("POST", f"/nodes/{drained.name}/undrain")
+
+    def connect(self, server: tuple[str, ...], port: int, client: tuple[str, ...], *called: str) -> Connection:
+        sender = stand_ins.running(self.bed, *server, "python3", "-c", SENDER, str(port),
+                                   stdin=subprocess.PIPE, bufsize=0)
+        receiver = stand_ins.running(self.bed, *client, "python3", "-c", RECEIVER, *called,
+                                     stdout=subprocess.PIPE, bufsize=0)
+        connection = self.enterContext(sender), self.enterContext(receiver)
+        self.addCleanup(connection[0].stdin.close)
+        self.addCleanup(connection[1].stdout.close)
+        self.assertEqual("goes on", self.fate(connection))
+        return connection
+
+    def download(self) -> Connection:
+        port = next(PORTS)
+        return self.connect(("infra",), port, self.guest, self.infra, str(port))
+
+    def visit(self) -> Connection:
+        port, to = next(PORTS), next(PORTS)
+        self.client.call("POST", "/instances/flows/ports", {"port": port, "to": to})
+        return self.connect(self.guest, to, ("infra",), self.publish_address, str(port))
+
+    def fate(self, connection: Connection) -> str:
+        sender, receiver = connection
+        sender.stdin.write(b"goes on\n")
+        ready, _, _ = select.select([receiver.stdout], [], [], DEADLINE)
+        return receiver.stdout.readline().decode().strip() if ready else "hangs"
+
+    def is_kept(self) -> bool:
+        return self.bed.sql(self.database, "SELECT kept_until > 0 FROM roles") == [["1"]]
+
+    def test_connections_outlast_a_restart_and_none_hangs_after_a_drain(self) -> None:
+        self.keep_role_from(self.nodes[2])
+        holder = self.network_node()
+        tenure, download, visit = self.holder(holder), self.download(), self.visit()
+        self.assertEqual(0, holder.stop_for_restart())
+        self.assertTrue(self.is_kept())
+        self.assertEqual(["goes on"] * 2, [self.fate(download), self.fate(visit)])
+        holder.start()
+        wait_for(lambda: not self.is_kept(), 10, "the restart is over", holder.tail)
+        self.assertEqual(tenure, self.holder(holder))
+
+        self.move()
+        self.assertEqual(["reset", "goes on"], [self.fate(download), self.fate(visit)])
+
+    @slow
+    def test_a_restart_that_fails_keeps_the_role_only_for_its_time(self) -> None:
+        self.keep_role_from(self.nodes[2])
+        holder = self.network_node()
+        download = self.download()
+        self.assertEqual(0, holder.stop_for_restart())
+        until = float(self.bed.sql(self.database, "SELECT kept_until FROM roles")[0][0])
+        self.network_node(but=holder)
+        self.assertGreater(float(self.bed.sql(self.database, "SELECT changed_at FROM roles")[0][0]), until)
+        self.assertFalse(holder.services()["serving"])
+        self.assertEqual("reset", self.fate(download))
+
+    @slow
+    def test_a_client_with_a_route_to_a_floating_address_gets_a_reset(self) -> None:
+        self.bed.run("infra", "ip", "route", "replace", FLOATING_NETWORK, "dev", "under")
+        self.addCleanup(self.bed.run, "infra", "ip", "route", "del", FLOATING_NETWORK)
+        interface, port = f"/interfaces/{self.nic['uuid']}", next(PORTS)
+        self.client.call("POST", f"{interface}/float")
+        self.addCleanup(self.client.call, "POST", f"{interface}/defloat")
+        visit = self.connect(self.guest, port, ("infra",), self.client.call("GET", interface)["floating"], str(port))
+        self.move()
+        self.assertEqual("goes on", self.fate(visit))
+        self.assertEqual(b"reset\n", visit[1].communicate(timeout=DEADLINE)[0])
