@@ -33,6 +33,7 @@ client         -        hosts compiler packages:test
 provider       -        hosts compiler packages:test
 restarts       -        hosts compiler packages:test
 life           -        hosts compiler packages:test
+rotation       -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
 machine        -        hosts compiler packages:test
 arm64          -        hosts compiler packages:test packages:arm64
@@ -260,6 +261,7 @@ stage_client() {
 }
 
 stage_provider() { build "$preset" deb && tests/guests/tiny && tests/package/provider build/"$preset"/shakenfist_*.deb; }
+stage_rotation() { build "$preset" deb && tests/package/rotation build/"$preset"/shakenfist_*.deb "$(tests/package/of 5172b2d)"; }
 stage_busy() { build release deb && tests/guests/tiny && tests/package/busy build/release/shakenfist_*.deb; }
 stage_machine() { build release deb && tests/guests/tiny && tests/package/machine build/release/shakenfist_*.deb; }
 stage_vagrant() { build release deb && tests/package/vagrant build/release/shakenfist_*.deb; }
