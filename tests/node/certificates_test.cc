@@ -46,6 +46,24 @@ TEST_CASE("Certificates: without the options the API is plain HTTP") {
   CHECK_FALSE((*none)->Refresh());
 }
 
+TEST_CASE(
+    "Certificates: the public certificate has a name without a wildcard, and its end counts") {
+  Files files;
+  files.config.api_port = 443;
+  files.config.api_public_cert = files.directory / ".";
+  const auto made = http::MakeCertificate(files.authority, "DNS:*.cloud.test,DNS:cloud.test",
+                                          std::chrono::days(3));
+  test::WriteFile(files.directory / "fullchain.pem", made.certificate);
+  test::WriteFile(files.directory / "privkey.pem", made.key);
+  ::chmod((files.directory / "privkey.pem").c_str(), S_IRUSR | S_IWUSR);
+  const auto read = Certificates::Read(files.config);
+  REQUIRE(read);
+  CHECK((*read)->PublicUrl() == "https://cloud.test:443");
+  CHECK((*read)->server()->IsPublicName("n1.cloud.test"));
+  CHECK_FALSE((*read)->server()->IsPublicName("other.test"));
+  CHECK((*read)->Concern() == "the public certificate expires soon");
+}
+
 TEST_CASE("Certificates: a node can have the authority before it has a certificate") {
   Files files;
   files.config.api_tls_cert.clear();

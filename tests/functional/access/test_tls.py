@@ -2,9 +2,11 @@
 """HTTPS: three nodes with certificates that were made by the commands of the manual. All calls
 between these nodes use HTTPS."""
 
+import json
 import os
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import socketserver
@@ -104,10 +106,14 @@ class Https(ThreeNodes):
         node.options.update(options)
         node.start()
 
-    def shown(self, node):
-        """The certificate that the node shows to new connections."""
+    def shown(self, node, name=None):
+        """The certificate that the node shows to new connections that ask for `name`."""
         host, port = node.address.split(":")
-        return ssl.get_server_certificate((host, int(port)))
+        anybody = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        anybody.check_hostname, anybody.verify_mode = False, ssl.CERT_NONE
+        with (socket.create_connection((host, int(port)), DEADLINE) as tcp,
+              anybody.wrap_socket(tcp, server_hostname=name) as connection):
+            return ssl.DER_cert_to_PEM_cert(connection.getpeercert(binary_form=True))
 
     def wait_logged(self, node, text, seconds=10):
         wait_for(lambda: text in node.log.read_text(errors="replace"), seconds, text, node.tail)
@@ -245,6 +251,65 @@ class Https(ThreeNodes):
         self.assertIn("guest", subprocess.check_output([SF, "namespace", "list"], env=home, text=True))
         self.assertRegex(subprocess.check_output([SF, "namespace", "show", "guest"], env=home, text=True),
                          r'"visit":{"expires_at":\d+,"read_only":true}')
+
+    def test_a_login_learns_new_nodes_and_keeps_what_was_typed(self):
+        self.wait_well()
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        file = pathlib.Path(home, ".shakenfist")
+        typed, (known, *new) = "https://127.0.0.1:1", (node.url for node in self.nodes)
+        login = {"apiurl": typed, "nodes": known, "namespace": "team", "key": "secret",
+                 "cacert": str(self.authority.file), "theirs": 1}
+        file.write_text(json.dumps(login))
+        for mode, nodes in ((0o400, [known]), (0o600, [*new, known]), (0o600, [*new, known])):
+            file.chmod(mode)
+            subprocess.check_output([SF, "instance", "list"], env={"HOME": home}, timeout=DEADLINE)
+            self.assertEqual({**login, "nodes": ",".join(nodes)}, json.loads(file.read_text()))
+
+    def give_public(self, node):
+        """Installs a certificate for cloud.test, with the links that certbot makes. Returns it."""
+        folder = self.files(node) / "public"
+        folder.mkdir(exist_ok=True)
+        for name, source in zip(("fullchain", "privkey"), self.stranger.sign("cloud.test", "192.0.2.1")):
+            shutil.copy(source, folder / f"{name}1.pem")
+            (folder / f"{name}.pem").unlink(missing_ok=True)
+            (folder / f"{name}.pem").symlink_to(f"{name}1.pem")
+        os.kill(node.pid, signal.SIGHUP)
+        return (folder / "fullchain.pem").read_text()
+
+    def test_a_public_name_has_its_own_certificate_and_is_in_invitations(self):
+        node = self.nodes[2]
+        own = self.shown(node)
+        self.addCleanup(self.wait_well)
+        self.addCleanup(self.restart, node, API_PUBLIC_CERT=None)
+        self.restart(node, API_PUBLIC_CERT=f"{FOLDER}/public")
+        self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +FAILED .*fullchain.pem")
+        for what in ("the first certificate", "the renewed one"):
+            public = self.give_public(node)
+            wait_for(lambda public=public: self.shown(node, "Cloud.test") == public, 10, f"{what} is shown", node.tail)
+        self.assertEqual([own, own], [self.shown(node), self.shown(node, node.name)])
+        host = f"cloud.test:{self.port}"
+        self.assertIsNone(node.client().request("GET", "/client", headers={"Host": host}).json["public_key"])
+        wait_for(lambda: self.admin.call("POST", "/auth/namespaces/named/invitations", {"key_name": "k"})["public_url"],
+                 20, "another node knows the name")
+        made = json.loads(self.sf("--json", "--cacert", str(self.authority.file), "namespace", "invite", "named").stdout)
+        self.assertTrue(made["link"].startswith(f"https://{host}/ui#"), made)
+        self.assertRegex(made["command"], rf"^sf login https://{host},https://.* --fingerprint ")
+
+    def test_the_end_of_the_authority_is_announced(self):
+        node = self.nodes[2]
+        self.authority.run("openssl x509 -in ca.pem -key ca.key -days 2 -out ending.pem")
+        ending = (self.authority.folder / "ending.pem").read_text()
+        trusted = self.files(node) / "ca.pem"
+        trusted.write_text(ending)
+        os.kill(node.pid, signal.SIGHUP)
+        wait_for(lambda: "the authority /CN=our cloud expires in 2 days" in self.admin.request("GET", "/status").text,
+                 20, "the status names it", node.tail)
+        self.assertIn("the authority /CN=our cloud expires soon", node.tool("check").stdout)
+        trusted.write_text(ending + self.authority.file.read_text())
+        self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +ok ")
+        trusted.write_text(self.authority.file.read_text())
+        self.restart(node)
+        self.wait_well()
 
     def test_sf_believes_the_authority_that_it_is_told_of_and_no_other(self):
         done = self.sf("--cacert", str(self.authority.file), "node", "list")
