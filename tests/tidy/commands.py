@@ -57,6 +57,7 @@ DONE = {
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
     "cmake --preset dev": ("tests/stages.sh", "build \"$preset\" unit_tests"),
     "vagrant/provision.sh install": ("tests/run", "vagrant/provision.sh install"),
+    "sf-node rotate-secrets": ("tests/package/rotation", "sf-node rotate-secrets --authority"),
     "sf-node encrypt": ("tests/package/line", "sf-node encrypt {part}"),
     "sf-node lost-found": ("tests/functional/database/test_lost_found.py", '"lost-found", "export"'),
     "sf-node check": ("tests/functional/nodes/test_lifecycle.py", 'tool("check"'),

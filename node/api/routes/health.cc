@@ -67,7 +67,9 @@ constexpr Condition kConditions[] = {
      "deletes them."},
     {"BackupMissing", "`journalctl -u sf-node` there says why the daily backup failed."},
     {"GuestsEmulated", "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."},
-    {"CertificateExpires", "Replace the file of API_TLS_CERT; it is read within a minute."},
+    {"CertificateExpires",
+     "Renew it; the files are read within a minute. For the cluster's own authority, run `sudo "
+     "sf-node rotate-secrets --authority`."},
     {"ApiErrors",
      "`journalctl -u sf-node` there has each internal error; a 503 names what is away."},
     {"ApiSlow", "Look at the load of the node, and at that of the database."},

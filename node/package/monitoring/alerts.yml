@@ -272,5 +272,5 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Put a new one in its place (API_TLS_CERT); it is read within a minute."
+          description: "sf status names the certificate or its authority. A new file is read within a minute."
           row: "a node's certificate has expired"
