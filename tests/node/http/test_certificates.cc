@@ -71,7 +71,7 @@ TestCertificate Make(const TestCertificate* authority, const std::string& name, 
 }  // namespace
 
 TestCertificate MakeAuthority(const std::string& name, const TestCertificate* above) {
-  return Make(above, name, NID_basic_constraints, "critical,CA:TRUE", std::chrono::hours(24));
+  return Make(above, name, NID_basic_constraints, "critical,CA:TRUE", std::chrono::days(3650));
 }
 
 TestCertificate MakeCertificate(const TestCertificate& authority, const std::string& names,
