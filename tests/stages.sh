@@ -34,6 +34,7 @@ provider       -        hosts compiler packages:test
 restarts       -        hosts compiler packages:test
 life           -        hosts compiler packages:test
 rotation       -        hosts compiler packages:test
+generations    -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
 machine        -        hosts compiler packages:test
 arm64          -        hosts compiler packages:test packages:arm64
@@ -251,6 +252,12 @@ stage_restarts() {
   tests/guests/tiny
   tests/package/restarts build/"$preset"/shakenfist_*.deb lan
   tests/package/restarts build/"$preset"/shakenfist_*.deb rented
+}
+
+stage_generations() {
+  build "$preset" deb
+  tests/guests/tiny
+  tests/package/generations build/"$preset"/shakenfist_*.deb
 }
 
 stage_client() {
