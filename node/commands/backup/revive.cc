@@ -82,6 +82,18 @@ Result<void> ReviveFiles(const Config& config, const Revival& revival) {
   return {};
 }
 
+/// The daemon reports its files only some time after its start, and a rebuild would be refused.
+Result<void> RecordRevivedFiles(const Config& config, store::Store& store) {
+  images::ImageIndex cache(config.storage_path / "images");
+  TRY(cache.Load());
+  store::HeldFiles held;
+  for (const images::ImageRecord& image : cache.ByLastUse())
+    held.cached[image.sha256] = {static_cast<std::int64_t>(image.file_bytes), image.file_sha256};
+  const auto stored = TRY(images::BlobFiles(config.storage_path / "blobs").Files());
+  for (const auto& [sha256, bytes] : stored) held.stored[sha256] = {bytes, sha256};
+  return store.blobs.RecordHeld(store.self, [&]() -> Result<store::HeldFiles> { return held; });
+}
+
 }  // namespace
 
 Result<Revival> PlanRevival(const Invocation& invocation) {
@@ -139,6 +151,7 @@ Result<void> Revive(const Config& config, const Revival& revival) {
   const auto store = OpenStore(config);
   TRY(store::Migrate(store->database));
   const std::size_t without_disks = TRY(store::ForgetMachines(*store));
+  TRY(RecordRevivedFiles(config, *store));
   TRY(FetchSecrets(config, *store));
   fmt::print("The cluster {} is as it was at {}.\n", revival.head.cluster_id,
              revival.head.taken_at);
