@@ -15,13 +15,25 @@ namespace sf::cli {
 Result<std::unique_ptr<Dialogue>> Dialogue::Start(const std::vector<std::string>& ssh_words) {
   Pipe input = TRY(MakePipe());
   Pipe output = TRY(MakePipe());
+  Pipe errors = TRY(MakePipe());
   auto dialogue = std::make_unique<Dialogue>();
-  dialogue->ssh_ =
-      TRY(Program::Start(ssh_words, input.from.get(), output.to.get(), Program::Group::kShielded));
+  dialogue->ssh_ = TRY(Program::Start(ssh_words, input.from.get(), output.to.get(),
+                                      Program::Group::kShielded, errors.to.get()));
   dialogue->to_ = std::move(input.to);
   dialogue->from_ = std::move(output.from);
+  dialogue->errors_from_ = std::move(errors.from);
   NonBlocking(dialogue->to_.get());
   return dialogue;
+}
+
+void Dialogue::ReadErrors() {
+  std::array<char, 4096> bytes;
+  const ssize_t count = ::read(errors_from_.get(), bytes.data(), bytes.size());
+  if (count <= 0) {
+    errors_from_ = FileDescriptor();
+  } else if (errors_.size() < bytes.size()) {
+    errors_.append(bytes.data(), static_cast<std::size_t>(count));
+  }
 }
 
 Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
@@ -34,11 +46,14 @@ Result<bool> Dialogue::Exchange(std::string_view request, std::string_view mark,
     TRY(check());
     if (answer_.size() > kLongestAnswer)
       return Fail(Code::kConflict, "the guest's answer is too long");
-    std::array<pollfd, 2> ends = {
+    std::array<pollfd, 3> ends = {
         {{.fd = from_.get(), .events = POLLIN, .revents = 0},
-         {.fd = request.empty() ? -1 : to_.get(), .events = POLLOUT, .revents = 0}}};
+         {.fd = request.empty() ? -1 : to_.get(), .events = POLLOUT, .revents = 0},
+         {.fd = errors_from_.get(), .events = POLLIN, .revents = 0}}};
     if (::poll(ends.data(), ends.size(), kCheckMs) <= 0) continue;
-    if (ends[0].revents != 0) {
+    if (ends[2].revents != 0) {
+      ReadErrors();
+    } else if (ends[0].revents != 0) {
       const ssize_t count = ::read(from_.get(), bytes.data(), bytes.size());
       if (count <= 0) return false;
       answer_.append(bytes.data(), static_cast<std::size_t>(count));

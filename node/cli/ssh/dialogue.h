@@ -25,12 +25,16 @@ class Dialogue {
 
   /// This is what the last exchange has read, without the mark.
   const std::string& answer() const { return answer_; }
+  /// This is the beginning of the standard error of ssh, which must not mix with a command's.
+  const std::string& errors() const { return errors_; }
   Program& ssh() { return *ssh_; }
 
  private:
+  void ReadErrors();
+
   std::unique_ptr<Program> ssh_;
-  FileDescriptor to_, from_;
-  std::string answer_;
+  FileDescriptor to_, from_, errors_from_;
+  std::string answer_, errors_;
 };
 
 }  // namespace sf::cli

@@ -87,7 +87,7 @@ bool WriteAll(int descriptor, std::string_view bytes) {
 }
 
 Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& words, int input,
-                                                int output, Group group) {
+                                                int output, Group group, int errors) {
   std::vector<std::string> copies = words;
   std::vector<char*> arguments;
   for (std::string& word : copies) arguments.push_back(word.data());
@@ -110,6 +110,7 @@ Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& 
   ::posix_spawn_file_actions_init(&streams);
   if (input >= 0) ::posix_spawn_file_actions_adddup2(&streams, input, STDIN_FILENO);
   if (output >= 0) ::posix_spawn_file_actions_adddup2(&streams, output, STDOUT_FILENO);
+  if (errors >= 0) ::posix_spawn_file_actions_adddup2(&streams, errors, STDERR_FILENO);
   pid_t process = 0;
   const auto alone = HoldProgramStarts();
   const int error =

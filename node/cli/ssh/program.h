@@ -39,10 +39,10 @@ class Program {
   /// SIGTERM.
   enum class Group { kOfSf, kApart, kShielded };
 
-  /// It has the standard streams of sf, unless `input` or `output` are descriptors.
+  /// It has the standard streams of sf, unless `input`, `output` or `errors` are descriptors.
   static Result<std::unique_ptr<Program>> Start(const std::vector<std::string>& words,
                                                 int input = -1, int output = -1,
-                                                Group group = Group::kOfSf);
+                                                Group group = Group::kOfSf, int errors = -1);
   Program(pid_t process, int end_signal) : process_(process), end_signal_(end_signal) {}
   ~Program();
   Program(const Program&) = delete;

@@ -178,8 +178,8 @@ Result<std::unique_ptr<Dialogue>> SshSession::TryToTalk(const std::string& scrip
   auto dialogue = TRY(Dialogue::Start(words));
   if (TRY(dialogue->Exchange("", kBegun, check))) return dialogue;
   const int status = TRY(dialogue->ssh().Wait(check));
-  auto failure =
-      WhyNotBegun(status, ReadWhole(log_file.path(), kLongestLog).value_or(""), dialogue->answer());
+  auto failure = WhyNotBegun(status, ReadWhole(log_file.path(), kLongestLog).value_or(""),
+                             dialogue->answer() + dialogue->errors());
   if (failure.value().code == Code::kUnavailable) failure.value().code = Code::kNotReady;
   return failure;
 }
