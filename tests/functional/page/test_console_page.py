@@ -286,3 +286,23 @@ class Consoles(InBrowser, NodeTest):
                 browser.wait(f"document.title.startsWith('web1: {kind}') && {CONNECTED}")
                 browser.wait("document.querySelector('.surface canvas')?.width > 300")
                 self.look(kind, scheme, width)
+
+
+class Restart(InBrowser, NodeTest):
+    on_victim = True
+
+    def asked(self):
+        return self.node
+
+    def test_the_console_returns_with_its_daemon(self):
+        uuid = self.client.create("idle", self.empty)["uuid"]
+        self.client.wait(uuid, "created")
+        self.log_in(self.client.namespace, "secret")
+        self.view("instances", uuid, "console")
+        self.browser.wait(CONNECTED)
+        self.node.stop()
+        try:
+            self.browser.wait(f"{STATE}.startsWith('Connecting')")
+        finally:
+            self.node.start()
+        self.browser.wait(CONNECTED)

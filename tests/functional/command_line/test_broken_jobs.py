@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests that jobs outlive their connections: at any byte with a folder as the guest, and with real failures."""
+import hashlib
+import os
+import pathlib
+import random
+import signal
+import subprocess
+import time
+
+from support import breaking_ssh
+from support.client import DEADLINE
+from support.cluster import SF, slow, wait_for
+from support.folder_guest import FolderGuestTest
+from support.run_case import FAILED, RunTest
+
+# The cleaning of a build calls this cloud-init, which locks sf out early, and then waits.
+HOLD_CLEANING = """mkdir /run/cloud-init; touch /run/cloud-init/result.json
+echo 'rm ~/.ssh/authorized_keys; echo cleaning is held >/dev/console
+until test -e /run/go; do sleep 1; done' >/bin/cloud-init; chmod +x /bin/cloud-init
+"""
+
+
+class AtAnyByte(FolderGuestTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.install("bin/ssh", pathlib.Path(breaking_ssh.__file__).read_text())
+        self.spools, self.breaks = self.top / "spools", self.top / "breaks"
+        self.empty(self.spools)
+
+    def broken(self, script: str, breaks: list[int], **options: str) -> tuple[int, str]:
+        self.breaks.write_text(" ".join(map(str, breaks)))
+        outcome = self.shell(script, BREAKS=self.breaks, XDG_RUNTIME_DIR=self.spools, **options)
+        self.assertEqual("", self.breaks.read_text(), f"some breaks have not happened: {outcome}")
+        return outcome
+
+    def test_the_command_runs_once_and_each_byte_passes_once(self) -> None:
+        for guest in self.guests:
+            with self.subTest(guest):
+                self.for_seeds(1, lambda draw: self.check_streams(draw, guest))
+
+    def check_streams(self, draw: random.Random, guest: str) -> None:
+        self.empty(self.here, self.there)
+        data = draw.randbytes(9 << 20)
+        (self.here / "in").write_bytes(data)
+        breaks = [draw.randrange(size) for size in (200, 400, 400, 400, 5 << 20, 400, 9 << 20, 400, 9 << 20)]
+        self.assertEqual((255, ""), self.broken(
+            "sf run image sh -c 'echo once >>runs; tee /dev/stderr; exit 255' <in >out 2>errors", breaks, guest=guest))
+        self.assertEqual([True, True], [(self.here / name).read_bytes() == data for name in ("out", "errors")])
+        self.assertEqual("once\n", (self.there / "work/runs").read_text())
+        self.assertEqual([], list(self.spools.iterdir()))
+
+    def test_a_variable_has_any_bytes_and_is_in_no_file(self) -> None:
+        value = b"secret-1" + bytes(range(1, 256))
+        for guest in self.guests:
+            self.assertEqual((0, f"{hashlib.md5(value).hexdigest()}  -\n"), self.broken("""sf run image -e V sh -c '
+                find "$XDG_RUNTIME_DIR" .. -type f | xargs grep -ls "secret-[0-9]"; printf %s "$V" | md5sum'""",
+                [300], guest=guest, V=os.fsdecode(value)))
+
+    def test_one_file_gets_both_outputs_in_order_and_input_can_be_opened_or_left(self) -> None:
+        self.assertEqual((3, "1\n2\n3\n4\n"), self.broken(
+            "echo 3 | sf ssh --reconnect box 'echo 1; echo 2 >&2; cat; cat /dev/stdin; echo 4 >&2;' exit 3", [250]))
+        self.assertEqual((0, "y\n"), self.broken("yes | sf run image head -1", []))
+        self.assertEqual(2, self.shell("sf ssh --reconnect box")[0])
+
+    def test_copies_begin_again(self) -> None:
+        whole = 1 << 40
+        self.assertEqual((0, ""), self.broken("""mkdir in; seq 200000 >in/data
+            sf run image --in in --out back cp data back; cmp in/data back""", [500_000, whole, whole, 500_000]))
+
+    def test_a_guest_without_the_tools_has_only_one_connection(self) -> None:
+        (self.top / "few").mkdir()
+        for tool in ("sh", "mkdir", "mkfifo", "cat", "rm", "seq"):
+            (self.top / "few" / tool).symlink_to(f"/bin/{tool}")
+        few = {"GUEST_PATH": str(self.top / "few")}
+        self.assertEqual((7, "1\n"), self.broken("sf run image -e A=1 sh -c 'echo $A; exit 7'", [], **few))
+        status, said = self.broken("sf run image seq 99999 >/dev/null", [1000, 1000], **few)
+        self.assertRegex(f"{status} {said}", rf"\A{FAILED} sf: the connection broke")
+
+
+class WithRealFailures(RunTest):
+    on_victim = True
+
+    def echoes(self, job: subprocess.Popen[bytes], line: bytes) -> None:
+        assert job.stdin and job.stdout
+        job.stdin.write(line)
+        job.stdin.flush()
+        self.assertEqual(line, job.stdout.readline())
+
+    def test_a_job_outlives_its_daemon_but_not_its_key(self) -> None:
+        keys = f"/auth/namespaces/{self.client.namespace}/keys"
+        self.admin.call("POST", keys, {"key_name": "job", "key": "of the job"})
+        job = self.start(self.tiny, "--memory", "128", "cat", SHAKENFIST_KEY="of the job")
+        self.echoes(job, b"before\n")
+        self.node.stop()
+        self.node.start()
+        self.echoes(job, b"after\n")
+        self.admin.call("DELETE", f"{keys}/job")
+        self.assertEqual(FAILED, job.wait(DEADLINE))
+        self.assertRegex(job.communicate()[1], rb"\Asf: (.*\nsf: )?the connection broke: the cluster refuses access")
+
+    @slow
+    def test_a_minute_without_answers_and_more_bytes_than_the_guest_holds(self) -> None:
+        job = self.start(self.tiny, "--memory", "128", "sh", "-c", "cat; exit 7")
+        self.echoes(job, b"before\n")
+        self.node.freeze()
+        time.sleep(60)  # The outage lasts this long.
+        os.kill(self.node.pid, signal.SIGCONT)
+        self.node.thaw()
+        data = os.urandom(130 << 20)
+        output, errors = job.communicate(data, timeout=1200)
+        self.assertEqual((7, b"", True), (job.returncode, errors, output == data))
+
+    @slow
+    def test_a_reboot_of_the_guest_ends_the_job(self) -> None:
+        job = self.start(self.tiny, "--memory", "128", "sh", "-c", "head -1; read line; reboot -f")
+        self.echoes(job, b"before\n")
+        errors = job.communicate(b"now\n", timeout=600)[1].decode()
+        self.assertRegex(f"{job.returncode} {errors}", rf"\A{FAILED} .*the guest has lost the command's streams")
+
+    @slow
+    def test_a_build_outlives_restarts_in_its_boot_its_cleaning_and_its_snapshot(self) -> None:
+        (self.here / "install").write_text(HOLD_CLEANING)
+        build = self.enterContext(subprocess.Popen(
+            [SF, "build", "ci", self.tiny, "--memory", "128", "--name", "builder", "sh"], env=self.environment(),
+            stdin=self.enterContext((self.here / "install").open()), stdout=subprocess.PIPE, text=True))
+        self.addCleanup(build.kill)
+        uuid = self.wait_created("builder")["uuid"]
+        self.node.kill()
+        self.node.start()
+        self.client.wait_console(uuid, "cleaning is held", 300)
+        self.node.kill()
+        self.node.start(SF_CRASH_AT="snapshot:copy")
+        wait_for(lambda: self.client.show(uuid)["agent_state"].startswith("ready"), 60, "the agent answers")
+        self.client.call("POST", f"/instances/{uuid}/agent/execute", {"command_line": "touch /run/go"})
+        self.assertEqual(-signal.SIGKILL, self.node.ended(120))
+        self.node.start()
+        self.assertRegex(build.communicate(timeout=600)[0], r"\Aci is built")
+        self.assertEqual(["label"], [one["artifact_type"] for one in self.client.call("GET", "/artifacts")
+                                     if one["namespace"] == self.client.namespace and one["artifact_type"] != "image"])

@@ -1,0 +1,52 @@
+#!/usr/bin/python3 -IS
+# SPDX-License-Identifier: Apache-2.0
+"""Stands in for ssh to a folder guest. Each login takes a number from the file $BREAKS, and breaks after so many bytes
+of both directions, counted from the greeting. Without a number, it does not break."""
+import os
+import select
+import subprocess
+import sys
+
+
+def take_budget() -> int:
+    with open(os.environ["BREAKS"], "r+") as file:
+        first, *rest = file.read().split() or [str(sys.maxsize)]
+        file.seek(0)
+        file.write(" ".join(rest))
+        file.truncate()
+    return int(first)
+
+
+def relay(to_guest: int, from_guest: int, budget: int) -> bool:
+    """Returns whether the guest's output has ended within the budget."""
+    targets = {0: to_guest, from_guest: 1}
+    os.write(1, os.read(from_guest, 200))
+    while budget > 0:
+        source = select.select(list(targets), [], [])[0][0]
+        if data := os.read(source, min(budget, 1 << 16)):
+            budget -= os.write(targets[source], data)
+        elif source == from_guest:
+            return True
+        else:
+            os.close(targets.pop(0))
+    return False
+
+
+def main() -> int:
+    guest = subprocess.Popen(
+        ["env", "--default-signal", f"PATH={os.environ['GUEST_PATH']}", "sh", "-c", sys.argv[-1]],
+        cwd=os.environ["GUEST"], start_new_session=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL)
+    assert guest.stdin and guest.stdout
+    try:
+        if not relay(guest.stdin.fileno(), guest.stdout.fileno(), take_budget()):
+            return 255
+    except BrokenPipeError:
+        pass
+    with open(next(word[2:] for word in sys.argv if word.startswith("-E")), "w") as log:
+        print(f"debug1: Exit status {guest.wait()}", file=log)
+    return guest.returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main())
