@@ -62,9 +62,9 @@ Result<void> InstanceBuilder::Remove(const InstanceId& id, Ending ending) {
   const RequestScope scope(row == rows->instances.end() ? "" : row->second->request);
   Steps steps("remove", metrics_);
   TRY(RemoveFromHost(id, ending, steps));
+  const bool has_failed = row != rows->instances.end() && !row->second->error_message.empty();
+  if (!has_failed) compute::RemoveDomainLogs(rows->cluster.id, id);
   if (ending == Ending::kOwnersWish) {
-    const bool has_failed = row != rows->instances.end() && !row->second->error_message.empty();
-    if (!has_failed) compute::RemoveDomainLogs(rows->cluster.id, id);
     auto deleted = steps.Run("record", [&] { return store_.instances.Deleted(id); });
     if (!deleted && deleted.error().code != Code::kConflict) return deleted;
   }
