@@ -17,7 +17,8 @@ const fileName = ({ name }) => h("code", null, name);
 export function whatIsLeft(name, { instances, files }) {
   return h("div", null,
     instances.length + files.length === 0 &&
-      h("p", null, "Nothing is left here. To remove the node, type ", h("code", null, "sudo sf-node clear-host --all"), " there."),
+      h("p", null, "Nothing in use is left here. ", h("code", null, "sudo sf-node lost-found"),
+        " lists its old disks. To remove the node, type ", h("code", null, "sudo sf-node clear-host --all"), " there."),
     instances.length > 0 && [
       h("p", null, `It still has ${plural(instances.length, "instance")}. `,
         h("code", null, `sf node drain ${name}`), " shows how to move one."),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/node_removal.h"
 
+#include <fmt/chrono.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <ctime>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,18 @@ std::string CountAndName(std::vector<std::string> names, std::string_view noun) 
       fmt::format("{} {}{} ({})", count, noun, count == 1 ? "" : "s", fmt::join(names, ", ")));
 }
 
+/// The rebuild must never use an older snapshot, so it depends on the command before it.
+std::string HowToMove(const std::string& node, const InstanceView& instance) {
+  return fmt::format(
+      "If {0} leaves for good, move each instance that is in no group, like this one:\n"
+      "  sf --namespace {1} instance stop {2} &&\n"
+      "  sf --namespace {1} instance snapshot {2} --name {3} &&\n"
+      "  sf --namespace {1} instance rebuild {2} --snapshot {3}{4}\n",
+      node, Printable(instance.name_space), Printable(instance.name),
+      fmt::format("move-{:%Y%m%d-%H%M%S}", fmt::gmtime(std::time(nullptr))),
+      instance.requested_placement ? " -p OTHER_NODE" : "");
+}
+
 /// Returns an empty text if nothing is left.
 std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
   const auto is_member = [](const InstanceView& one) { return one.group_uuid.has_value(); };
@@ -33,14 +47,7 @@ std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
   if (std::ranges::any_of(left.instances, is_member))
     text += "The members of groups are replaced on other nodes, if those have room.\n";
   const auto first = std::ranges::find_if_not(left.instances, is_member);
-  if (first != left.instances.end()) {
-    text += fmt::format(
-        "If {0} leaves for good, move each instance that is in no group, like this one:\n"
-        "  sf --namespace {1} instance stop {2}\n"
-        "  sf --namespace {1} instance snapshot {2} --name from-{0}\n"
-        "  sf --namespace {1} instance rebuild {2} --snapshot from-{0} -p OTHER_NODE\n",
-        node, Printable(first->name_space), Printable(first->name));
-  }
+  if (first != left.instances.end()) text += HowToMove(node, *first);
   std::vector<std::string> files;
   files.reserve(left.files.size());
   for (const StrandedFileView& file : left.files) files.push_back(file.name);
@@ -77,7 +84,8 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
   }
   if (!advice.empty()) return Outcome{left->instances.empty() ? advice : table + "\n" + advice};
   return Outcome{
-      fmt::format("Nothing is left on {}. To remove it, type this there:\n"
+      fmt::format("Nothing in use is left on {}. To remove it, type this there:\n"
+                  "  sudo sf-node lost-found         # lists old disks, also those for an undo\n"
                   "  sudo sf-node clear-host --all\n",
                   node)};
 }
