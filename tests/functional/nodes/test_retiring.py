@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import re
+import subprocess
 
 from support import disk_images
 from support.cluster import SYSTEM_KEY, Node, slow, wait_for
@@ -57,7 +58,7 @@ class Retiring(RetiringCase):
 
     def test_drained_nodes_give_their_files_away(self) -> None:
         blob = self.store_on_both("kept")
-        self.assertIn("Nothing is left", self.typed("node", "drain", self.second.name)[1])
+        self.assertIn("Nothing in use is left", self.typed("node", "drain", self.second.name)[1])
         self.warns("No undrained node has 1 file (sf://upload/team/kept)", "node", "drain", self.third.name)
         self.sf("node", "undrain", self.node.name)
         wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.third.name}/contents")["files"], 30, "it is copied", self.node.tail)
@@ -102,9 +103,14 @@ class Retiring(RetiringCase):
         self.here.wait(old, "created")
         self.sf("instance", "poweroff", old)
         self.assertIn(old, self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"))
-        for command in re.findall(r"^  sf (.*)", self.run_sf("node", "drain", self.second.name).stderr, re.MULTILINE):
-            done = self.run_sf(*command.replace("OTHER_NODE", self.third.name).split())
-            self.assertEqual(0, done.returncode, done)
+        advice = self.run_sf("node", "drain", self.second.name).stderr.replace("OTHER_NODE", self.third.name)
+        script = "".join(re.findall(r"^  sf --namespace .*\n", advice, re.MULTILINE))
+
+        def paste() -> subprocess.CompletedProcess[bytes]:
+            return subprocess.run(["sh", "-c", script], env=self.environment(), input=b"", capture_output=True, timeout=300)
+
+        self.assertEqual(0, (done := paste()).returncode, done)
+        self.assertEqual(REFUSED, paste().returncode, "the old snapshot must not replace the disks")
         self.assertEqual(self.third.name, self.here.call("GET", "/instances/box")["node"])
         wait_for(lambda: old not in self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"), 30, "libvirt's log is gone")
 
@@ -129,7 +135,7 @@ class OnThePage(InBrowser, RetiringCase):
         self.drain_only(*self.nodes)
         self.log_in("system", SYSTEM_KEY)
         browser.wait_text("has yet to copy 1 file")
-        browser.wait_text("Nothing is left here")
+        browser.wait_text("Nothing in use is left here")
         self.look_on_both("drained")
         self.stop(self.second, self.third)
         self.admin.call("DELETE", f"/nodes/{self.second.name}")
