@@ -14,7 +14,7 @@ struct Tally {
   std::size_t kept = 0;     ///< on nodes that are not lost
   std::size_t givers = 0;   ///< of these, on nodes that are up
   std::size_t staying = 0;  ///< of the kept ones, on undrained nodes
-  std::size_t spare = 0;    ///< on other nodes that are up and undrained
+  std::size_t safe = 0;     ///< of these, on nodes that are up
   std::size_t coming = 0;
   std::size_t full = 0;  ///< nodes that could take one if they had room
   std::vector<NodeId> takers = {};
@@ -27,7 +27,7 @@ Tally CountCopies(const BlobCopies& blob, const CopyScene& scene) {
       ++count.kept;
       if (node.up) ++count.givers;
       if (!node.drained) ++count.staying;
-      if (node.up && !node.drained && node.name != scene.self) ++count.spare;
+      if (node.up && !node.drained) ++count.safe;
     } else if (node.drained) {
       continue;
     } else if (node.up && blob.coming.contains(node.name)) {
@@ -65,12 +65,15 @@ CopyPlan PlanCopies(const CopyScene& scene) {
   std::vector<std::pair<std::int64_t, BlobId>> may_drop;
   const auto undrained =
       static_cast<std::size_t>(std::ranges::count(scene.nodes, false, &CopyNode::drained));
+  const bool is_drained = std::ranges::any_of(
+      scene.nodes, [&](const CopyNode& node) { return node.name == scene.self && node.drained; });
   for (const BlobCopies& blob : scene.blobs) {
-    auto [kept, givers, staying, spare, coming, full, takers] = CountCopies(blob, scene);
+    auto [kept, givers, staying, safe, coming, full, takers] = CountCopies(blob, scene);
     const bool here = blob.holders.contains(scene.self);
-    const std::size_t wanted = std::max(scene.copies, staying == 0 ? kept + 1 : 0);
+    const std::size_t wanted = std::max(scene.copies, givers > 0 && safe == 0 ? kept + 1 : 0);
     if (blob.is_used && kept < wanted && staying < undrained) plan.too_few.insert(blob.blob);
-    if (here && spare >= scene.copies) may_drop.emplace_back(-blob.bytes, blob.blob);
+    if (here && safe >= scene.copies + (is_drained ? 0 : 1))
+      may_drop.emplace_back(-blob.bytes, blob.blob);
     if (givers == 0) {
       if (blob.is_used) ++plan.out_of_reach;
       continue;

@@ -46,7 +46,7 @@ struct CopyPlan {
 /// copies. A copy in progress continues, whatever nodes come or go.
 ///
 /// A drained node takes no copies. Its files count, because it may only reboot, but one copy must
-/// be on an undrained node.
+/// be on an undrained node that is up.
 ///
 /// A file is surplus only if enough other nodes that are up and undrained have one. The database
 /// decides whether it may be deleted, because two nodes could count on each other's file.

@@ -32,7 +32,8 @@ Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId&
       " LEFT JOIN nodes n ON n.name = l.node AND n.state <> 'deleted'"
       " AND (n.state = 'stopped' OR n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?)"
       " WHERE here.node = ? AND b.stored AND {}"
-      " GROUP BY b.uuid, b.size HAVING COALESCE(MIN(n.drained), TRUE) ORDER BY 3, 1",
+      " GROUP BY b.uuid, b.size HAVING COALESCE(MIN(n.drained OR n.state = 'stopped'), TRUE) ORDER "
+      "BY 3, 1",
       kBlobIsUsed);
   std::vector<StrandedFile> files;
   for (const Row& row : TRY(session.Query(sql, kMaxSilence, node)))

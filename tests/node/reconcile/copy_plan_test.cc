@@ -72,6 +72,14 @@ TEST_CASE("PlanCopies: a file that only drained nodes have gets one copy on anot
   for (const int taker : {3, 4}) CHECK(cluster.Plan(taker).may_drop.empty());
 }
 
+TEST_CASE("PlanCopies: a drained node does not rely on a stopped one") {
+  Cluster cluster(3);
+  cluster.nodes[0].drained = true;
+  cluster.nodes[1].up = false;
+  cluster.Add("a", {Cluster::N(0), Cluster::N(1)});
+  CHECK(cluster.Plan(2).to_copy == BlobIds{BlobId("a")});
+}
+
 TEST_CASE("PlanCopies: the loss of an unused file is no problem") {
   Cluster cluster(2);
   cluster.Add("deleted", {});
