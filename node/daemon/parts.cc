@@ -76,6 +76,7 @@ FileParts::FileParts(Core& core, const api::Wake& wake)
               .workers = core.workers,
               .store = *core.store,
               .shelf = shelf,
+              .fetcher = fetcher,
               .most_copies = core.limits.copies,
               .wake_other = wake,
               .metrics = core.metrics}) {}

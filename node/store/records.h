@@ -235,11 +235,23 @@ void ListFields(NamespaceKey& key, auto field) {
   field("nonce", key.nonce);
 }
 
-/// This SQL condition is Blob::is_missing of the row `b`.
-inline constexpr const char* kBlobIsMissing =
-    "(b.stored AND (NOT EXISTS (SELECT 1 FROM blob_locations k WHERE k.blob_uuid = b.uuid)"
-    " OR EXISTS (SELECT 1 FROM blob_bases t LEFT JOIN blob_locations k ON k.blob_uuid = t.base_uuid"
-    " WHERE t.blob_uuid = b.uuid AND k.node IS NULL)))";
+/// This SQL condition is true if no source can replace the blob `b`: it is stored, or is an image
+/// from a URL that has got a name.
+inline constexpr const char* kBlobIsKept =
+    "(b.stored OR EXISTS (SELECT 1 FROM artifact_versions kv"
+    " JOIN artifacts ka ON ka.uuid = kv.artifact_uuid"
+    " WHERE kv.blob_uuid = b.uuid AND ka.live = 1 AND ka.source_url LIKE 'sf://%'))";
+
+/// Returns the SQL condition for Blob::is_missing of the row `b`.
+inline const char* BlobIsMissing() {
+  static const std::string sql =
+      std::string(kBlobIsKept) +
+      " AND (NOT EXISTS (SELECT 1 FROM blob_locations k WHERE k.blob_uuid = b.uuid)"
+      " OR EXISTS (SELECT 1 FROM blob_bases t"
+      " LEFT JOIN blob_locations k ON k.blob_uuid = t.base_uuid"
+      " WHERE t.blob_uuid = b.uuid AND k.node IS NULL))";
+  return sql.c_str();
+}
 
 void ListFields(Blob& blob, auto field) {
   field("uuid", blob.uuid);
@@ -259,7 +271,7 @@ void ListFields(Blob& blob, auto field) {
         "IF(b.virtual_size > 0 AND (NOT b.stored OR b.source_format IN ('qcow2', 'raw')),"
         " 'disk', b.inspection)");
   field("inspection_error", blob.inspection_error);
-  field("is_missing", blob.is_missing, kBlobIsMissing);
+  field("is_missing", blob.is_missing, BlobIsMissing());
 }
 
 void ListFields(Artifact& artifact, auto field) {

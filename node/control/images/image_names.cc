@@ -69,7 +69,8 @@ void AddArtifact(NamedImage& image, const Artifact& artifact) {
   image.view.artifact_uuid = artifact.uuid.value;
   image.view.blob_uuid = blob.uuid.value;
   image.view.size = blob.size;
-  image.view.missing = blob.is_missing;
+  // A URL can be fetched again, even if a name has lost the same file.
+  image.view.missing = blob.is_missing && (blob.stored || KindOf(artifact) != ImageKind::kUrl);
   image.view.versions = std::ssize(artifact.versions);
   if (blob.virtual_size > 0) image.view.disk_size = blob.virtual_size;
   for (const ArtifactVersion& version : artifact.versions) image.blobs.insert(version.blob.uuid);

@@ -22,6 +22,7 @@ CopyKeeper::CopyKeeper(Options options)
       workers_(options.workers),
       store_(options.store),
       shelf_(options.shelf),
+      fetcher_(options.fetcher),
       most_copies_(options.most_copies),
       wake_other_(std::move(options.wake_other)),
       looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }) {
@@ -107,7 +108,9 @@ void CopyKeeper::Copy(const BlobId& blob) {
 
 Result<void> CopyKeeper::Bring(const BlobId& blob) {
   const auto found = TRY(store_.blobs.List({.uuid = blob}));
-  if (!found.empty()) TRY(shelf_.Bring(found[0].blob, stop_.get_token()));
+  if (found.empty()) return {};
+  if (!found[0].blob.stored) return fetcher_.CopyImage(found[0].blob, stop_.get_token());
+  TRY(shelf_.Bring(found[0].blob, stop_.get_token()));
   return {};
 }
 

@@ -14,13 +14,14 @@
 #include "node/base/periodic_job.h"
 #include "node/base/worker_pool.h"
 #include "node/reconcile/images/blob_shelf.h"
+#include "node/reconcile/images/image_fetcher.h"
 #include "node/store/store.h"
 
 namespace sf::reconcile {
 
-/// Keeps the wanted number of copies of each stored blob, as far as this node can: plans, makes its
-/// copies, a few at a time, and plans again. Several wake-ups count as one, and a lost wake-up
-/// costs at most one period.
+/// Keeps the wanted number of copies of each stored blob and named image, as far as this node can:
+/// plans, makes its copies, a few at a time, and plans again. Several wake-ups count as one, and a
+/// lost wake-up costs at most one period.
 ///
 /// Thread: loop, but for Wake(). Invariant: one look at a time, one job per blob at a time.
 class CopyKeeper {
@@ -33,6 +34,7 @@ class CopyKeeper {
     WorkerPool& workers;
     store::Store& store;
     BlobShelf& shelf;
+    ImageFetcher& fetcher;
     std::size_t most_copies = 0;
     WakeOther wake_other;
     Metrics& metrics;
@@ -72,6 +74,7 @@ class CopyKeeper {
   WorkerPool& workers_;
   store::Store& store_;
   BlobShelf& shelf_;
+  ImageFetcher& fetcher_;
   const std::size_t most_copies_;
   const WakeOther wake_other_;
 

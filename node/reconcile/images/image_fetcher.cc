@@ -228,6 +228,13 @@ Result<void> ImageFetcher::Tell(const std::string& url) {
   return store_.image_sources.Record(url, known);
 }
 
+Result<void> ImageFetcher::CopyImage(const Blob& blob, const std::stop_token& stop) {
+  if (cache_.FindDigest(blob.sha256)) return shelf_.RecordHeld();
+  const std::string source = ToString(images::BlobSource(blob.uuid.value, blob.sha256));
+  ProgressReport report(store_.artifacts, source);
+  return BringBlob(blob.uuid, report, stop);
+}
+
 Result<void> ImageFetcher::ForgetClaims() {
   return store_.image_sources.KeepClaims(self_, cache_.Fetching());
 }

@@ -41,6 +41,9 @@ class ImageFetcher {
   Result<void> Fetch(const std::string& url, std::int64_t refresh_asked_us,
                      const std::stop_token& stop);
 
+  /// Copies an image that is no stored blob from another node into the cache.
+  Result<void> CopyImage(const Blob& blob, const std::stop_token& stop);
+
   /// Releases claims of sources that this node no longer asks.
   Result<void> ForgetClaims();
 

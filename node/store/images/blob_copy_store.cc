@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "node/store/records.h"
 #include "node/types/error.h"
 
 namespace sf::store {
@@ -31,10 +32,10 @@ Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId&
       " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid AND l.node <> here.node"
       " LEFT JOIN nodes n ON n.name = l.node AND n.state <> 'deleted'"
       " AND (n.state = 'stopped' OR n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?)"
-      " WHERE here.node = ? AND b.stored AND {}"
+      " WHERE here.node = ? AND {} AND {}"
       " GROUP BY b.uuid, b.size HAVING COALESCE(MIN(n.drained OR n.state = 'stopped'), TRUE) ORDER "
       "BY 3, 1",
-      kBlobIsUsed);
+      kBlobIsKept, kBlobIsUsed);
   std::vector<StrandedFile> files;
   for (const Row& row : TRY(session.Query(sql, kMaxSilence, node)))
     files.push_back({BlobId(row.Text(0)), row.Integer(1), row.Text(2), row.Integer(3) == 0});
@@ -70,10 +71,10 @@ Result<std::vector<BlobCopies>> BlobCopyStore::List() const {
   std::vector<BlobCopies> blobs;
   for (const Row& row : TRY(database_.Query(
            fmt::format("SELECT b.uuid, b.size, l.node, 0, {0} FROM blobs b"
-                       " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid WHERE b.stored"
+                       " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid WHERE {1}"
                        " UNION ALL SELECT b.uuid, b.size, c.node, 1, {0} FROM blobs b"
                        " JOIN blob_copies c ON c.blob_uuid = b.uuid WHERE b.stored ORDER BY 1",
-                       kBlobIsUsed)))) {
+                       kBlobIsUsed, kBlobIsKept)))) {
     BlobId blob(row.Text(0));
     if (blobs.empty() || blobs.back().blob != blob) {
       blobs.push_back({.blob = std::move(blob),

@@ -98,7 +98,7 @@ Result<std::vector<Snapshot>> SnapshotStore::List(const Instance& instance, bool
             " JOIN blobs b ON b.uuid = v.blob_uuid"
             " WHERE a.namespace = ? AND a.type = 'snapshot' AND a.live = 1"
             " AND a.source_url LIKE CONCAT(?, '%')) s",
-            kBlobIsMissing, kMissingFile),
+            BlobIsMissing(), kMissingFile),
         {instance.uuid.value, instance.spec.name_space.value, SnapshotUrl(instance.uuid, "")}));
     const auto rows = TRY(SelectSnapshots(
         session, instance.uuid,

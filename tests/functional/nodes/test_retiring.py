@@ -6,7 +6,7 @@ import re
 import subprocess
 
 from support import disk_images
-from support.cluster import SYSTEM_KEY, Node, slow, wait_for
+from support.cluster import SYSTEM_KEY, Node, cluster, slow, wait_for
 from support.in_browser import InBrowser
 from support.sf_program import REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
@@ -86,6 +86,19 @@ class Retiring(RetiringCase):
         self.assertNotIn("nightly", str(self.node.client("strangers", "secret").call("GET", "/status")))
         self.upload("nightly", self.node)
         self.assertNotIn("MISSING", self.sf("image", "list", client=self.here))
+
+    def test_a_named_image_from_a_url_is_protected_like_an_upload(self) -> None:
+        self.drain_only(*self.nodes)
+        url = cluster().images.offer("/retiring/web", disk_images.raw(b"web"))
+        self.sf("image", "add", "web", url, client=self.here, SHAKENFIST_API_URL=self.second.url)
+        self.warns("(sf://label/team/web)", "node", "drain", self.second.name)
+        self.sf("node", "undrain", self.third.name)
+        wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.second.name}/contents")["files"], 30, "it is copied", self.third.tail)
+        self.stop(self.second, self.third)
+        self.admin.call("DELETE", f"/nodes/{self.second.name}")
+        self.assertIn("last copy of sf://label/team/web", self.admin.refused(409, "DELETE", f"/nodes/{self.third.name}"))
+        self.admin.call("DELETE", f"/nodes/{self.third.name}", {"force": True})
+        self.assertTrue(self.here.call("GET", "/images/web")["missing"])
 
     @slow
     def test_a_lost_node_needs_no_force_and_its_copies_do_not_count(self) -> None:
