@@ -53,7 +53,7 @@ class BackupFolder(ThreeNodes):
 
     def test_a_repeat_reads_only_new_files_and_only_prune_deletes(self) -> None:
         near, far = self.upload(self.first, "near"), self.upload(self.second, "far")
-        self.assertIn("Files: 2, of which 2 new", self.save())
+        self.assertRegex(self.save(), "(?s)Files: 2, of which 2 new.*on this node's own disk")
         self.assertEqual({near, far}, self.saved())
         self.assertEqual([], [path for path in (self.folder, *self.folder.rglob("*")) if path.stat().st_mode & 0o077])
         self.assertNotIn("sfpass", (self.folder / "cluster.json").read_text())
@@ -111,6 +111,7 @@ class BackupFolder(ThreeNodes):
         self.assertEqual(({kept}, []), (self.saved(), list(self.folder.rglob("*.partial"))))
 
     def test_a_folder_that_is_in_other_use_stays_as_it_is(self) -> None:
+        self.assertIn("mount its disk", self.first.tool("backup", "--to", f"{FOLDER}/below/").stderr)
         (self.folder / "photos").mkdir(parents=True)
         self.folder.chmod(0o755)
         self.assertIn("has other files", self.save(status=1))
