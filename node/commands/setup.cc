@@ -181,7 +181,7 @@ Result<void> ProvideDatabase(Config& config, OptionTexts& options, const std::st
   return {};
 }
 
-/// Returns nothing without --from, or if the backup's cluster is on this machine already.
+/// Returns nothing without --from.
 Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
                                            const Result<ClusterSecrets>& known) {
   if (invocation.backup_folder.empty()) {
@@ -189,15 +189,25 @@ Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
     return std::nullopt;
   }
   Revival revival = TRY(PlanRevival(invocation));
-  if (!known) return std::optional(std::move(revival));
-  if (known->cluster_id != revival.head.cluster_id) {
+  if (known && known->cluster_id != revival.head.cluster_id) {
     return Fail(Code::kConflict,
                 "this machine is a node of another cluster, {}: first run sudo sf-node clear-host "
                 "--all",
                 known->cluster_id);
   }
-  fmt::print("This machine is a node of that cluster already, so nothing is restored.\n");
-  return std::nullopt;
+  return std::optional(std::move(revival));
+}
+
+Result<void> UseBackup(const Revival& revival, Config& config, OptionTexts& options,
+                       const std::string& config_file) {
+  if (RecallSecrets(config)) {
+    fmt::print("This machine is a node of that cluster, so only missing files are restored.\n");
+    return RestoreMissingFiles(config, revival);
+  }
+  options.insert(revival.options.begin(), revival.options.end());
+  TRY(WriteOptions(config_file, options));
+  config = TRY(ReadBack(config_file));
+  return Revive(config, revival);
 }
 
 }  // namespace
@@ -226,13 +236,8 @@ Result<void> SetUp(const Invocation& invocation) {
     return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
   }
   OptionTexts options = invocation.given;
-  if (revival) options.insert(revival->options.begin(), revival->options.end());
   TRY(ProvideDatabase(config, options, invocation.config_file, known.has_value()));
-  if (revival) {
-    TRY(WriteOptions(invocation.config_file, options));
-    config = TRY(ReadBack(invocation.config_file));
-    TRY(Revive(config, *revival));
-  }
+  if (revival) TRY(UseBackup(*revival, config, options, invocation.config_file));
   config = TRY(MakeNode(config, options, invocation));
   const auto store = OpenStore(config);
   if (invocation.public_ports) TRY(OfferPublicPorts(*store, public_ports));

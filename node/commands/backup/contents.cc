@@ -5,8 +5,6 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
-#include <string_view>
-#include <utility>
 
 #include "node/base/json_text.h"
 #include "node/base/number.h"
@@ -56,20 +54,15 @@ std::map<std::string, BlobUse> FindUses(SavedTables& tables) {
   for (SavedRow& row : tables["agent_operation_blobs"])
     uses[row["blob_uuid"]].by = "a file of agent operation " + row["operation_uuid"];
 
-  std::set<std::string> on_a_node;
-  for (SavedRow& row : tables["blob_locations"]) on_a_node.insert(row["blob_uuid"]);
   std::map<std::string, SavedRow> artifacts;
   for (SavedRow& row : tables["artifacts"]) artifacts[row["uuid"]] = row;
   for (SavedRow& version : tables["artifact_versions"]) {
     SavedRow& artifact = artifacts[version["artifact_uuid"]];
-    BlobUse use = {
-        fmt::format("{} of {}", JsonText(artifact["source_url"]), artifact["namespace"])};
-    const std::string& blob = version["blob_uuid"];
-    if (artifact["live"] != "1" || uses[blob].is_named) continue;
-    // An earlier version that has left all caches must not fail each later backup.
-    use.is_named = artifact["source_url"].starts_with("sf://") &&
-                   (version["version_index"] == artifact["last_index"] || on_a_node.contains(blob));
-    uses[blob] = std::move(use);
+    if (artifact["live"] != "1") continue;
+    BlobUse& use = uses[version["blob_uuid"]];
+    if (use.is_named) continue;
+    use.by = fmt::format("{} of {}", JsonText(artifact["source_url"]), artifact["namespace"]);
+    use.is_named = artifact["source_url"].starts_with("sf://");
   }
   for (SavedRow& row : tables["blob_bases"]) {
     if (const auto thin = uses.find(row["blob_uuid"]); thin != uses.end())
@@ -103,7 +96,7 @@ Result<BackupContents> ReadContents(const std::filesystem::path& backup) {
                                        "artifact_versions",
                                        "artifacts",
                                        "blob_bases",
-                                       "blob_locations",
+
                                        "blobs",
                                        "instance_disks",
                                        "networks",

@@ -58,6 +58,9 @@ Result<void> BackupFolder::CheckBelongsTo(const std::string& cluster_id) const {
 }
 
 Result<StorageLock> BackupFolder::Begin(const Config& config, const std::string& cluster_id) const {
+  const fs::path parent = (root_ / "..").lexically_normal();
+  if (!Exists(parent))
+    return Fail(Code::kNotFound, "{} does not exist: mount its disk, or make it", parent.string());
   TRY(CheckBelongsTo(cluster_id));
   TRY(MakeFolder(root_, Readable::kByOwner));
   auto lock = StorageLock::Take(root_);

@@ -2,13 +2,16 @@
 #include "node/commands/backup/restore.h"
 
 #include <cstdio>
+#include <filesystem>
 #include <string>
 
 #include "node/base/file.h"
 #include "node/base/netblock.h"
 #include "node/cluster/backup.h"
+#include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/own_database.h"
+#include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
 #include "node/store/features.h"
@@ -36,12 +39,49 @@ Result<void> RepublishDatabase(const Config& config, store::Store& store) {
   return PublishOwnDatabase(config, store);
 }
 
+/// Only the database has the authority's key. This file keeps it through an interrupted restore.
+std::filesystem::path KeptAuthorityPath(const Config& config) {
+  return config.storage_path / "certificates/restoring.pem";
+}
+
+/// `authority` is a key, followed by its certificate.
+bool IsPresentAuthority(const Config& config, const Result<std::string>& authority) {
+  const auto trusted = ReadWhole(AuthorityPath(config.storage_path));
+  if (!authority || !trusted) return false;
+  const std::size_t at = authority->find("-----BEGIN CERTIFICATE");
+  return at != std::string::npos && trusted->find(authority->substr(at)) != std::string::npos;
+}
+
+Result<void> SetAuthorityAside(const Config& config) {
+  if (!Exists(AuthorityPath(config.storage_path))) return {};
+  const auto authority = OpenStore(config)->cluster.Get("authority");
+  if (!IsPresentAuthority(config, authority)) return {};
+  return WriteWhole(KeptAuthorityPath(config), *authority, Readable::kByOwner,
+                    Durability::kLasting);
+}
+
+Result<void> PutAuthorityBack(const Config& config, store::Store& store, const BackupHead& head) {
+  const auto known = RecallSecrets(config);
+  if (!Exists(AuthorityPath(config.storage_path)) || !known || known->cluster_id != head.cluster_id)
+    return {};
+  const auto kept = ReadWhole(KeptAuthorityPath(config));
+  if (IsPresentAuthority(config, kept)) TRY(store.cluster.Set("authority", *kept));
+  if (!IsPresentAuthority(config, store.cluster.Get("authority"))) {
+    fmt::print(stderr,
+               "Warning: the backup has brought back an earlier certificate authority. When the "
+               "nodes run: sudo sf-node rotate-secrets --authority\n");
+  }
+  return RemoveAll(KeptAuthorityPath(config));
+}
+
 }  // namespace
 
 Result<void> RestoreDatabase(const Invocation& invocation) {
+  TRY(SetAuthorityAside(invocation.config));
   const BackupHead head =
       TRY(RestoreBackup(invocation.config, invocation.backup_file, invocation.replace));
   const auto store = OpenStore(invocation.config);
+  TRY(PutAuthorityBack(invocation.config, *store, head));
   if (IsOwnDatabase(invocation.config)) TRY(RepublishDatabase(invocation.config, *store));
   const bool has_deadlines = head.schema >= store::kSharingSchema;
   if (has_deadlines) TRY(store::DistrustDeadlines(store->database));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
+#include <set>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "node/cluster/cluster_secrets.h"
 #include "node/commands/backup/checked_copy.h"
 #include "node/commands/backup/folder.h"
+#include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/store/revival.h"
@@ -46,16 +48,17 @@ Result<void> ClaimEmptyDatabase(const Config& config) {
   return WriteWhole(RevivalMark(config), database, Readable::kByOwner, Durability::kLasting);
 }
 
-Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const Blob& blob,
-                        images::ImageIndex& cache) {
+Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const Blob& blob) {
   const fs::path place = PlaceOfBlob(config, blob);
-  if (Exists(place)) return {};
   const auto saved = folder.Find(blob);
+  // After an interruption, an image may lack its record.
+  if (Exists(place) && (blob.stored || !saved)) return {};
   if (!saved) return Fail(Code::kNotFound, "it is not in {}", folder.root().string());
   TRY(CopyChecked(SourceOfFile(saved->path), saved->sha256, place, Readable::kByAll));
   if (blob.stored) return {};
   const File file = TRY(File::OpenForReading(place));
   const std::uint64_t bytes = TRY(file.Size());
+  images::ImageIndex cache(config.storage_path / "images");
   return cache.PutImage({.sha256 = blob.sha256,
                          .sha512 = blob.sha512,
                          .fetched_bytes = static_cast<std::uint64_t>(blob.fetched_size),
@@ -66,20 +69,27 @@ Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const 
                          .fetched_at = blob.fetched_at});
 }
 
-Result<void> ReviveFiles(const Config& config, const Revival& revival) {
-  TRY(images::BlobFiles(config.storage_path / "blobs").Recover());
-  images::ImageIndex cache(config.storage_path / "images");
-  TRY(cache.Load());
+/// Returns the blobs whose files are here now. The daemon may run.
+Result<std::vector<Blob>> ReviveFiles(const Config& config, const Revival& revival) {
+  TRY(MakeFolder(config.storage_path / "blobs", Readable::kByAll));
+  std::vector<Blob> here;
   const BackupFolder folder(revival.backup.parent_path());
   for (const NeededFile& file : revival.files) {
-    const auto done = ReviveFile(config, folder, file.blob, cache);
-    if (done) continue;
+    const auto done = ReviveFile(config, folder, file.blob);
+    if (done) {
+      here.push_back(file.blob);
+      continue;
+    }
     const Error& error = done.error();
     if (error.code != Code::kNotFound && error.code != Code::kCorrupt)
       return Fail(error.code, "{}. Mend that, and repeat this command", error.message);
     fmt::print(stderr, "Not restored: {}: {}\n", file.name, error.message);
   }
-  return {};
+  fmt::print("Files restored: {} of {}.{}\n", here.size(), revival.files.size(),
+             here.size() < revival.files.size()
+                 ? " Repeat this command with a backup that has the others."
+                 : "");
+  return here;
 }
 
 /// The daemon reports its files only some time after its start, and a rebuild would be refused.
@@ -161,7 +171,27 @@ Result<void> Revive(const Config& config, const Revival& revival) {
         "SNAPSHOT\n",
         without_disks);
   }
+  fmt::print(
+      "The keys on the old machines still work. If others may get at those, run this before any "
+      "machine joins: sudo sf-node rotate-secrets --authority\n");
   return RemoveAll(RevivalMark(config));
+}
+
+Result<void> RestoreMissingFiles(const Config& config, Revival revival) {
+  const auto store = OpenStore(config);
+  std::set<std::string> missing;
+  for (const StoredBlob& one : TRY(store->blobs.List({}))) {
+    if (one.blob.is_missing) missing.insert(one.blob.sha256);
+  }
+  std::erase_if(revival.files,
+                [&](const NeededFile& file) { return !missing.contains(file.blob.sha256); });
+  const std::vector<Blob> restored = TRY(ReviveFiles(config, revival));
+  for (const Blob& blob : restored) {
+    if (blob.stored) TRY(store->blobs.Store(store->self, blob));
+  }
+  if (std::ranges::all_of(restored, &Blob::stored)) return {};
+  // The daemon reads its cache of images only when it starts.
+  return ChangeUnit("sf-node", UnitAction::kRestart);
 }
 
 Result<void> CheckNotReviving(const Config& config) {

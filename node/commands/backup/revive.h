@@ -29,6 +29,9 @@ void PrintRevival(const Config& config, const Revival& revival);
 /// interruption, call it again.
 Result<void> Revive(const Config& config, const Revival& revival);
 
+/// On a node of the backup's cluster, brings back the files that no node has.
+Result<void> RestoreMissingFiles(const Config& config, Revival revival);
+
 /// kConflict after an interrupted Revive(), because the database may still have the old secrets.
 Result<void> CheckNotReviving(const Config& config);
 

@@ -58,6 +58,9 @@ class FileSaver {
  private:
   void Save(const NeededFile& file) {
     if (folder_.Find(file.blob)) return;
+    // Its owner may have deleted it since the run began.
+    if (const auto rows = store_.blobs.List({.uuid = file.blob.uuid}); rows && rows->empty())
+      return;
     const auto bytes = static_cast<std::uint64_t>(file.blob.size);
     auto done = CheckRoom(bytes_under_way_ += bytes);
     if (done) done = CopyFromAnyNode(file.blob);
@@ -107,6 +110,10 @@ Result<void> SaveCluster(const Invocation& invocation) {
   const std::string cluster_id = TRY(store->cluster.Get("id"));
   const BackupFolder folder(invocation.backup_folder);
   const StorageLock lock = TRY(folder.Begin(config, cluster_id));
+  if (IsSameDisk(folder.root(), "/") || IsSameDisk(folder.root(), config.storage_path)) {
+    fmt::print(stderr, "Warning: {} is on this node's own disk, so copy it elsewhere.\n",
+               folder.root().string());
+  }
   const std::time_t began = std::time(nullptr);
   const BackupHead head = TRY(TakeBackup(config, folder.Unfinished())).head;
   const std::vector<NeededFile> files = TRY(ReadContents(folder.Unfinished())).files;
