@@ -26,6 +26,7 @@
 #include "node/daemon/database_identity.h"
 #include "node/daemon/settings.h"
 #include "node/http/authority.h"
+#include "node/store/access/machine_keys.h"
 #include "node/store/features.h"
 #include "node/store/nodes/shared_secrets.h"
 
@@ -41,13 +42,14 @@ void PrintAtOnce(const std::string& line) {
   std::fflush(stdout);
 }
 
-Result<void> AskToWithdraw(const std::vector<std::string>& keys) {
-  fmt::print(
-      "These keys of system are named after deleted machines: {}\nWithdraw them, and go on? [y/N] ",
-      fmt::join(keys, ", "));
-  std::fflush(stdout);
-  std::string answer;
-  std::getline(std::cin, answer);
+/// Without a terminal, only a `guess` needs --yes.
+Result<void> ConfirmRotation(bool guess) {
+  std::string answer = guess ? "no" : "yes";
+  if (::isatty(STDIN_FILENO) == 1) {
+    fmt::print("Go ahead? [y/N] ");
+    std::fflush(stdout);
+    std::getline(std::cin, answer);
+  }
   if (Lowered(answer).starts_with('y')) return {};
   return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
 }
@@ -60,6 +62,8 @@ class SecretsRotation {
 
   /// Checks that every node and every copy of the database can follow.
   Result<void> Prepare();
+  /// Prints what will change, and asks.
+  Result<void> Announce();
   Result<void> WithdrawKeys();
   Result<void> Rotate();
   Result<void> PrintWhatRemains() const;
@@ -77,6 +81,8 @@ class SecretsRotation {
   store::Store& store_;
   std::map<NodeId, NodeRecord> nodes_;  ///< as of the start
   store::SharedSecrets secrets_;
+  bool new_authority_ = false;
+  std::vector<std::string> keys_;  ///< to withdraw
 };
 
 Result<void> SecretsRotation::CheckTakesPart(const NodeRecord& node) const {
@@ -124,7 +130,9 @@ Result<void> SecretsRotation::AwaitStep() {
 Result<void> SecretsRotation::Prepare() {
   TRY(store_.nodes.CheckAllKnow(store::kRotationSchema));
   secrets_ = TRY(store::ReadSharedSecrets(store_.database));
-  if (invocation_.new_authority && secrets_.authority.used.empty()) {
+  // An interrupted run may have begun to change it.
+  new_authority_ = invocation_.new_authority || !secrets_.authority.spare.empty();
+  if (new_authority_ && secrets_.authority.used.empty()) {
     return Fail(Code::kConflict,
                 "sf-node setup did not make the certificates of this cluster: leave out "
                 "--authority, and see docs/https.md");
@@ -164,16 +172,31 @@ Result<void> SecretsRotation::PrepareDatabase() {
   return {};
 }
 
-Result<void> SecretsRotation::WithdrawKeys() {
-  std::vector<NodeId> machines = TRY(store_.nodes.ListDeleted());
+Result<void> SecretsRotation::Announce() {
+  std::vector<NodeId> machines;
+  machines.reserve(nodes_.size());
   for (const auto& node : nodes_) machines.push_back(node.first);
-  std::vector<std::string> keys;
-  for (const NamespaceKey& key : TRY(store_.namespaces.Keys(kSystemNamespace))) {
-    const NodeId machine = NodeOfKey(key.name, machines);
-    if (!key.IsLesser() && !machine.empty() && !nodes_.contains(machine)) keys.push_back(key.name);
-  }
-  if (!keys.empty() && !invocation_.yes && ::isatty(STDIN_FILENO) == 1) TRY(AskToWithdraw(keys));
-  for (const std::string& key : keys) {
+  fmt::print("These nodes get the new secrets: {}\n", fmt::join(machines, ", "));
+  if (new_authority_) fmt::print("The authority changes, so all clients must log in again.\n");
+  for (const NodeId& deleted : TRY(store_.nodes.ListDeleted())) machines.push_back(deleted);
+  store::MachineKeys keys = TRY(store::ReadMachineKeys(store_.database));
+  std::erase_if(keys.unknown, [&](const std::string& key) {
+    const NodeId machine = NodeOfKey(key, machines);
+    return machine.empty() || nodes_.contains(machine);
+  });
+  if (!keys.orphaned.empty())
+    fmt::print("These keys of system go, because they were made on deleted machines: {}\n",
+               fmt::join(keys.orphaned, ", "));
+  if (!keys.unknown.empty())
+    fmt::print("These older keys of system go, because they are named after deleted machines: {}\n",
+               fmt::join(keys.unknown, ", "));
+  keys_ = std::move(keys.orphaned);
+  keys_.insert(keys_.end(), keys.unknown.begin(), keys.unknown.end());
+  return invocation_.yes ? Result<void>() : ConfirmRotation(!keys.unknown.empty());
+}
+
+Result<void> SecretsRotation::WithdrawKeys() {
+  for (const std::string& key : keys_) {
     TRY(store_.namespaces.DeleteKey(kSystemNamespace, key));
     PrintAtOnce(fmt::format("The key {} of a deleted machine is withdrawn.", key));
   }
@@ -183,8 +206,7 @@ Result<void> SecretsRotation::WithdrawKeys() {
 void SecretsRotation::MakeSpares() {
   const auto text = [](const http::CertifiedKey& made) { return made.key + made.certificate; };
   secrets_.token_secret.spare = RandomHex(kRotatedBytes);
-  secrets_.authority.spare =
-      invocation_.new_authority ? text(http::CreateAuthority(config_.zone)) : "";
+  secrets_.authority.spare = new_authority_ ? text(http::CreateAuthority(config_.zone)) : "";
   if (!IsOwnDatabase(config_)) return;
   secrets_.database_password.spare = RandomHex(kRotatedBytes);
   if (!secrets_.database_identity.used.empty())
@@ -218,25 +240,23 @@ Result<void> SecretsRotation::Rotate() {
 }
 
 Result<void> SecretsRotation::PrintWhatRemains() const {
-  std::vector<std::string> names;
-  names.reserve(nodes_.size());
-  for (const auto& node : nodes_) names.push_back(node.first.value);
-  fmt::print("\nThese nodes have the new secrets: {}. Take a new backup.\n",
-             fmt::join(names, ", "));
-  if (invocation_.new_authority) {
+  fmt::print("\nTake a new backup.\n");
+  const std::string fingerprint = FingerprintOf(store::CertificatesOf(secrets_.authority));
+  if (new_authority_) {
     fmt::print(
         "Clients on other machines log in again, with their old keys:\n"
         "  sf login {} --namespace NAME --fingerprint {}\n",
-        ApiUrl(config_), FingerprintOf(store::CertificatesOf(secrets_.authority)));
+        ApiUrl(config_), fingerprint);
   }
   const auto keys = TRY(store_.namespaces.Find(kSystemNamespace)).key_names;
   fmt::print("\nThese are unchanged:\n* The keys of users. The namespace system has: {}\n",
              fmt::join(keys, ", "));
-  if (!invocation_.new_authority && !secrets_.authority.used.empty()) {
+  if (!new_authority_ && !secrets_.authority.used.empty()) {
     fmt::print(
-        "* The certificate authority. With a deleted machine or an old backup, somebody can pose "
-        "as\n"
-        "  a node, and collect the keys of clients. --authority ends that.\n");
+        "* The certificate authority. With a deleted machine or an old backup, somebody can pose\n"
+        "  as a node, and collect the keys of clients. --authority ends that.\n"
+        "  Its fingerprint is {}\n",
+        fingerprint);
   }
   if (!IsOwnDatabase(config_)) fmt::print("* The password of your own database, in SQL_URL.\n");
   if (!config_.gossip_key_file.empty()) fmt::print("* The key in GOSSIP_KEY_FILE.\n");
@@ -253,6 +273,7 @@ Result<void> RotateSecrets(const Invocation& invocation) {
   const auto store = OpenStore(invocation.config);
   SecretsRotation rotation(invocation, *store);
   TRY(rotation.Prepare());
+  TRY(rotation.Announce());
   TRY(rotation.WithdrawKeys());
   if (const auto done = rotation.Rotate(); !done) {
     return Fail(done.error().code, "{}. The old secrets may still work, so repeat this command",

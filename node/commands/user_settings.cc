@@ -17,6 +17,7 @@
 #include "node/base/uuid.h"
 #include "node/control/access/keys.h"
 #include "node/daemon/certificates.h"
+#include "node/store/access/machine_keys.h"
 
 namespace sf {
 namespace {
@@ -103,8 +104,9 @@ Result<std::string> WriteUserSettings(const Config& config, store::Store& store)
             : ". It has another address: to use this one, remove the file and repeat setup");
   }
   const std::string key = RandomHex(kKeyBytes);
-  TRY(store.namespaces.PutKey(
-      kSystemNamespace, TRY(control::MakeKey(KeyName(user->pw_name, config.node_name), key))));
+  const std::string name = KeyName(user->pw_name, config.node_name);
+  TRY(store.namespaces.PutKey(kSystemNamespace, TRY(control::MakeKey(name, key))));
+  TRY(store::MarkMachineKey(store.database, name, NodeId(config.node_name)));
   nlohmann::json settings = {
       {"apiurl", ApiUrl(config)}, {"namespace", kSystemNamespace.value}, {"key", key}};
   if (!config.api_tls_cert.empty()) settings["cacert"] = config.api_tls_ca;

@@ -51,6 +51,7 @@ sf_library(sf_store
   store.cc
   tombstones.cc
   revival.cc
-  nodes/shared_secrets.cc)
+  nodes/shared_secrets.cc
+  access/machine_keys.cc)
 target_include_directories(sf_store PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_store PUBLIC sf_model sf_base PRIVATE mysqlcppconn PkgConfig::SODIUM OpenSSL::Crypto)

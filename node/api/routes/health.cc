@@ -70,6 +70,7 @@ constexpr Condition kConditions[] = {
     {"CertificateExpires",
      "Renew it; the files are read within a minute. For the cluster's own authority, run `sudo "
      "sf-node rotate-secrets --authority`."},
+    {"RotationUnfinished", "Repeat `sudo sf-node rotate-secrets`, unless it still runs."},
     {"ApiErrors",
      "`journalctl -u sf-node` there has each internal error; a 503 names what is away."},
     {"ApiSlow", "Look at the load of the node, and at that of the database."},

@@ -197,6 +197,10 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
   } else {
     const auto reported = api.rows.Read(store::Heartbeats::kNeeded).picture;
     status.nodes = DescribeNodes(api, reported->nodes, problems);
+    if (!call.rows.stale && !rows.cluster.rotation.empty() &&
+        !api.store.cluster.GetOrEmpty("token_secret_spare").value_or("").empty())
+      problems.Add("RotationUnfinished",
+                   "the secrets are being changed, and the old ones still work");
     status.own_database = !rows.cluster.database_hosts.empty();
     status.saved_at = ToNumber<double>(rows.cluster.saved_at).value_or(0);
   }

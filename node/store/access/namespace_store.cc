@@ -82,8 +82,8 @@ Result<void> InsertKey(Session& session, const NamespaceId& name, const Namespac
         name, key.name, key.hash, key.nonce, key.read_only ? 1 : 0, key.expires_at));
   } else {
     TRY(
-        session.Execute("INSERT INTO namespace_keys (namespace, name, hash, nonce)"
-                        " VALUES (?, ?, ?, ?)",
+        session.Execute("INSERT INTO namespace_keys (namespace, name, hash, nonce, made_on)"
+                        " VALUES (?, ?, ?, ?, '')",
                         name, key.name, key.hash, key.nonce));
   }
   return {};

@@ -115,6 +115,7 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
   }
   TRY(RemoveDatabaseHost(session, rows[0].Text(2)));
   TRY(RemoveFromList(session, kDatabaseClients, rows[0].Text(2)));
+  TRY(session.Execute("UPDATE namespace_keys SET orphaned = TRUE WHERE made_on = ?", node));
   TRY(
       session.Execute("UPDATE nodes SET state = 'deleted', metadata = '{}', drained = FALSE,"
                       " version = version + 1 WHERE name = ?",

@@ -7,3 +7,9 @@ ALTER TABLE nodes ADD COLUMN public_url VARCHAR(300) NOT NULL DEFAULT '';
 
 -- The value of the cluster setting of this name whose secrets the node uses.
 ALTER TABLE nodes ADD COLUMN rotation VARCHAR(36) NOT NULL DEFAULT '';
+
+-- made_on: the node on which setup or join has made the key. It is empty for other keys, and NULL for those of older
+-- releases. orphaned: that node was deleted since, although another machine may have its name now.
+ALTER TABLE namespace_keys
+  ADD COLUMN made_on  VARCHAR(63) NULL DEFAULT NULL,
+  ADD COLUMN orphaned BOOLEAN NOT NULL DEFAULT FALSE;

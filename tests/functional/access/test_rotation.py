@@ -45,8 +45,12 @@ class Rotation(ThreeNodes):
         gone.stop()
         wait_for(lambda: first.client().request("DELETE", "/nodes/1").status == 200, 30, "the node is deleted")
         keys = "/auth/namespaces/system/keys"
-        for name in ("root-1", "ann-marie-1", f"root-{first.name}", "ci-11"):
+        for name in ("root-1", "ann-marie-1", f"root-{first.name}", "ci-11", "deploy-1"):
             first.client().call("POST", keys, {"key_name": name, "key": f"the key {name}"})
+        self.bed.sql(self.database, "UPDATE namespace_keys SET made_on = NULL WHERE name <> 'deploy-1'")
+        asked = first.tool("rotate-secrets")
+        self.assertEqual(1, asked.returncode, "only the names tell where an older release has made its keys")
+        self.assertIn("named after deleted machines: ann-marie-1, root-1\n", asked.stdout)
         before, token = self.settings(), self.log_in()
         self.assertEqual({200}, self.statuses(token))
 
@@ -55,7 +59,8 @@ class Rotation(ThreeNodes):
 
         self.assertIn("The key ann-marie-1 of a deleted machine", said)
         self.assertIn("The password of your own database", said)
-        self.assertEqual({"bootstrap", f"root-{first.name}", "ci-11"}, set(first.client().call("GET", keys)))
+        self.assertEqual({"bootstrap", f"root-{first.name}", "ci-11", "deploy-1"},
+                         set(first.client().call("GET", keys)))
         self.assertEqual({401}, self.statuses(token))
         self.assertEqual({200}, self.statuses(self.log_in()))
         after = self.settings()
