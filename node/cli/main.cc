@@ -306,8 +306,8 @@ int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nloh
 
 client::Listener TerminalListener() {
   client::Listener listener{.warn = &Warn, .check = &HeldInterruption::Check};
-  listener.logged_in = [](const Settings& settings, const std::vector<std::string>& nodes) {
-    LearnNodes(settings, nodes, ReadEnvironment());
+  listener.logged_in = [](const Settings& settings, const client::ClusterNews& news) {
+    UpdateLogin(settings, news, ReadEnvironment());
   };
   if (::isatty(STDERR_FILENO) != 1) return listener;
   listener.hint = &Hint;

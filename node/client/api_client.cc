@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/check.h"
+#include "node/base/host_name.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/client/local.h"
@@ -18,6 +19,7 @@
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/namespaces.h"
 #include "node/types/endpoints/networks.h"
+#include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 
 namespace sf::client {
@@ -354,8 +356,18 @@ Result<void> ApiClient::LogIn() {
   idempotent_ = session.idempotency_key;
   older_ = !session.reasons;
   nodes_ = session.nodes;
-  if (listener_.logged_in) listener_.logged_in(settings_, nodes_);
+  if (listener_.logged_in) listener_.logged_in(settings_, {nodes_, AskForAuthorities()});
   return {};
+}
+
+// A public name still answers when the authority has changed. At an address, no login would.
+std::string ApiClient::AskForAuthorities() {
+  constexpr std::string_view kHttps = "https://";
+  if (!settings_.url.starts_with(kHttps) || settings_.authorities.empty()) return {};
+  const std::string host = settings_.url.substr(kHttps.size());
+  if (!IsHostName(host.substr(0, host.find_first_of(":/")))) return {};
+  const auto answer = Send({&endpoints::kGetAuthority, PathOf(endpoints::kGetAuthority, {})});
+  return answer && answer->head.status == 200 ? answer->body : "";
 }
 
 Result<HttpResponse> ApiClient::Send(const Outgoing& call) {
@@ -383,7 +395,12 @@ Result<HttpResponse> ApiClient::Send(const Outgoing& call) {
   }
   if (!settings_.local.empty()) return SendLocally(http_, std::move(request), settings_.local);
   Result<HttpResponse> response = http_.Request(request);
-  if (!response) response.error().code = Code::kUnavailable;
+  if (response) return response;
+  Error& error = response.error();
+  error.code = Code::kUnavailable;
+  if (!settings_.authorities.empty() && error.message.find("not trusted") != std::string::npos)
+    error.message +=
+        "; if the cluster has a new authority, ask for its fingerprint, and log in again";
   return response;
 }
 

@@ -57,14 +57,19 @@ struct CallOptions {
 
 inline constexpr CallOptions kAtNewerNode = {.needs_newer_node = true};
 
+struct ClusterNews {
+  std::vector<std::string> nodes;  ///< the URLs of those that are up
+  std::string authorities;         ///< PEM; empty if they were not asked for
+};
+
 /// Connects a client to its user. Each function may be unset.
 struct Listener {
   std::function<void(const std::string&)> warn = {};
   std::function<void(const std::string&)> hint = {};  ///< Set it only if a person reads it.
   std::function<void(const std::string&)> waits_for = {};
   std::function<Result<void>()> check = {};  ///< An error ends a wait.
-  /// Gets the settings of each successful login, and the URLs of the nodes that are up.
-  std::function<void(const Settings&, const std::vector<std::string>&)> logged_in = {};
+  /// Gets the settings of each successful login, and what it has shown of the cluster.
+  std::function<void(const Settings&, const ClusterNews&)> logged_in = {};
 };
 
 /// One user's calls to the API. The token is only kept in memory. If it is refused, it is replaced
@@ -165,6 +170,7 @@ class ApiClient {
   void NameForeignOwner(const endpoints::Operation& endpoint, const Names& names);
   void PassOnWarnings(std::string_view header);
   Result<void> LogIn();
+  std::string AskForAuthorities();
   void NextNode();
 
   Settings settings_;  ///< its `url` is that of the present node

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/base/file.h"
+#include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
 #include "node/base/text_encoding.h"
 
@@ -52,6 +53,14 @@ bool ShareUrl(const json& one, const json& other) {
 bool IsSameLogin(const json& one, const json& other) {
   return TextAt(one, "namespace") == TextAt(other, "namespace") &&
          TextAt(one, "key") == TextAt(other, "key") && ShareUrl(one, other);
+}
+
+/// A node that is down may return, so none is dropped. New ones are tried first.
+void AddNewUrls(json& login, std::vector<std::string> urls) {
+  for (const std::string& known : UrlsOf(login)) std::erase(urls, known);
+  if (urls.empty()) return;
+  for (const std::string& url : SplitUrls(TextAt(login, "nodes"))) urls.push_back(url);
+  login["nodes"] = fmt::to_string(fmt::join(urls, ","));
 }
 
 }  // namespace
@@ -138,7 +147,18 @@ Result<void> LoginFile::Forget(const json& login) {
   return Save();
 }
 
-Result<void> LoginFile::AddNodes(const Settings& used, const std::vector<std::string>& nodes) {
+std::string LoginFile::AuthoritiesPath(const std::string& authorities) const {
+  return fmt::format("{}-{:.16}.pem", path_.string(), FingerprintOf(authorities));
+}
+
+Result<std::string> LoginFile::SaveAuthorities(const std::string& authorities) const {
+  std::string file = AuthoritiesPath(authorities);
+  TRY(WriteWhole(file, authorities, Readable::kByAll, Durability::kOrdinary));
+  return file;
+}
+
+Result<void> LoginFile::Update(const Settings& used, const std::vector<std::string>& nodes,
+                               const std::string& authorities) {
   struct stat status = {};
   if (::stat(target_.c_str(), &status) != 0 || status.st_uid != ::geteuid() ||
       (status.st_mode & S_IWUSR) == 0)
@@ -147,14 +167,11 @@ Result<void> LoginFile::AddNodes(const Settings& used, const std::vector<std::st
   bool changed = false;
   for (json& login : logins_) {
     if (!IsSameLogin(login, in_use)) continue;
-    const std::vector<std::string> known = UrlsOf(login);
-    std::vector<std::string> urls = nodes;
-    std::erase_if(urls,
-                  [&known](const std::string& url) { return std::ranges::count(known, url) > 0; });
-    if (urls.empty()) continue;
-    // A node that is down may return, so none is dropped. New ones are tried first.
-    for (const std::string& url : SplitUrls(TextAt(login, "nodes"))) urls.push_back(url);
-    login["nodes"] = fmt::to_string(fmt::join(urls, ","));
+    const json before = login;
+    AddNewUrls(login, nodes);
+    if (!authorities.empty() && TextAt(login, "cacert") == AuthoritiesPath(used.authorities))
+      login["cacert"] = TRY(SaveAuthorities(authorities));
+    if (login == before) continue;
     if (NameOf(login) == NameOf(present_)) present_ = login;
     changed = true;
   }

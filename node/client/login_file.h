@@ -44,13 +44,18 @@ class LoginFile {
   /// Makes `login` the present one. It replaces one with the same key for the same cluster.
   Result<void> Use(const nlohmann::json& login);
   Result<void> Forget(const nlohmann::json& login);
-  /// Adds `nodes` to the stored logins that have the URL, the namespace and the key of `used`. It
-  /// leaves a file alone that is read-only, or belongs to another user, as under sudo.
-  Result<void> AddNodes(const Settings& used, const std::vector<std::string>& nodes);
+  /// Writes them beside the file, and returns their path.
+  Result<std::string> SaveAuthorities(const std::string& authorities) const;
+  /// Adds `nodes` to the stored logins that have the URL, the namespace and the key of `used`.
+  /// `authorities`, unless empty, replace those that sf has saved for them. A file that is
+  /// read-only, or belongs to another user, as under sudo, is left alone.
+  Result<void> Update(const Settings& used, const std::vector<std::string>& nodes,
+                      const std::string& authorities);
 
  private:
   LoginFile() = default;
   Result<void> Save() const;
+  std::string AuthoritiesPath(const std::string& authorities) const;
 
   std::filesystem::path path_;
   std::filesystem::path target_;  ///< If `path_` is a link, this is the file that it leads to.

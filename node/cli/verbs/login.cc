@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "node/base/file.h"
 #include "node/base/fingerprint.h"
 #include "node/base/json_text.h"
 #include "node/base/line_end.h"
@@ -58,13 +57,6 @@ Result<std::string> FetchAuthorities(const std::string& url, const std::string& 
               "{} has another authority than the fingerprint names; your key was not sent", url);
 }
 
-/// Writes them beside the file of the logins, and returns their path.
-Result<std::string> SaveAuthorities(const fs::path& logins, const std::string& authorities) {
-  std::string path = fmt::format("{}-{:.16}.pem", logins.string(), FingerprintOf(authorities));
-  TRY(WriteWhole(path, authorities, Readable::kByAll, Durability::kOrdinary));
-  return path;
-}
-
 void WarnOfOverrides(const json& login, const Environment& environment) {
   constexpr std::pair<const char*, const char*> kVariables[] = {
       {"SHAKENFIST_API_URL", "apiurl"},
@@ -91,15 +83,16 @@ std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std
   return urls;
 }
 
-void LearnNodes(const Settings& settings, const std::vector<std::string>& nodes,
-                const Environment& environment) {
+void UpdateLogin(const Settings& settings, const client::ClusterNews& news,
+                 const Environment& environment) {
   if (!settings.url.starts_with("https:")) return;
   const std::vector<std::string> known = AllUrls(settings, {});
-  std::vector<std::string> learned = AllUrls(settings, nodes);
-  learned.erase(learned.begin(), learned.begin() + std::ssize(known));
-  if (learned.empty()) return;
+  std::vector<std::string> nodes = AllUrls(settings, news.nodes);
+  nodes.erase(nodes.begin(), nodes.begin() + std::ssize(known));
+  const std::string authorities = news.authorities == settings.authorities ? "" : news.authorities;
+  if (nodes.empty() && authorities.empty()) return;
   // The command must also work where the file cannot be written.
-  if (auto file = LoginFile::Open(environment)) (void)file->AddNodes(settings, learned);
+  if (auto file = LoginFile::Open(environment)) (void)file->Update(settings, nodes, authorities);
 }
 
 Result<std::string> LogIn(const std::string& urls, const std::string& fingerprint,
@@ -118,7 +111,8 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
         return Fail(Code::kInvalid, "--fingerprint needs URLs with https://");
       if (!authorities) authorities = FetchAuthorities(url, fingerprint);
     }
-    chosen.cacert = TRY(SaveAuthorities(path, TRY(std::move(authorities))));
+    const std::string text = TRY(std::move(authorities));
+    chosen.cacert = TRY(TRY(LoginFile::Open(environment)).SaveAuthorities(text));
   }
   if (chosen.key.empty()) chosen.key = WithoutLineEnd(ReadHiddenLine("Key: "));
   if (chosen.key.empty()) return Fail(Code::kInvalid, "no key was given");
@@ -128,7 +122,8 @@ Result<std::string> LogIn(const std::string& urls, const std::string& fingerprin
   // The system has verified a public name. The addresses of the nodes need the cluster's authority.
   if (client.settings().url.starts_with("https:") && settings.authorities.empty()) {
     const std::string authorities = client.Call(endpoints::kGetAuthority).value_or("");
-    if (!authorities.empty()) chosen.cacert = TRY(SaveAuthorities(path, authorities));
+    if (!authorities.empty())
+      chosen.cacert = TRY(TRY(LoginFile::Open(environment)).SaveAuthorities(authorities));
   }
 
   json login = {

@@ -28,9 +28,9 @@ Result<std::string> LogOut(const std::string& name, const Environment& environme
 /// Behind a tunnel, the nodes' addresses may belong to other machines.
 std::vector<std::string> AllUrls(const Settings& settings, const std::vector<std::string>& nodes);
 
-/// Adds new `nodes` to the stored login, so that it outlives the machines that it began with. Only
-/// an answer over HTTPS counts, because the key will be sent to these addresses.
-void LearnNodes(const Settings& settings, const std::vector<std::string>& nodes,
-                const Environment& environment);
+/// Writes the news to the stored login, so that it outlives the machines that it began with. Only
+/// an answer over HTTPS counts, because the key will be sent to these nodes.
+void UpdateLogin(const Settings& settings, const client::ClusterNews& news,
+                 const Environment& environment);
 
 }  // namespace sf::cli

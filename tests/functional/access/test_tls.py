@@ -300,6 +300,9 @@ class Https(ThreeNodes):
         self.authority.run("openssl x509 -in ca.pem -key ca.key -days 2 -out ending.pem")
         ending = (self.authority.folder / "ending.pem").read_text()
         trusted = self.files(node) / "ca.pem"
+        self.addCleanup(self.wait_well)
+        self.addCleanup(self.restart, node)
+        self.addCleanup(trusted.write_text, trusted.read_text())
         trusted.write_text(ending)
         os.kill(node.pid, signal.SIGHUP)
         wait_for(lambda: "the authority /CN=our cloud expires in 2 days" in self.admin.request("GET", "/status").text,
@@ -307,9 +310,6 @@ class Https(ThreeNodes):
         self.assertIn("the authority /CN=our cloud expires soon", node.tool("check").stdout)
         trusted.write_text(ending + self.authority.file.read_text())
         self.assertRegex(node.tool("check").stdout, r"(?m)^HTTPS +ok ")
-        trusted.write_text(self.authority.file.read_text())
-        self.restart(node)
-        self.wait_well()
 
     def test_sf_believes_the_authority_that_it_is_told_of_and_no_other(self):
         done = self.sf("--cacert", str(self.authority.file), "node", "list")
