@@ -147,7 +147,13 @@ Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) 
     if (reconnects) TRY(UseAllNodes(client));
     return client.Call(endpoints::kGetInstance, {SplitUser(Text(given, "instance")).instance});
   };
-  const InstanceView instance = TRY(reconnects ? OutlastOutage(client, find) : find());
+  auto found = find();
+  if (reconnects && !found && found.error().code == Code::kUnavailable) {
+    Warn(fmt::format("{}; trying again for {} minutes", found.error().message,
+                     kLongestOutage.count()));
+    found = OutlastOutage(client, find);
+  }
+  const InstanceView instance = TRY(std::move(found));
   const auto status =
       reconnects ? RunReconnecting(client, given, instance) : LogIn(client, given, instance);
   if (!status) fmt::print(stderr, "sf: {}\n", Printable(status.error().message));
