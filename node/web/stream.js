@@ -11,6 +11,7 @@ import { loadTerminal } from "./terminal.js";
 
 const LOADERS = { console: loadTerminal, screen: loadScreen };
 const REGULAR_END = 1000; // a code of WebSocket
+const BROKEN = 1006; // another one: the node has said nothing
 const RETRY_PAUSE = 2000; // milliseconds, like the next two
 const LONGEST_OUTAGE = 300000;
 const STEADY = 10000; // A connection that ends sooner is part of the same outage.
@@ -68,6 +69,8 @@ export function showStream(place, { live, rename }, ref, kind) {
     } catch (error) {
       if (connection !== present) return;
       if (outage && (error.status === 0 || error.status >= 500)) retry(outage);
+      // The node may not have noticed yet that this page's last connection is broken.
+      else if (outage?.code === BROKEN && error.field === "take") retry(outage, true);
       // Somebody else uses the console. The rest of that message is for the command line.
       else if (error.field === "take") tell("disconnected", outage?.why ?? error.message.split(";")[0], true);
       else tell("disconnected", error.message);
@@ -86,14 +89,14 @@ export function showStream(place, { live, rename }, ref, kind) {
       if (code === REGULAR_END) return tell("disconnected", reason || "The instance has closed the connection");
       if (!openedAt) return outage ? retry(outage) : tell("disconnected", REFUSED);
       const since = outage && Date.now() - openedAt < STEADY ? outage.since : Date.now();
-      retry({ since, why: reason || "The connection was lost" });
+      retry({ since, code, why: reason || "The connection was lost" });
     });
   }
 
   /** The page never takes a console from somebody else by itself. */
-  function retry(outage) {
-    if (Date.now() - outage.since > LONGEST_OUTAGE) return tell("disconnected", outage.why);
-    tell("connecting", outage.why);
+  function retry(outage, inUse = false) {
+    if (Date.now() - outage.since > LONGEST_OUTAGE) return tell("disconnected", outage.why, inUse);
+    tell("connecting", outage.why, inUse);
     connection.timer = setTimeout(() => attempt(false, outage), RETRY_PAUSE);
   }
 
