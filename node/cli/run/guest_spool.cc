@@ -25,8 +25,9 @@ tell() { printf '%s\n' "$2" 1<>$1; }
 look() {
   for output in $sf_outputs; do
     piece= state= size= taken= status=
-    read pid <$output.pid && test /proc/$pid/cwd -ef . -a ! -e failed || { answer=; return; }
+    read pid <$output.pid || { answer=; return; }
     read piece state <$output.state && read _ size </proc/$pid/fdinfo/3
+    test /proc/$pid/cwd -ef . -a ! -e failed || state=lost size=$(wc -c <$output.piece)
     answer="$answer ${piece:--} ${state:--} ${size:-0}"
   done
   read taken <taken
@@ -141,7 +142,9 @@ Result<GuestSpool::State> GuestSpool::Look() {
     std::string number, phase;
     words >> number >> phase >> piece.size;
     piece.number = ToNumber<std::uint64_t>(number);
+    piece.may_grow = phase == "open";
     piece.is_whole = phase == "whole";
+    if (phase == "lost") state.health = SpoolIsLost();
   }
   return state;
 }
@@ -174,6 +177,14 @@ Result<void> GuestSpool::Write(std::uint64_t piece, std::string_view bytes) {
   }
   TRY(Ask(fmt::format("tell 0.orders '{} {}'", piece, file)));
   return {};
+}
+
+// A write may wait for room in the pipe. A repeat adds a second mark, which nobody reads.
+Result<std::string> GuestSpool::CutOutputs() {
+  return std::string(TRY(Ask(
+      fmt::format(R"(read server </proc/$PPID/comm && test "$server" = dropbear && answer={} && )"
+                  "for output in $sf_outputs; do printf $answer 1<>$output & done",
+                  RandomHex(8)))));
 }
 
 Result<void> GuestSpool::Signal(int signal) {

@@ -27,12 +27,14 @@ class GuestSpool {
   struct Piece {
     std::optional<std::uint64_t> number;  ///< It is unset between two pieces.
     std::size_t size = 0;
+    bool may_grow = false;
     bool is_whole = false;  ///< A whole piece without bytes is the end of the output.
   };
   struct State {
     std::array<Piece, 2> outputs;
     std::optional<std::uint64_t> last_input;  ///< The command's pipe has taken this piece.
     std::optional<int> status;                ///< It is set before the outputs end.
+    Result<void> health = {};                 ///< After an error, these pieces are the last ones.
   };
 
   struct Options {
@@ -57,6 +59,10 @@ class GuestSpool {
   /// Passes a piece of input, counted from 1, after the last one was taken. An empty one is the
   /// end.
   Result<void> Write(std::uint64_t piece, std::string_view bytes);
+
+  /// OpenSSH waits for background processes that hold the outputs of a command that has ended, and
+  /// Dropbear does not. So with Dropbear, this appends a mark to the outputs, and returns it.
+  Result<std::string> CutOutputs();
 
   /// Only the first signal reaches the command.
   Result<void> Signal(int signal);

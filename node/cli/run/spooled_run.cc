@@ -70,11 +70,15 @@ class SpooledRun {
   struct Output {
     int descriptor;  ///< The command knows the output by this number.
     std::uint64_t piece = 0;
-    std::size_t passed = 0;  ///< So many bytes of the piece are written here.
+    std::size_t passed = 0;  ///< So many bytes of the piece have arrived.
+    std::size_t seen = 0;    ///< This was the size of the piece at the last look.
+    std::string held = {};   ///< UpToMark() has not passed these bytes yet.
     bool has_ended = false;
   };
 
   Result<int> Follow() {
+    constexpr int kLooksBeforeCut = 10;  // Most outputs have ended by themselves before that.
+    int looks_with_status = 0;
     for (;;) {
       TRY(PauseOrPassInput());
       TRY(PassSignal());
@@ -82,6 +86,10 @@ class SpooledRun {
       if (state.last_input == input_pieces_) takes_input_ = true;
       if (!TRY(PassOutput(output_, state.outputs[0]))) return kBrokenPipe;
       TRY(PassOutput(errors_, state.outputs[1]));
+      TRY(state.health);
+      if (state.status && looks_with_status == 0) pause_ = kPauseWhenBusy;
+      if (state.status && ++looks_with_status == kLooksBeforeCut)
+        end_mark_ = TRY(spool_->CutOutputs());
       if (!output_.has_ended || !errors_.has_ended) continue;
       if (state.status) return *state.status;
       return Fail(Code::kUnavailable, "the command has left no status; its parent was killed");
@@ -90,28 +98,50 @@ class SpooledRun {
 
   /// Returns false if standard output has no reader any more.
   Result<bool> PassOutput(Output& output, const GuestSpool::Piece& piece) {
+    constexpr std::size_t kFlood = 64 << 10;
     if (output.has_ended || piece.number != output.piece) return true;
     if (piece.size > output.passed) {
-      const auto bytes = TRY(spool_->Read(output.descriptor, output.passed, piece.size));
-      if (output.descriptor == STDERR_FILENO) {
-        WriteAll(STDERR_FILENO, bytes);
-      } else if (!WriteAll(streams_.output, bytes)) {
-        if (errno == EPIPE) return false;
-        return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
-      }
-      output.passed = piece.size;
       pause_ = std::min(pause_, kPauseAfterOutput);
+      // Each read starts a process in the guest, and a flood soon completes its piece.
+      if (piece.size >= std::exchange(output.seen, piece.size) + kFlood && piece.may_grow)
+        return true;
+      const std::string_view bytes =
+          TRY(spool_->Read(output.descriptor, output.passed, piece.size));
+      output.passed = piece.size;
+      if (!TRY(end_mark_.empty() ? Print(output, bytes) : Print(output, UpToMark(output, bytes))))
+        return false;
     }
-    output.has_ended = piece.is_whole && output.passed == 0;
     if (!piece.is_whole || output.has_ended) return true;
+    output.has_ended = output.passed == 0;
+    if (output.has_ended) return Print(output, output.held);
     TRY(spool_->Release(output.descriptor, output.piece++));
-    output.passed = 0;
+    output.passed = output.seen = 0;
     pause_ = kPauseWhenBusy;
     return true;
   }
 
+  /// The mark may arrive in two parts, so this holds back bytes that may be the first one.
+  std::string UpToMark(Output& output, std::string_view bytes) const {
+    std::string all = std::exchange(output.held, {}).append(bytes);
+    std::size_t end = all.find(end_mark_);
+    output.has_ended = end != std::string::npos;
+    if (!output.has_ended) {
+      end = all.size() - std::min(all.size(), end_mark_.size());
+      output.held = all.substr(end);
+    }
+    all.resize(end);
+    return all;
+  }
+
+  Result<bool> Print(const Output& output, std::string_view bytes) const {
+    const bool is_errors = output.descriptor == STDERR_FILENO;
+    if (WriteAll(is_errors ? STDERR_FILENO : streams_.output, bytes) || is_errors) return true;
+    if (errno == EPIPE) return false;
+    return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
+  }
+
   Result<void> PauseOrPassInput() {
-    const microseconds pause = std::exchange(pause_, std::min(pause_ * 5 / 4, kPauseWhenIdle));
+    const microseconds pause = std::exchange(pause_, std::min(pause_ * 3 / 2, kPauseWhenIdle));
     if (!takes_input_) std::this_thread::sleep_for(pause);
     if (!takes_input_ || !(input_has_ended_ || BecomesReadable(streams_.input, pause))) return {};
     const std::string bytes = GatherInput();
@@ -163,6 +193,7 @@ class SpooledRun {
   microseconds pause_ = kPauseWhenBusy;
 
   Output output_{STDOUT_FILENO}, errors_{STDERR_FILENO};
+  std::string end_mark_;
   std::uint64_t input_pieces_ = 0;
   bool takes_input_ = true;
   bool input_has_ended_ = false;

@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 import random
+import select
 import signal
 import subprocess
 import time
@@ -63,6 +64,18 @@ class AtAnyByte(FolderGuestTest):
         self.assertEqual((0, "y\n"), self.broken("yes | sf run image head -1", []))
         self.assertEqual(2, self.shell("sf ssh --reconnect box")[0])
 
+    def test_a_background_process_holds_a_job_unless_the_server_is_dropbear(self) -> None:
+        self.assertEqual((0, "late\n"), self.broken("sf run image sh -c '(sleep 1; echo late) &'", []))
+        for guest in self.guests:
+            self.assertEqual((0, ""), self.broken("""seq 200000 >lines
+                sf run image sh -c 'sleep 600 & echo $! >pid; seq 200000' >out
+                kill "$(cat "$GUEST/work/pid")"; cmp lines out""", [], guest=guest, SERVER="dropbear"))
+
+    def test_a_lost_spool_gives_its_last_bytes(self) -> None:
+        status, said = self.broken("""sf run image sh -c 'echo last
+            until test -s $XDG_RUNTIME_DIR/.sf*/1.piece; do :; done; kill -9 0'""", [])
+        self.assertRegex(f"{status} {said}", rf"\A{FAILED} last\nsf: .*lost the command's streams")
+
     def test_copies_begin_again(self) -> None:
         whole = 1 << 40
         self.assertEqual((0, ""), self.broken("""mkdir in; seq 200000 >in/data
@@ -85,6 +98,7 @@ class WithRealFailures(RunTest):
         assert job.stdin and job.stdout
         job.stdin.write(line)
         job.stdin.flush()
+        self.assertTrue(select.select([job.stdout], [], [], 600)[0], "the job does not answer")
         self.assertEqual(line, job.stdout.readline())
 
     def test_a_job_outlives_its_daemon_but_not_its_key(self) -> None:

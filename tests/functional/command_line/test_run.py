@@ -47,7 +47,7 @@ class Run(RunTest):
         (source / "tool").chmod(0o751)
         (source / "empty/up").symlink_to("../tool")
         script = """printf "[%s]" "$@"; cat; echo oops >&2
-            mkdir -p /tmp/b; cp -a . /tmp/b/report; mv /tmp/b build; exit 255"""
+            mkdir -p /tmp/b; cp -a . /tmp/b/report; mv /tmp/b build; sleep 9999 & exit 255"""
         words = ("--json", "", "help", "--", *map(os.fsdecode, ODD))
         self.assertEqual((255, os.fsencode("".join(f"[{word}]" for word in words)) + b"in\0put", "oops\n"),
                          self.on_tiny("--name", "job", "--in", "source", "--out", "build/report/", "--",

@@ -33,6 +33,8 @@ def relay(to_guest: int, from_guest: int, budget: int) -> bool:
 
 
 def main() -> int:
+    with open("/proc/self/comm", "w") as name:
+        name.write(os.environ.get("SERVER", "sshd"))
     guest = subprocess.Popen(
         ["env", "--default-signal", f"PATH={os.environ['GUEST_PATH']}", "sh", "-c", sys.argv[-1]],
         cwd=os.environ["GUEST"], start_new_session=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
