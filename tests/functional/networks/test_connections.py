@@ -115,7 +115,9 @@ class Connections(ThreeNodes):
         self.assertEqual(["goes on"] * 2, [self.fate(download), self.fate(visit)])
         holder.start()
         wait_for(lambda: not self.is_kept(), 10, "the restart is over", holder.tail)
+        wait_for(lambda: holder.figure("network_services_networks") == 1, 30, "it has made a pass", holder.tail)
         self.assertEqual(tenure, self.holder(holder))
+        self.assertEqual(["goes on"] * 2, [self.fate(download), self.fate(visit)])
 
         self.move()
         self.assertEqual(["reset", "goes on"], [self.fate(download), self.fate(visit)])
