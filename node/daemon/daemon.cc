@@ -120,6 +120,8 @@ void Daemon::AddMetrics() {
   core_.rows.AddMetrics(core_.metrics);
   core_.metrics.Gauge("shakenfist_database_writable",
                       "Whether the last heartbeat could be written.", core_.database_writable);
+  core_.metrics.Gauge("shakenfist_rotation_unfinished",
+                      "Whether this node accepts both old and new secrets.", rotation_unfinished_);
   AddHostMetrics(core_.metrics, core_.config, core_.cluster_id, *core_.accelerator);
 }
 

@@ -83,6 +83,7 @@ class Daemon {
                            [this] { return FollowSecrets(); }};
   LastError secrets_error_;
   Published<std::string> rotation_;  ///< See store::SharedSecrets.
+  Count rotation_unfinished_ = 0;
   /// Only the job that writes heartbeats uses it.
   std::string token_secret_ = core_.first.secrets.token_secret;
 

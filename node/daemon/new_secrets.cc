@@ -43,6 +43,7 @@ Result<void> Daemon::TakeSecrets() {
 void Daemon::TakeTokenSecret(const store::SharedSecret& secret) {
   if (secret.used.empty()) return;
   front_.api.context.auth.UseSecret(secret);
+  rotation_unfinished_ = secret.spare.empty() ? 0 : 1;
   (void)core_.workers.Submit("heartbeat", [this, used = secret.used] {
     if (used == token_secret_) return;
     token_secret_ = used;

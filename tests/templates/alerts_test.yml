@@ -320,6 +320,7 @@ tests:
     input_series:
       - {series: 'shakenfist_lost_found_entries{instance="n1"}', values: '0x30 1x70'}
       - {series: 'shakenfist_backup_missing{instance="n1"}', values: '1x100'}
+      - {series: 'shakenfist_rotation_unfinished{instance="n1"}', values: '1x100'}
       - {series: 'shakenfist_emulation{reason="no_kvm", instance="n1"}', values: '1x2 0x30 1x70'}
       - {series: 'shakenfist_emulation{reason="chosen", instance="n2"}', values: '1x100'}
     promql_expr_test:
@@ -330,3 +331,4 @@ tests:
           - {labels: '{alertname="ShakenFistFilesSetAside"}', value: 1}
           - {labels: '{alertname="ShakenFistBackupMissing"}', value: 1}
           - {labels: '{alertname="ShakenFistGuestsEmulated"}', value: 1}
+          - {labels: '{alertname="ShakenFistRotationUnfinished"}', value: 1}

@@ -267,6 +267,15 @@ groups:
           description: "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."
           row: "KVM does not work"
 
+      - alert: ShakenFistRotationUnfinished
+        expr: max(shakenfist_rotation_unfinished) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the cluster's old secrets still work"
+          description: "Repeat `sudo sf-node rotate-secrets`, unless it still runs."
+          row: "a change of the secrets is interrupted"
+
       - alert: ShakenFistCertificateExpires
         expr: shakenfist_api_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: ticket}
