@@ -348,6 +348,11 @@ Result<void> ApiClient::LogIn() {
     return refusal;
   }
   const SessionView session = ParseAnswer<SessionView>(response.body).value_or(SessionView());
+  // A deleted or cut-off machine still answers from its old rows, so the other nodes come first.
+  if (hurried_ && session.nodes.size() == 1) {
+    const auto ready = Send({&endpoints::kCheckReadiness, PathOf(endpoints::kCheckReadiness, {})});
+    if (ready && ready->head.status == 503) return Refusal(settings_.url, *ready);
+  }
   token_ = session.access_token;
   if (token_.empty()) {
     return Fail(Code::kUnavailable, "{} is not a Shaken Fist API: /auth gives no token",

@@ -47,6 +47,19 @@ class Failover(ThreeNodes):
         self.nodes[0].wait_problem(f"{self.victim.name}: it is silent")
 
     @slow
+    def test_a_node_without_peers_and_database_is_asked_last(self):
+        self.addCleanup(self.bed.hosts, "heal")
+        for other in ("h1", "h2", "infra"):
+            self.bed.hosts("cut", self.victim.host, other)
+        for node in self.nodes[:2]:
+            self.wait_state("dead", node, [self.victim], 60)
+        self.sf("namespace", "create", "elsewhere")
+        self.assertIn("elsewhere", self.sf("namespace", "list"))
+        for node in self.nodes[:2]:
+            node.kill()
+        self.assertIn(self.victim.name, self.sf("node", "list"))
+
+    @slow
     @alone
     def test_status_is_quick_and_names_each_cause(self):
         node = self.nodes[0]
