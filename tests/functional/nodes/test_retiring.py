@@ -123,6 +123,7 @@ class Retiring(RetiringCase):
             return subprocess.run(["sh", "-c", script], env=self.environment(), input=b"", capture_output=True, timeout=300)
 
         self.assertEqual(0, (done := paste()).returncode, done)
+        self.sf("instance", "poweroff", "box", client=self.here)
         self.assertEqual(REFUSED, paste().returncode, "the old snapshot must not replace the disks")
         self.assertEqual(self.third.name, self.here.call("GET", "/instances/box")["node"])
         wait_for(lambda: old not in self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"), 30, "libvirt's log is gone")
