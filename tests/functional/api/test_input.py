@@ -100,7 +100,7 @@ class Input(SfTest):
             text = self.sf(*verb, "--help")
             example = shlex.split(re.split(r" -\S| <", text.partition("Example:\n  sf ")[2])[0])
             example = [__file__ if word.endswith((".qcow2", "-")) else word for word in example]
-            if "--force" in flags:
+            if "--force" in flags and verb[0] != "node":
                 example = [*verb, "web", "1", "128", "-d", "1"]
             plain = request_of(*example)
             for flag in flags:
