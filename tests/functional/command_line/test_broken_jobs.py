@@ -53,10 +53,11 @@ class AtAnyByte(FolderGuestTest):
 
     def test_a_variable_has_any_bytes_and_is_in_no_file(self) -> None:
         value = b"secret-1" + bytes(range(1, 256))
+        script = """sf run image -e V sh -c '
+            find "$XDG_RUNTIME_DIR" .. -type f | xargs grep -ls "secret-[0-9]"; printf %s "$V" | md5sum'"""
         for guest in self.guests:
-            self.assertEqual((0, f"{hashlib.md5(value).hexdigest()}  -\n"), self.broken("""sf run image -e V sh -c '
-                find "$XDG_RUNTIME_DIR" .. -type f | xargs grep -ls "secret-[0-9]"; printf %s "$V" | md5sum'""",
-                [300], guest=guest, V=os.fsdecode(value)))
+            self.assertEqual((0, f"{hashlib.md5(value).hexdigest()}  -\n"),
+                             self.broken(script, [300], guest=guest, V=os.fsdecode(value)))
 
     def test_one_file_gets_both_outputs_in_order_and_input_can_be_opened_or_left(self) -> None:
         self.assertEqual((3, "1\n2\n3\n4\n"), self.broken(
