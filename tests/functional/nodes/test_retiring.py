@@ -33,12 +33,14 @@ class RetiringCase(SfCommands, ThreeNodes):
             self.admin.call("POST", f"/nodes/{node.name}/{'drain' if node in drained else 'undrain'}")
         wanted = [node in drained for node in self.nodes]
         for client in [node.client() for node in self.nodes]:
-            wait_for(lambda: [one["drained"] for one in client.call("GET", "/nodes")] == wanted, 10, "it knows the drained nodes")
+            wait_for(lambda: [one["drained"] for one in client.call("GET", "/nodes")] == wanted, 10,
+                     "it knows the drained nodes")
 
     def upload(self, name: str, node: Node) -> str:
         client = node.client("team", "secret")
         upload = client.call("POST", "/upload")["uuid"]
-        client.request("POST", f"/upload/{upload}", disk_images.raw(name.encode()), {"Content-Type": "application/octet-stream"})
+        client.request("POST", f"/upload/{upload}", disk_images.raw(name.encode()),
+                       {"Content-Type": "application/octet-stream"})
         return client.call("POST", f"/artifacts/upload/{name}", {"upload_uuid": upload})["blob_uuid"]
 
     def store_on_both(self, name: str) -> str:
@@ -61,7 +63,8 @@ class Retiring(RetiringCase):
         self.assertIn("Nothing in use is left", self.typed("node", "drain", self.second.name)[1])
         self.warns("No undrained node has 1 file (sf://upload/team/kept)", "node", "drain", self.third.name)
         self.sf("node", "undrain", self.node.name)
-        wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.third.name}/contents")["files"], 30, "it is copied", self.node.tail)
+        wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.third.name}/contents")["files"], 30,
+                 "it is copied", self.node.tail)
         self.stop(self.second, self.third)
         self.warns("sudo sf-node rotate-secrets", "node", "delete", self.second.name, self.third.name)
         self.assertEqual(disk_images.raw(b"kept"), self.here.request("GET", f"/blobs/{blob}/data").data)
@@ -82,7 +85,8 @@ class Retiring(RetiringCase):
 
         self.assertRegex(self.sf("image", "list", client=self.here), r"nightly .* FILE MISSING")
         self.warns("sf://upload/team/nightly is missing", "artifact", "list", client=self.here)
-        wait_for(lambda: "nightly: its file is missing" in self.run_sf("status", client=self.here).stdout, 5, "her status names it")
+        wait_for(lambda: "nightly: its file is missing" in self.run_sf("status", client=self.here).stdout, 5,
+                 "her status names it")
         self.assertNotIn("nightly", str(self.node.client("strangers", "secret").call("GET", "/status")))
         self.upload("nightly", self.node)
         self.assertNotIn("MISSING", self.sf("image", "list", client=self.here))
@@ -93,10 +97,12 @@ class Retiring(RetiringCase):
         self.sf("image", "add", "web", url, client=self.here, SHAKENFIST_API_URL=self.second.url)
         self.warns("(sf://label/team/web)", "node", "drain", self.second.name)
         self.sf("node", "undrain", self.third.name)
-        wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.second.name}/contents")["files"], 30, "it is copied", self.third.tail)
+        wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.second.name}/contents")["files"], 30,
+                 "it is copied", self.third.tail)
         self.stop(self.second, self.third)
         self.admin.call("DELETE", f"/nodes/{self.second.name}")
-        self.assertIn("last copy of sf://label/team/web", self.admin.refused(409, "DELETE", f"/nodes/{self.third.name}"))
+        self.assertIn("last copy of sf://label/team/web",
+                      self.admin.refused(409, "DELETE", f"/nodes/{self.third.name}"))
         self.admin.call("DELETE", f"/nodes/{self.third.name}", {"force": True})
         self.assertTrue(self.here.call("GET", "/images/web")["missing"])
 
@@ -106,7 +112,8 @@ class Retiring(RetiringCase):
         self.stop(self.second)
         self.third.kill()
         self.wait_state("dead", self.third, [self.node], 30)
-        self.bed.sql(self.database, f"UPDATE nodes SET heartbeat = heartbeat - 3600 WHERE name <> '{self.node.name}'; SELECT 1")
+        self.bed.sql(self.database,
+                     f"UPDATE nodes SET heartbeat = heartbeat - 3600 WHERE name <> '{self.node.name}'; SELECT 1")
         self.assertIn("last copy", self.admin.refused(409, "DELETE", f"/nodes/{self.second.name}"))
         self.admin.call("DELETE", f"/nodes/{self.second.name}", {"force": True})
         self.admin.call("DELETE", f"/nodes/{self.third.name}")
@@ -120,13 +127,15 @@ class Retiring(RetiringCase):
         script = "".join(re.findall(r"^  sf --namespace .*\n", advice, re.MULTILINE))
 
         def paste() -> subprocess.CompletedProcess[bytes]:
-            return subprocess.run(["sh", "-c", script], env=self.environment(), input=b"", capture_output=True, timeout=300)
+            return subprocess.run(["sh", "-c", script], env=self.environment(), input=b"", capture_output=True,
+                                  timeout=300)
 
         self.assertEqual(0, (done := paste()).returncode, done)
         self.sf("instance", "poweroff", "box", client=self.here)
         self.assertEqual(REFUSED, paste().returncode, "the old snapshot must not replace the disks")
         self.assertEqual(self.third.name, self.here.call("GET", "/instances/box")["node"])
-        wait_for(lambda: old not in self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"), 30, "libvirt's log is gone")
+        wait_for(lambda: old not in self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"), 30,
+                 "libvirt's log is gone")
 
         self.stop(self.third)
         status, shown = self.typed("node", "delete", self.third.name, keys="n\n")
