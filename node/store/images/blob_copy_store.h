@@ -9,14 +9,15 @@
 
 namespace sf::store {
 
-/// The copies of stored blobs: which nodes have one, are making one, or may delete theirs.
+/// The copies of stored blobs and named images: which nodes have one, are making one, or may delete
+/// theirs.
 ///
 /// Thread: worker (blocks).
 class BlobCopyStore {
  public:
   explicit BlobCopyStore(Database& database) : database_(database) {}
 
-  Result<std::vector<BlobCopies>> List() const;  ///< of every stored blob, by UUID
+  Result<std::vector<BlobCopies>> List() const;  ///< of each of them, by UUID
   /// The copies on silent nodes do not count, but those on stopped nodes do.
   Result<std::vector<StrandedFile>> StrandedOn(const NodeId& node) const;
 
