@@ -117,6 +117,14 @@ class Debian13(DebianTest):
                 alice@box.sf:/tmp/site/data copied
             cmp site/data copied; sf cp box:/etc/os-release .; grep -q Debian os-release""")
 
+    def test_a_command_outlives_the_last_login_of_its_user(self):
+        """logind cleans up after a user ten seconds after the last session."""
+        self.assertEqual("before\nafter\n", self.shell("""
+            sf instance execute box 'timeout 300 sh -c "until test -e /tmp/begun; do sleep 1; done"
+                systemctl stop ssh; pkill sshd; sleep 20; systemctl start ssh; touch /tmp/back' >/dev/null 2>&1 &
+            echo 'echo before; touch /tmp/begun; until test -e /tmp/back; do sleep 1; done; echo after; exit 7' |
+                sf ssh --reconnect box sh""", status=7))
+
     @slow
     def test_ansible_runs_a_module(self):
         self.assertIn("rc=0 >>\nalice\n", self.shell("""sf inventory >hosts.yaml; export LC_ALL=C.UTF-8
