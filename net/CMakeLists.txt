@@ -29,7 +29,11 @@ sf_library(sf_net
   term_notice.cc
   vxlan_mesh.cc
   wireguard.cc
-  guest_connections.cc)
+  guest_connections.cc
+  host_ipv6.cc
+  ipv6_forwarding.cc
+  services/ipv6_gateway.cc
+  sysctl.cc)
 target_link_libraries(sf_net
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM
   PRIVATE sf_templates PkgConfig::NETLINK PkgConfig::NFTABLES PkgConfig::ARCHIVE)

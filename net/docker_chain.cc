@@ -52,14 +52,17 @@ std::string ChangesOf(std::string_view chain, const std::string& listing, const 
 
 }  // namespace
 
-Result<void> KeepDockerRules(const std::string& links, const std::string& comment, bool wanted) {
-  constexpr std::string_view kForward = "ip filter FORWARD";
+Result<void> KeepDockerRules(const std::string& links, const std::string& comment, bool wanted,
+                             std::string_view family) {
+  const std::string docker_chain = fmt::format("{} {}", family, kDockerChain);
+  const std::string forward_chain = fmt::format("{} filter FORWARD", family);
   Nftables nftables = TRY(Nftables::Open());
-  const auto docker = nftables.Run(fmt::format("list chain {}", kDockerChain));
-  std::string commands = docker ? ChangesOf(kDockerChain, *docker, links, comment, wanted) : "";
+  const auto docker = nftables.Run(fmt::format("list chain {}", docker_chain));
+  std::string commands = docker ? ChangesOf(docker_chain, *docker, links, comment, wanted) : "";
   if (!docker || !wanted) {
-    const std::string forward = nftables.Run(fmt::format("list chain {}", kForward)).value_or("");
-    commands += ChangesOf(kForward, forward, links, comment, wanted && HasOnlyPolicy(forward));
+    const std::string forward =
+        nftables.Run(fmt::format("list chain {}", forward_chain)).value_or("");
+    commands += ChangesOf(forward_chain, forward, links, comment, wanted && HasOnlyPolicy(forward));
   }
   if (!commands.empty()) TRY(nftables.Run(commands));
   return {};

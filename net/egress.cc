@@ -11,14 +11,15 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <set>
 #include <sstream>
 #include <system_error>
 #include <vector>
 
 #include "net/docker_chain.h"
+#include "net/host_ipv6.h"
 #include "net/nat_rules.h"
+#include "net/sysctl.h"
 #include "node/base/log.h"
 
 namespace sf::net {
@@ -68,17 +69,14 @@ std::string DeletionOf(const std::string& rules) {
 
 }  // namespace
 
-bool IsRouter() {
-  char forwards = '0';
-  std::ifstream("/proc/sys/net/ipv4/ip_forward") >> forwards;
-  return forwards == '1';
-}
+bool IsRouter() { return ReadSysctl("ipv4/ip_forward") == "1"; }
 
 Result<WantedEgress> DescribeEgress(Netlink& netlink, const std::string& nic,
                                     const Netblock& floating) {
   WantedEgress egress{.nic = nic, .floating = floating, .masquerade = true};
   egress.router = IsRouter();
   if (nic.empty()) return egress;
+  egress.has_ipv6 = PublicIpv6Address(nic).has_value();
   const int link = TRY(netlink.FindLink(nic)).index;
   std::set<int> prefix_lengths;
   for (const LinkAddress& own : TRY(netlink.Addresses())) {
@@ -100,7 +98,7 @@ Knock GuestsKnock(const WantedEgress& egress) {
 }
 
 std::string RulesToCome() {
-  return fmt::format("\ninsert rule {} iifname \"{}*\" accept\n", kDockerChain, kWayOut);
+  return fmt::format("\ninsert rule ip {} iifname \"{}*\" accept\n", kDockerChain, kWayOut);
 }
 
 Result<void> Egress::Keep(const EgressWish& wish, BootTime now) {

@@ -12,6 +12,7 @@
 #include <sstream>
 #include <string_view>
 #include <thread>
+#include <type_traits>
 
 #include "net/nftables.h"
 #include "node/base/file.h"
@@ -23,6 +24,12 @@ namespace {
 
 /// A tap drops packets if its guest does not take them fast enough.
 constexpr auto kBetweenKeepalives = std::chrono::microseconds(50);
+constexpr std::uint32_t kHeaderBytes = 20, kTimeToLive = 64;
+
+template <class Address>
+constexpr bool kIsIpv6 = std::is_same_v<Address, Ipv6Address>;
+template <class Address>
+constexpr const char* kSetOf = kIsIpv6<Address> ? "open6" : "open";
 
 std::string Bytes16(std::uint32_t value) {
   return {static_cast<char>(value >> 8), static_cast<char>(value)};
@@ -38,13 +45,23 @@ std::string InternetChecksum(std::string_view bytes) {
   return Bytes16(~sum);
 }
 
-std::optional<GuestConnection> ParseConnection(const std::string& element) {
-  GuestConnection connection;
+/// The pseudo-headers of both families have the same sum, apart from their `addresses`.
+std::string BareAck(const std::string& addresses, std::uint16_t from, std::uint16_t to) {
+  constexpr std::uint32_t kLengthAndAck = 0x5010;
+  const std::string tcp = Bytes16(from) + Bytes16(to) + Bytes32(0) + Bytes32(0) +
+                          Bytes16(kLengthAndAck) + Bytes16(0xffff);
+  const std::string pseudo_header = addresses + Bytes16(IPPROTO_TCP) + Bytes16(kHeaderBytes);
+  return tcp + InternetChecksum(pseudo_header + tcp) + Bytes16(0);
+}
+
+template <class Address>
+std::optional<ConnectionOf<Address>> ParseConnection(const std::string& element) {
+  ConnectionOf<Address> connection;
   std::string dot, guest, peer;
   std::istringstream words(element);
   words >> connection.mac >> dot >> guest >> dot >> connection.guest.port >> dot >> peer >> dot >>
       connection.peer.port;
-  const auto guest_address = IpAddress::Parse(guest), peer_address = IpAddress::Parse(peer);
+  const auto guest_address = Address::Parse(guest), peer_address = Address::Parse(peer);
   if (!words || !guest_address || !peer_address || connection.mac.size() != 3 * ETH_ALEN - 1)
     return std::nullopt;
   connection.guest.address = *guest_address;
@@ -52,11 +69,24 @@ std::optional<GuestConnection> ParseConnection(const std::string& element) {
   return connection;
 }
 
-Result<std::vector<GuestConnection>> ReadConnections(const std::string& cluster_id) {
+template <class Address>
+std::vector<ConnectionOf<Address>> ParseSet(const std::string& listed) {
+  std::vector<ConnectionOf<Address>> connections;
+  std::istringstream elements(listed.substr(listed.rfind('{') + 1));
+  for (std::string element; std::getline(elements, element, ',');) {
+    if (const auto connection = ParseConnection<Address>(element))
+      connections.push_back(*connection);
+  }
+  return connections;
+}
+
+template <class Address>
+Result<std::vector<ConnectionOf<Address>>> ReadConnections(const std::string& cluster_id) {
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = "bridge " + ConnectionsTable(cluster_id);
-  if (!TRY(nftables.Tables()).contains(table)) return std::vector<GuestConnection>();
-  return ParseConnections(TRY(nftables.Run(fmt::format("list set {} open", table))));
+  if (!TRY(nftables.Tables()).contains(table)) return std::vector<ConnectionOf<Address>>();
+  return ParseSet<Address>(
+      TRY(nftables.Run(fmt::format("list set {} {}", table, kSetOf<Address>))));
 }
 
 }  // namespace
@@ -66,39 +96,40 @@ std::string ConnectionsTable(const std::string& cluster_id) {
 }
 
 std::vector<GuestConnection> ParseConnections(const std::string& listed) {
-  std::vector<GuestConnection> connections;
-  std::istringstream elements(listed.substr(listed.rfind('{') + 1));
-  for (std::string element; std::getline(elements, element, ',');) {
-    if (const auto connection = ParseConnection(element)) connections.push_back(*connection);
-  }
-  return connections;
+  return ParseSet<IpAddress>(listed);
 }
 
 std::string KeepalivePacket(const GuestConnection& connection) {
-  constexpr std::uint32_t kHeaderBytes = 20, kVersionAndLength = 0x4500, kTimeToLive = 64;
-  constexpr std::uint32_t kLengthAndAck = 0x5010;
+  constexpr std::uint32_t kVersionAndLength = 0x4500;
   const std::string addresses =
       Bytes32(connection.peer.address.value) + Bytes32(connection.guest.address.value);
   const std::string ip = Bytes16(kVersionAndLength) + Bytes16(2 * kHeaderBytes) + Bytes32(0) +
                          Bytes16(kTimeToLive << 8 | IPPROTO_TCP);
-  const std::string tcp = Bytes16(connection.peer.port) + Bytes16(connection.guest.port) +
-                          Bytes32(0) + Bytes32(0) + Bytes16(kLengthAndAck) + Bytes16(0xffff);
-  const std::string pseudo_header = addresses + Bytes16(IPPROTO_TCP) + Bytes16(kHeaderBytes);
-  return ip + InternetChecksum(ip + addresses) + addresses + tcp +
-         InternetChecksum(pseudo_header + tcp) + Bytes16(0);
+  return ip + InternetChecksum(ip + addresses) + addresses +
+         BareAck(addresses, connection.peer.port, connection.guest.port);
 }
 
-Result<void> SendKeepalives(const std::string& cluster_id, const GuestBridges& guests) {
+std::string KeepalivePacket(const ConnectionOf<Ipv6Address>& connection) {
+  constexpr std::uint32_t kVersion = 0x60000000;
+  std::string addresses;
+  for (const Ipv6Address& address : {connection.peer.address, connection.guest.address})
+    addresses.append(address.bytes.begin(), address.bytes.end());
+  return Bytes32(kVersion) + Bytes16(kHeaderBytes) + Bytes16(IPPROTO_TCP << 8 | kTimeToLive) +
+         addresses + BareAck(addresses, connection.peer.port, connection.guest.port);
+}
+
+template <class Address>
+static Result<void> SendInFamily(const std::string& cluster_id, const GuestBridges& guests) {
   if (guests.empty()) return {};
-  auto connections = TRY(ReadConnections(cluster_id));
+  auto connections = TRY(ReadConnections<Address>(cluster_id));
   std::erase_if(connections, [&](const auto& one) { return !guests.contains(one.mac); });
   if (connections.empty()) return {};
   const FileDescriptor sender(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (sender.get() < 0) return FailErrno("open", "a socket for keepalives");
-  for (const GuestConnection& connection : connections) {
+  for (const ConnectionOf<Address>& connection : connections) {
     sockaddr_ll to = {};
     to.sll_family = AF_PACKET;
-    to.sll_protocol = htons(ETH_P_IP);
+    to.sll_protocol = htons(kIsIpv6<Address> ? ETH_P_IPV6 : ETH_P_IP);
     to.sll_ifindex = guests.at(connection.mac);
     to.sll_halen = ETH_ALEN;
     for (std::size_t i = 0; i < ETH_ALEN; ++i)
@@ -112,8 +143,9 @@ Result<void> SendKeepalives(const std::string& cluster_id, const GuestBridges& g
   return {};
 }
 
-Result<void> PruneConnections(const std::string& cluster_id, const GuestBridges& guests) {
-  const auto connections = TRY(ReadConnections(cluster_id));
+template <class Address>
+static Result<void> PruneInFamily(const std::string& cluster_id, const GuestBridges& guests) {
+  const auto connections = TRY(ReadConnections<Address>(cluster_id));
   std::string elements;
   for (const auto& [mac, guest, peer] : connections) {
     if (guests.contains(mac)) continue;
@@ -122,9 +154,19 @@ Result<void> PruneConnections(const std::string& cluster_id, const GuestBridges&
   }
   if (elements.empty()) return {};
   Nftables nftables = TRY(Nftables::Open());
-  TRY(nftables.Run(fmt::format("delete element bridge {} open {{ {} }}",
-                               ConnectionsTable(cluster_id), elements)));
+  TRY(nftables.Run(fmt::format("delete element bridge {} {} {{ {} }}", ConnectionsTable(cluster_id),
+                               kSetOf<Address>, elements)));
   return {};
+}
+
+Result<void> SendKeepalives(const std::string& cluster_id, const GuestBridges& guests) {
+  TRY(SendInFamily<IpAddress>(cluster_id, guests));
+  return SendInFamily<Ipv6Address>(cluster_id, guests);
+}
+
+Result<void> PruneConnections(const std::string& cluster_id, const GuestBridges& guests) {
+  TRY(PruneInFamily<IpAddress>(cluster_id, guests));
+  return PruneInFamily<Ipv6Address>(cluster_id, guests);
 }
 
 }  // namespace sf::net

@@ -13,12 +13,14 @@
 // peer's name. The guest's answer restores the translation, or fetches a reset.
 namespace sf::net {
 
-struct GuestConnection {
+template <class Address>
+struct ConnectionOf {
   std::string mac;
-  Endpoint guest;
-  Endpoint peer;
-  bool operator==(const GuestConnection&) const = default;
+  EndpointOf<Address> guest;
+  EndpointOf<Address> peer;
+  bool operator==(const ConnectionOf&) const = default;
 };
+using GuestConnection = ConnectionOf<IpAddress>;
 
 /// The name of the table of connections.nft.
 std::string ConnectionsTable(const std::string& cluster_id);
@@ -29,6 +31,7 @@ std::vector<GuestConnection> ParseConnections(const std::string& listed);
 /// An IP packet from the peer with a bare ACK. Its sequence number is 0, which is almost surely
 /// outside the window, so the guest answers with an ACK and changes nothing (RFC 9293, 3.10.7.4).
 std::string KeepalivePacket(const GuestConnection& connection);
+std::string KeepalivePacket(const ConnectionOf<Ipv6Address>& connection);
 
 /// Maps the MAC addresses of guests to the indices of their bridges.
 using GuestBridges = std::map<std::string, int>;

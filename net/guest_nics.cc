@@ -64,6 +64,24 @@ std::string TimedRules(const std::string& table, const std::string& tap) {
                                  table, tap);
 }
 
+/// Returns the commands that put the lines of guest6.nft at the head of the NIC's chain.
+Result<std::string> Ipv6NicRules(const std::string& table, const GuestNic& nic,
+                                 const Templates& templates) {
+  const Ipv6Address address = nic.address6.value_or(Ipv6Address());
+  std::istringstream lines(
+      TRY(templates.Render("guest6.nft", {{"mac", nic.mac},
+                                          {"speaks", nic.address6.has_value()},
+                                          {"address", ToString(address)},
+                                          {"address_digits", ToHex(address.bytes)}})));
+  std::string commands;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.empty() || line.starts_with('#')) continue;
+    commands.insert(0, fmt::format("insert rule netdev {} {} meta protocol ip6 {}\n", table,
+                                   TapName(nic.interface), line));
+  }
+  return commands;
+}
+
 struct Rules {
   std::string mark;
   std::string text;
@@ -79,10 +97,11 @@ Result<Rules> RulesOf(const std::string& cluster_id, const GuestNic& nic,
   const char* const file = nic.gateway ? "any_address.nft" : "guest.nft";
   values["gateway"] = ToString(nic.gateway.value_or(IpAddress()));
   values["gateway_mac"] = fmt::format("{:02x}", fmt::join(kGatewayMac, ":"));
+  std::string fixed;
+  if (nic.has_ipv6) fixed = TRY(Ipv6NicRules(RulesTable(cluster_id), nic, templates));
   // A bridge passes frames for these addresses to the host itself, past the rules of bridges.nft.
-  std::string fixed =
-      fmt::format("insert rule netdev {} {} ether daddr 01:80:c2:00:00:00/44 counter drop\n",
-                  RulesTable(cluster_id), TapName(nic.interface));
+  fixed += fmt::format("insert rule netdev {} {} ether daddr 01:80:c2:00:00:00/44 counter drop\n",
+                       RulesTable(cluster_id), TapName(nic.interface));
   if (nic.timed) fixed += TimedRules(RulesTable(cluster_id), TapName(nic.interface));
   Rules rules;
   rules.mark = HexDigest(TRY(templates.Render(file, values)) + fixed, kMarkBytes);

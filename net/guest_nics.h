@@ -33,6 +33,8 @@ struct GuestNic {
   std::set<IpAddress> addresses = {};  ///< its own, and those that are routed to its network
   bool timed = false;                  ///< it may only send for as long as GuestNics::Allow() says
   std::optional<IpAddress> gateway = {};  ///< of a network with any_address: it may use all others
+  bool has_ipv6 = false;                  ///< whether its network has
+  std::optional<Ipv6Address> address6 = {};
   auto operator<=>(const GuestNic&) const = default;
 };
 

@@ -106,8 +106,10 @@ Result<void> HostGuard::KeepConnections(Nftables& nftables, const std::set<std::
   const bool exists = tables.contains("bridge " + table);
   if (exists && !wanted) TRY(nftables.Run("delete table bridge " + table));
   if (!wanted || (exists && notes_connections_)) return {};
-  const std::string rules =
-      TRY(templates_.Render("connections.nft", {{"connections_table", table}}));
+  const json families = json::array(
+      {InFamily(/*ipv6=*/false, {{"suffix", ""}}), InFamily(/*ipv6=*/true, {{"suffix", "6"}})});
+  const std::string rules = TRY(
+      templates_.Render("connections.nft", {{"connections_table", table}, {"families", families}}));
   TRY(nftables.Run(rules));
   notes_connections_ = true;
   return {};

@@ -10,6 +10,7 @@
 #include <string>
 #include <variant>
 
+#include "node/base/ipv6.h"
 #include "node/base/netblock.h"
 
 // The kernel's links, and changes to them, as plain values. Code that decides needs no kernel, and
@@ -24,6 +25,11 @@ inline constexpr Mac kFlood = {};
 /// The address of links that need one, but whose address is never a source or a destination. RFC
 /// 7600 reserves it for that, so no provider offers a service there.
 inline constexpr IpAddress kDummyAddress{0xc0000008};  // 192.0.0.8
+
+/// The router has this address in each network, and the host on each way out.
+inline constexpr Ipv6Address kLinkRouter{{0xfe, 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
+/// The other end of a way out has this address.
+inline constexpr Ipv6Address kLinkPeer{{0xfe, 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};
 
 /// The settings of a VXLAN device that cannot be changed later.
 struct Vxlan {
@@ -157,6 +163,7 @@ struct SetInet {
 struct RequireMark {
   std::string in;
   std::uint32_t bit = 0;
+  bool ipv6 = false;
   auto operator<=>(const RequireMark&) const = default;
 };
 /// Routes by `table` the UDP packets that this host sends from port `from` or the next one to port
@@ -171,6 +178,7 @@ struct PortRule {
 struct MarkRule {
   std::uint32_t mark = 0;
   bool present = true;  ///< false removes the rule
+  bool ipv6 = false;
   auto operator<=>(const MarkRule&) const = default;
 };
 /// `via` need not be in a network of the link (onlink). Without it, all of `to` is on the link.
@@ -206,11 +214,24 @@ struct AskForNeighbour {
   IpAddress address;
   auto operator<=>(const AskForNeighbour&) const = default;
 };
+/// Adds an address in a /64. It works at once, because the kernel looks for no duplicate.
+struct AddIpv6Address {
+  int link = 0;
+  Ipv6Address address;
+  auto operator<=>(const AddIpv6Address&) const = default;
+};
+struct AddIpv6Route {
+  Ipv6Netblock to = {};
+  int link = 0;
+  std::optional<Ipv6Address> via = {};
+  std::uint32_t table = 0;  ///< 0: the main one
+  auto operator<=>(const AddIpv6Route&) const = default;
+};
 
 using Change =
     std::variant<AddBridge, AddVxlan, AddWireGuard, AddVeth, SetLink, NoLinkLocal, RemoveLink,
                  RemoveGroup, AddFdbEntry, RemoveFdbEntry, AddAddress, RemoveAddress, Forward,
                  SetInet, RequireMark, PortRule, MarkRule, AddRoute, RemoveRoute, AddProxyNeighbour,
-                 RemoveProxyNeighbour, AskForNeighbour>;
+                 RemoveProxyNeighbour, AskForNeighbour, AddIpv6Address, AddIpv6Route>;
 
 }  // namespace sf::net

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 
 namespace sf::net {
@@ -15,6 +16,7 @@ constexpr std::size_t kClusterIdLetters = 8;
 /// See the chain "cap" of gateway_guard.nft.
 constexpr int kFlowsOfShare = 128;
 constexpr int kIpAndTcpHeaderBytes = 40;
+constexpr int kIpv6AndTcpHeaderBytes = 60;
 
 std::string RulesTable(const std::string& cluster_id) {
   return fmt::format("shakenfist_{:.{}}", cluster_id, kClusterIdLetters);
@@ -33,24 +35,65 @@ std::uint32_t GroupOfWaysOut(const std::string& cluster_id) {
   return kFirst + static_cast<std::uint32_t>(std::hash<std::string>()(cluster_id) % kFirst);
 }
 
+json InFamily(bool ipv6, json values) {
+  values.update({{"ipv6", ipv6},
+                 {"ip", ipv6 ? "ip6" : "ip"},
+                 {"ip_addr", ipv6 ? "ipv6_addr" : "ipv4_addr"},
+                 {"icmp", ipv6 ? "ipv6-icmp" : "icmp"}});
+  return values;
+}
+
 namespace {
 
-/// The published ports by which clients must have reached these ports of guests. A guest with a
-/// floating address may have been called there instead.
-json ResumablePorts(const WantedNetwork& network) {
-  json ports = json::array();
-  for (const PublishedPort& port : network.published) {
-    if (std::ranges::count(network.floating, port.inside, &FloatingAddress::inside) > 0) continue;
-    ports.push_back({{"inside", ToString(port.inside)}, {"to", port.to}, {"port", port.port}});
+/// The values of ports.nft in one family follow from these.
+struct Ports {
+  std::optional<Ipv6Netblock> netblock6 = {};  ///< none for IPv4
+  std::vector<PublishedPort> published = {};
+  std::vector<FloatingAddress> floating = {};
+  std::vector<std::string> outside = {};  ///< The gateway's address comes first.
+  std::vector<std::string> nodes = {};
+
+  std::string Guest(IpAddress ipv4) const {
+    return netblock6 ? ToString(netblock6->AddressOf(ipv4)) : ToString(ipv4);
   }
+};
+
+Ports Ipv4Ports(const WantedNetwork& network) {
+  Ports ports{.published = network.published,
+              .floating = network.floating,
+              .outside = {ToString(*network.floating_gateway)}};
+  if (network.publish_address) ports.outside.push_back(ToString(*network.publish_address));
+  for (const IpAddress node : network.public_addresses) ports.nodes.push_back(ToString(node));
   return ports;
 }
 
-Result<std::string> PortRules(const WantedNetwork& network, const Templates& templates) {
+/// Only public ports have an IPv6 address outside.
+Ports Ipv6Ports(const WantedNetwork& network) {
+  Ports ports{.netblock6 = network.netblock6, .published = network.published};
+  std::erase_if(ports.published, [](const PublishedPort& port) { return !port.is_public; });
+  ports.outside = {ports.Guest(network.gateway)};
+  for (const Ipv6Address& node : network.public_addresses6) ports.nodes.push_back(ToString(node));
+  return ports;
+}
+
+/// The published ports by which clients must have reached these ports of guests. A guest with a
+/// floating address may have been called there instead.
+json ResumablePorts(const Ports& ports) {
+  json resumable = json::array();
+  for (const PublishedPort& port : ports.published) {
+    if (std::ranges::count(ports.floating, port.inside, &FloatingAddress::inside) > 0) continue;
+    resumable.push_back(
+        {{"inside", ports.Guest(port.inside)}, {"to", port.to}, {"port", port.port}});
+  }
+  return resumable;
+}
+
+Result<std::string> PortRules(const NetworkId& network, const Ports& ports,
+                              const Templates& templates) {
   json guests = json::array();
   std::map<std::uint16_t, json> leads_to;
-  for (const PublishedPort& port : network.published) {
-    const json guest = {{"inside", ToString(port.inside)}, {"to", port.to}};
+  for (const PublishedPort& port : ports.published) {
+    const json guest = {{"inside", ports.Guest(port.inside)}, {"to", port.to}};
     guests.push_back(guest);
     json& all = leads_to[port.port];
     if (all.is_null()) all = json::array();
@@ -69,39 +112,35 @@ Result<std::string> PortRules(const WantedNetwork& network, const Templates& tem
   }
   json guarded = json::array();
   json open = json::array();
-  for (const FloatingAddress& pair : network.floating) {
+  for (const FloatingAddress& pair : ports.floating) {
     if (!pair.open_ports.empty()) guarded.push_back(ToString(pair.outside));
     for (const std::uint16_t port : pair.open_ports) {
       open.push_back({{"inside", ToString(pair.inside)}, {"port", port}});
     }
   }
   if (guests.empty() && guarded.empty()) return std::string();
-  json outside = json::array({ToString(*network.floating_gateway)});
-  if (network.publish_address) outside.push_back(ToString(*network.publish_address));
-  json nodes = json::array();
-  for (const IpAddress address : network.public_addresses) {
-    nodes.push_back(ToString(address));
-    outside.push_back(ToString(address));
-  }
+  json outside = ports.outside;
+  for (const std::string& node : ports.nodes) outside.push_back(node);
   std::set<std::uint16_t> public_ports;
-  for (const PublishedPort& port : network.published) {
+  for (const PublishedPort& port : ports.published) {
     if (port.is_public) public_ports.insert(port.port);
   }
-  return templates.Render("ports.nft", {{"network", network.uuid.value},
-                                        {"has_public", !nodes.empty()},
-                                        {"nodes", nodes},
-                                        {"public", public_ports},
-                                        {"outside", outside},
-                                        {"publishes", !published.empty()},
-                                        {"published", published},
-                                        {"spread", spread},
-                                        {"floating_gateway", outside[0]},
-                                        {"resumable", ResumablePorts(network)},
-                                        {"has_guests", !guests.empty()},
-                                        {"guests", guests},
-                                        {"guards", !guarded.empty()},
-                                        {"guarded", guarded},
-                                        {"open", open}});
+  const json values = {{"network", network.value},
+                       {"has_public", !ports.nodes.empty()},
+                       {"nodes", ports.nodes},
+                       {"public", public_ports},
+                       {"outside", outside},
+                       {"publishes", !published.empty()},
+                       {"published", published},
+                       {"spread", spread},
+                       {"floating_gateway", outside[0]},
+                       {"resumable", ResumablePorts(ports)},
+                       {"has_guests", !guests.empty()},
+                       {"guests", guests},
+                       {"guards", !guarded.empty()},
+                       {"guarded", guarded},
+                       {"open", open}};
+  return templates.Render("ports.nft", InFamily(ports.netblock6.has_value(), values));
 }
 
 /// Whether guests of this network reach one of its public ports there.
@@ -119,6 +158,20 @@ bool LeadsToGuest(const WantedNetwork& network, const Endpoint& outside) {
     return std::ranges::count(network.published, outside.port, &PublishedPort::port) > 0;
   }
   return std::ranges::count(network.floating, outside.address, &FloatingAddress::outside) > 0;
+}
+
+/// `values` are those of the rules for IPv4.
+Result<std::string> Ipv6GatewayRules(const WantedNetwork& network, const Ipv6Netblock& netblock,
+                                     const WantedEgress& egress, json values,
+                                     const Templates& templates) {
+  values.update({{"mss", network.mtu - network.tunnel_overhead - kIpv6AndTcpHeaderBytes},
+                 {"blocks", network.reach_blocks6},
+                 {"netblock", ToString(netblock)},
+                 {"gateway", ToString(netblock.AddressOf(network.gateway))},
+                 {"has_way_out", egress.has_ipv6}});
+  std::string rules = TRY(templates.Render("gateway_guard.nft", InFamily(/*ipv6=*/true, values)));
+  rules += TRY(templates.Render("gateway6.nft", values));
+  return rules + TRY(PortRules(network.uuid, Ipv6Ports(network), templates));
 }
 
 }  // namespace
@@ -153,9 +206,25 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
                        {"floating", floating},
                        {"routes", !routed.empty()},
                        {"routed", routed}};
-  std::string rules = TRY(templates.Render("gateway_guard.nft", values));
+  std::string rules = TRY(templates.Render("gateway_guard.nft", InFamily(/*ipv6=*/false, values)));
   rules += TRY(templates.Render("gateway.nft", values));
-  return rules + TRY(PortRules(network, templates));
+  rules += TRY(PortRules(network.uuid, Ipv4Ports(network), templates));
+  if (!network.netblock6) return rules;
+  return rules + TRY(Ipv6GatewayRules(network, *network.netblock6, egress, values, templates));
+}
+
+bool IsOutdatedIpv6(const WantedNetwork& network, const Ipv6Flow& flow) {
+  const Ipv6Netblock netblock = network.netblock6.value_or(Ipv6Netblock());
+  const auto is_called = [&](const PublishedPort& port) {
+    return port.is_public && port.port == flow.to.port;
+  };
+  if (!flow.inward)
+    return flow.to.address == netblock.AddressOf(network.gateway) &&
+           std::ranges::any_of(network.published, is_called);
+  return std::ranges::none_of(network.published, [&](const PublishedPort& port) {
+    return is_called(port) && flow.led_to.port == port.to &&
+           flow.led_to.address == netblock.AddressOf(port.inside);
+  });
 }
 
 bool IsOutdated(const WantedNetwork& network, const Flow& flow) {
@@ -197,6 +266,11 @@ Result<std::string> EgressRules(const std::string& cluster_id, const WantedEgres
                        {"has_neighbours", egress.has_neighbours},
                        {"has_nodes", !nodes.empty()},
                        {"nodes", nodes},
+                       {"ipv6", shield.ipv6},
+                       {"guests6", ToString(Ipv6Netblock::OfCluster(cluster_id))},
+                       {"has_nodes6", !shield.nodes6.empty()},
+                       {"nodes6", shield.nodes6},
+                       {"database_ports", shield.database_ports},
                        {"has_databases", !databases.empty()},
                        {"databases", databases},
                        {"has_dns_servers", !dns_servers.empty()},

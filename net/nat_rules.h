@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <nlohmann/json_fwd.hpp>
 #include <set>
 #include <string>
 #include <utility>
@@ -22,6 +23,9 @@ std::string RulesTable(const std::string& cluster_id);
 /// as a mesh does.
 std::string HostTable(const std::string& cluster_id);
 
+/// Adds the words of one family to the values of a template that serves both.
+nlohmann::json InFamily(bool ipv6, nlohmann::json values);
+
 /// Rules for the gateway of `network`, for NAT and filters: gateway.nft, and if it needs that
 /// ports.nft, which operators cannot replace. It must have a floating gateway.
 Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& templates,
@@ -30,6 +34,7 @@ Result<std::string> GatewayRules(const WantedNetwork& network, const Templates& 
 /// Whether GatewayRules() would translate the first packet of `flow` differently. The rules drop
 /// such a flow, but the kernel would translate it as before.
 bool IsOutdated(const WantedNetwork& network, const Flow& flow);
+bool IsOutdatedIpv6(const WantedNetwork& network, const Ipv6Flow& flow);
 
 /// The infrastructure of this cloud. Guests must not reach it through their networks, because their
 /// packets would look as if a node had sent them.
@@ -37,6 +42,9 @@ struct Shield {
   std::set<IpAddress> nodes = {};
   std::set<std::pair<IpAddress, std::uint16_t>> databases = {};  ///< with their TCP ports
   std::set<IpAddress> dns_servers = {};  ///< may be queried wherever they are
+  bool ipv6 = false;  ///< whether any gateway routes IPv6; only then are the next two used
+  std::set<std::string> nodes6 = {};
+  std::set<std::uint16_t> database_ports = {};
 };
 
 /// The table of shield.nft that stays when its process is killed.

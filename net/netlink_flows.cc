@@ -13,6 +13,7 @@
 
 #include <cstring>
 #include <memory>
+#include <type_traits>
 
 namespace sf::net {
 namespace {
@@ -27,24 +28,33 @@ struct FreeCache {
 constexpr int kOriginal = 0;
 constexpr int kReply = 1;
 
-Endpoint ToEndpoint(const nl_addr* address, std::uint16_t port) {
-  std::uint32_t bytes = 0;
-  if (address == nullptr || nl_addr_get_len(address) != sizeof(bytes)) return {};
-  std::memcpy(&bytes, nl_addr_get_binary_addr(address), sizeof(bytes));
-  return {{ntohl(bytes)}, port};
+template <class Address>
+EndpointOf<Address> ToEndpoint(const nl_addr* from, std::uint16_t port) {
+  if (from == nullptr || nl_addr_get_len(from) != sizeof(Address)) return {};
+  Address address;
+  std::memcpy(&address, nl_addr_get_binary_addr(from), sizeof(address));
+  if constexpr (std::is_same_v<Address, IpAddress>) address.value = ntohl(address.value);
+  return {address, port};
 }
 
-Endpoint Source(const nfnl_ct* flow, int direction) {
-  return ToEndpoint(nfnl_ct_get_src(flow, direction), nfnl_ct_get_src_port(flow, direction));
+template <class Address>
+FlowOf<Address> ToFlow(const nfnl_ct* flow) {
+  const auto source = [flow](int way) {
+    return ToEndpoint<Address>(nfnl_ct_get_src(flow, way), nfnl_ct_get_src_port(flow, way));
+  };
+  const auto destination = [flow](int way) {
+    return ToEndpoint<Address>(nfnl_ct_get_dst(flow, way), nfnl_ct_get_dst_port(flow, way));
+  };
+  return {.inward = (nfnl_ct_get_status(flow) & IPS_DST_NAT) != 0,
+          .from = source(kOriginal),
+          .to = destination(kOriginal),
+          .seen_from = destination(kReply),
+          .led_to = source(kReply),
+          .is_udp = nfnl_ct_get_proto(flow) == IPPROTO_UDP};
 }
 
-Endpoint Destination(const nfnl_ct* flow, int direction) {
-  return ToEndpoint(nfnl_ct_get_dst(flow, direction), nfnl_ct_get_dst_port(flow, direction));
-}
-
-}  // namespace
-
-Result<void> ForgetFlows(const std::function<bool(const Flow&)>& which) {
+template <class Address>
+Result<void> ForgetInFamily(int family, const std::function<bool(const FlowOf<Address>&)>& which) {
   const std::unique_ptr<nl_sock, CloseSocket> socket(nl_socket_alloc());
   nl_cache* listed = nullptr;
   int error = socket ? nfnl_connect(socket.get()) : -NLE_NOMEM;
@@ -53,16 +63,7 @@ Result<void> ForgetFlows(const std::function<bool(const Flow&)>& which) {
   const std::unique_ptr<nl_cache, FreeCache> flows(listed);
   for (auto* each = nl_cache_get_first(listed); each != nullptr; each = nl_cache_get_next(each)) {
     auto* const flow = reinterpret_cast<nfnl_ct*>(each);
-    const std::uint32_t status = nfnl_ct_get_status(flow);
-    if (nfnl_ct_get_family(flow) != AF_INET) continue;
-    if (!which({.inward = (status & IPS_DST_NAT) != 0,
-                .from = Source(flow, kOriginal),
-                .to = Destination(flow, kOriginal),
-                .seen_from = Destination(flow, kReply),
-                .led_to = Source(flow, kReply),
-                .is_udp = nfnl_ct_get_proto(flow) == IPPROTO_UDP})) {
-      continue;
-    }
+    if (nfnl_ct_get_family(flow) != family || !which(ToFlow<Address>(flow))) continue;
     error = nfnl_ct_del(socket.get(), flow, 0);
     // It may have ended meanwhile.
     if (error != 0 && error != -NLE_OBJ_NOTFOUND) {
@@ -70,6 +71,16 @@ Result<void> ForgetFlows(const std::function<bool(const Flow&)>& which) {
     }
   }
   return {};
+}
+
+}  // namespace
+
+Result<void> ForgetFlows(const std::function<bool(const Flow&)>& which) {
+  return ForgetInFamily(AF_INET, which);
+}
+
+Result<void> ForgetFlows(const std::function<bool(const Ipv6Flow&)>& which) {
+  return ForgetInFamily(AF_INET6, which);
 }
 
 }  // namespace sf::net

@@ -46,6 +46,9 @@ class Message {
     return Put(type, text.c_str(), text.size() + 1);
   }
   Message& Address(int type, IpAddress address) { return Integer(type, htonl(address.value)); }
+  Message& Address(int type, const Ipv6Address& address) {
+    return Put(type, address.bytes.data(), address.bytes.size());
+  }
   /// Puts what `body` writes into an attribute of `type`.
   template <class Body>
   Message& Nest(int type, Body body) {
@@ -233,15 +236,15 @@ Message Write(const Forward& change) {
   return Write(SetInet{change.link, IPV4_DEVCONF_FORWARDING, 1});
 }
 
-fib_rule_hdr OfRule(std::uint8_t action) {
+fib_rule_hdr OfRule(std::uint8_t action, bool ipv6 = false) {
   fib_rule_hdr header = {};
-  header.family = AF_INET;
+  header.family = ipv6 ? AF_INET6 : AF_INET;
   header.action = action;
   return header;
 }
 
 Message Write(const RequireMark& rule) {
-  Message message(RTM_NEWRULE, NLM_F_CREATE, OfRule(FR_ACT_BLACKHOLE));
+  Message message(RTM_NEWRULE, NLM_F_CREATE, OfRule(FR_ACT_BLACKHOLE, rule.ipv6));
   message.Text(FRA_IIFNAME, rule.in).Integer(FRA_FWMARK, 0U).Integer(FRA_FWMASK, rule.bit);
   return message;
 }
@@ -262,7 +265,7 @@ Message Write(const PortRule& rule) {
 
 Message Write(const MarkRule& rule) {
   Message message(rule.present ? RTM_NEWRULE : RTM_DELRULE, rule.present ? kNew : 0,
-                  OfRule(FR_ACT_TO_TBL));
+                  OfRule(FR_ACT_TO_TBL, rule.ipv6));
   message.Integer(FRA_PRIORITY, 12U)
       .Integer<std::uint8_t>(FRA_PROTOCOL, RTPROT_KERNEL)
       .Integer(FRA_FWMARK, rule.mark)
@@ -297,6 +300,28 @@ Message Write(const RemoveRoute& remove) {
   header.rtm_scope = RT_SCOPE_NOWHERE;  // any
   Message message(RTM_DELROUTE, 0, header);
   message.Address(RTA_DST, remove.to.network()).Integer(RTA_OIF, remove.link);
+  return message;
+}
+
+Message Write(const AddIpv6Address& add) {
+  ifaddrmsg header = {};
+  header.ifa_family = AF_INET6;
+  header.ifa_prefixlen = 64;
+  header.ifa_flags = IFA_F_NODAD;
+  header.ifa_index = static_cast<std::uint32_t>(add.link);
+  Message message(RTM_NEWADDR, kSame, header);
+  message.Address(IFA_LOCAL, add.address);
+  return message;
+}
+
+Message Write(const AddIpv6Route& add) {
+  rtmsg header = OfRoute({});
+  header.rtm_family = AF_INET6;
+  header.rtm_dst_len = static_cast<std::uint8_t>(add.to.prefix_length);
+  Message message(RTM_NEWROUTE, kSame, header);
+  message.Address(RTA_DST, add.to.network).Integer(RTA_OIF, add.link);
+  if (add.via) message.Address(RTA_GATEWAY, *add.via);
+  if (add.table != 0) message.Integer(RTA_TABLE, add.table);
   return message;
 }
 
@@ -422,6 +447,8 @@ std::string Describe(const Change& change) {
     }
     std::string operator()(const AddRoute& c) { return "add route to " + ToString(c.to); }
     std::string operator()(const RemoveRoute& c) { return "remove route to " + ToString(c.to); }
+    std::string operator()(const AddIpv6Address& c) { return "add address " + ToString(c.address); }
+    std::string operator()(const AddIpv6Route& c) { return "add route to " + ToString(c.to); }
     std::string operator()(const AskForNeighbour& c) { return "ask for " + ToString(c.address); }
     std::string operator()(const AddProxyNeighbour& c) {
       return "answer for " + ToString(c.address);

@@ -6,15 +6,19 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <type_traits>
 #include <vector>
 
 #include "net/docker_chain.h"
 #include "net/egress.h"
+#include "net/host_ipv6.h"
 #include "net/listening_ports.h"
+#include "net/nat_rules.h"
 #include "net/netlink.h"
 #include "net/netlink_flows.h"
 #include "net/nftables.h"
 #include "net/node_link.h"
+#include "net/sysctl.h"
 
 namespace sf::net {
 namespace {
@@ -32,26 +36,45 @@ std::string MacText(IpAddress node) {
 /// Returns the values of public.nft that follow from the cluster alone.
 json ClusterValues(const MeshSettings& settings, const WantedPublicPorts& wanted) {
   constexpr std::uint32_t kZones = 0xffff;
-  json ports = json::array();
-  for (const auto& [port, gateway] : wanted.gateways)
-    ports.push_back({{"port", port}, {"gateway", ToString(gateway)}});
   json peers = json::array();
   for (const IpAddress peer : wanted.peers)
     peers.push_back(
         {{"mark", peer.value}, {"mac", MacText(peer)}, {"zone", 1 + peer.value % kZones}});
-  json addresses = json::array();
-  for (const IpAddress address : wanted.addresses) addresses.push_back(ToString(address));
   const NodeLink link = NodeLink::Of(settings.cluster_id);
   return {{"table", PublicTable(settings.cluster_id)},
           {"link", link.name},
           {"link_mark", link.mark},
           {"own_mark", settings.local.value},
-          {"ports", ports},
           {"peers", peers},
-          {"has_addresses", !addresses.empty()},
-          {"addresses", addresses},
           {"serves", !wanted.holder},
           {"holder_mac", MacText(wanted.holder.value_or(settings.local))}};
+}
+
+/// Adds the values of public.nft that differ between the families.
+template <class Address>
+json WithAddresses(json values, const std::map<std::uint16_t, Address>& gateways,
+                   const std::set<Address>& nodes, const std::optional<Address>& own) {
+  values["ports"] = values["addresses"] = json::array();
+  for (const auto& [port, gateway] : gateways)
+    values["ports"].push_back({{"port", port}, {"gateway", ToString(gateway)}});
+  for (const Address& node : nodes) values["addresses"].push_back(ToString(node));
+  values["has_addresses"] = !nodes.empty();
+  values["own_address"] = own ? json(ToString(*own)) : json(false);
+  return InFamily(std::is_same_v<Address, Ipv6Address>, std::move(values));
+}
+
+/// `own` are the addresses of this host.
+template <class Address>
+Result<void> ForgetChangedPorts(const std::map<std::uint16_t, Address>& old,
+                                const std::map<std::uint16_t, Address>& answered,
+                                const std::set<Address>& own) {
+  return ForgetFlows([&](const FlowOf<Address>& flow) {
+    const auto now = answered.find(flow.to.port);
+    const auto before = old.find(flow.to.port);
+    if (!flow.inward) return flow.is_udp && now != answered.end() && own.contains(flow.to.address);
+    const bool was_ours = before != old.end() && before->second == flow.led_to.address;
+    return was_ours && (now == answered.end() || now->second != before->second);
+  });
 }
 
 /// Returns the changes that accept clients' packets from the link, and route marked packets into
@@ -63,6 +86,14 @@ std::vector<Change> RoutesOf(const NodeLink& link) {
       Forward{link.index},
       AddRoute{.to = Netblock::Parse("0.0.0.0/0").value(), .link = link.index, .table = link.mark},
       MarkRule{link.mark}};
+}
+
+Result<void> RouteIpv6Into(const NodeLink& link, Netlink& netlink) {
+  TRY(SetSysctl(Ipv6Sysctl(link.name, "disable_ipv6"), "0"));
+  const Change changes[] = {AddIpv6Route{.link = link.index, .table = link.mark},
+                            AddIpv6Route{.to = {kLinkPeer, 128}, .link = link.index},  // for "dup"
+                            MarkRule{.mark = link.mark, .ipv6 = true}};
+  return netlink.Do(changes);
 }
 
 }  // namespace
@@ -84,50 +115,63 @@ Result<std::set<std::uint16_t>> PublicPorts::Keep(const WantedPublicPorts& wante
   const bool has_peers = !wanted.peers.empty() && netlink.FindLink(link.name);
   const auto own_address = AddressOnNic(nic_, settings_.local);
   json values = ClusterValues(settings_, wanted);
-  values.update({{"nic", nic_},
-                 {"kept", kept},
-                 {"has_peers", has_peers},
-                 {"router", IsRouter()},
-                 {"own_address", own_address ? json(ToString(*own_address)) : json(false)}});
-  TRY(Load(TRY(templates_.Render("public.nft", values))));
+  values.update({{"nic", nic_}, {"kept", kept}, {"has_peers", has_peers}, {"router", IsRouter()}});
+  std::string rules = TRY(templates_.Render(
+      "public.nft", WithAddresses(values, wanted.gateways, wanted.addresses, own_address)));
+  const bool ipv6 = !wanted.gateways6.empty() && KernelHasIpv6();
+  if (ipv6) {
+    values["router"] = true;  // forwarding6.nft decides that.
+    rules += TRY(templates_.Render(
+        "public.nft",
+        WithAddresses(values, wanted.gateways6, wanted.addresses6, PublicIpv6Address(nic_))));
+  }
+  TRY(Load(rules, ipv6));
   TRY(KeepDockerRules(link.name, PublicTable(settings_.cluster_id), /*wanted=*/true));
   if (has_peers) TRY(netlink.Do(RoutesOf(link)));
   TRY(netlink.Do(Forward{nic->index}));
-  auto answered = wanted.gateways;
-  for (const std::uint16_t port : kept) answered.erase(port);
+  WantedPublicPorts answered = wanted;
+  for (const std::uint16_t port : kept) {
+    answered.gateways.erase(port);
+    answered.gateways6.erase(port);
+  }
   TRY(ForgetOutdated(answered));
+  if (has_peers && ipv6) TRY(RouteIpv6Into(link, netlink));
   return kept;
 }
 
 // A client that goes on sending by UDP would otherwise stay with a closed port, or an old guest.
-Result<void> PublicPorts::ForgetOutdated(const std::map<std::uint16_t, IpAddress>& answered) {
-  if (answered == answered_) return {};
-  std::set<IpAddress> own;
-  for (const LinkAddress& one : TRY(TRY(Netlink::Open()).Addresses())) own.insert(one.address);
-  TRY(ForgetFlows([&](const Flow& flow) {
-    const auto now = answered.find(flow.to.port);
-    const auto before = answered_.find(flow.to.port);
-    if (!flow.inward) return flow.is_udp && now != answered.end() && own.contains(flow.to.address);
-    const bool was_ours = before != answered_.end() && before->second == flow.led_to.address;
-    return was_ours && (now == answered.end() || now->second != before->second);
-  }));
+Result<void> PublicPorts::ForgetOutdated(const WantedPublicPorts& answered) {
+  if (answered.gateways != answered_.gateways) {
+    std::set<IpAddress> own;
+    for (const LinkAddress& one : TRY(TRY(Netlink::Open()).Addresses())) own.insert(one.address);
+    TRY(ForgetChangedPorts(answered_.gateways, answered.gateways, own));
+  }
+  if (answered.gateways6 != answered_.gateways6)
+    TRY(ForgetChangedPorts(answered_.gateways6, answered.gateways6, OwnIpv6Addresses()));
   answered_ = answered;
   return {};
 }
 
 // Other programs may have flushed the rules, and the kernel deletes a link's chain with the link.
-Result<void> PublicPorts::Load(const std::string& rules) {
+Result<void> PublicPorts::Load(const std::string& rules, bool ipv6) {
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = PublicTable(settings_.cluster_id);
   const auto list = [&] {
     return nftables.Run("list table ip " + table).value_or("") +
+           (ipv6 ? nftables.Run("list table ip6 " + table).value_or("") : "") +
            nftables.Run("list table netdev " + table).value_or("");
   };
   if (loaded_ == rules && listed_ == list()) return {};
   loaded_.reset();
-  TRY(nftables.Run(fmt::format(
-      "add table ip {0}\ndelete table ip {0}\nadd table netdev {0}\ndelete table netdev {0}\n{1}",
-      table, rules)));
+  std::string removal;
+  for (const std::string& old : TRY(nftables.Tables())) {
+    if (old.ends_with(' ' + table)) removal += fmt::format("delete table {}\n", old);
+    if (ipv6 || old != "ip6 " + table) continue;
+    const MarkRule rule{
+        .mark = NodeLink::Of(settings_.cluster_id).mark, .present = false, .ipv6 = true};
+    TRY(TRY(Netlink::Open()).Do(rule));
+  }
+  TRY(nftables.Run(removal + rules));
   loaded_ = rules;
   listed_ = list();
   return {};
@@ -140,7 +184,7 @@ Result<void> PublicPorts::Clear() {
   if (TRY(nftables.Tables()).contains("ip " + table)) {
     TRY(KeepDockerRules(link.name, table, /*wanted=*/false));
     TRY(TRY(Netlink::Open()).Do(MarkRule{.mark = link.mark, .present = false}));
-    TRY(Load(""));
+    TRY(Load("", /*ipv6=*/false));
   }
   loaded_ = "";
   return {};

@@ -21,6 +21,9 @@ struct WantedPublicPorts {
   std::set<IpAddress> peers = {};  ///< These are the other nodes, by their addresses in the mesh.
   /// This peer serves the networks. It is unset if no peer does.
   std::optional<IpAddress> holder = {};
+  /// These are `gateways` and `addresses` for the networks with IPv6.
+  std::map<std::uint16_t, Ipv6Address> gateways6 = {};
+  std::set<Ipv6Address> addresses6 = {};
 };
 
 /// Keeps the rules and routes by which this host answers public ports. They stay when the daemon
@@ -41,13 +44,13 @@ class PublicPorts {
   Result<void> Clear();
   /// Makes the kernel forget the flows of ports whose gateway has changed, so that it translates
   /// them again.
-  Result<void> ForgetOutdated(const std::map<std::uint16_t, IpAddress>& answered);
-  Result<void> Load(const std::string& rules);
+  Result<void> ForgetOutdated(const WantedPublicPorts& answered);
+  Result<void> Load(const std::string& rules, bool ipv6);
 
   const MeshSettings settings_;
   const std::string nic_;
   const Templates& templates_;
-  std::map<std::uint16_t, IpAddress> answered_;  ///< These were the gateways at the last call.
+  WantedPublicPorts answered_;         ///< These were the ports at the last call.
   std::optional<std::string> loaded_;  ///< It is unset until the first call has succeeded.
   std::string listed_;                 ///< This is the kernel's listing of the loaded rules.
 };

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "net/services_folder.h"
+#include "net/sysctl.h"
 #include "node/base/file.h"
 #include "node/process/child_process.h"
 
@@ -67,8 +68,8 @@ Result<std::string> ServicesImage(const std::string& sf_services, const std::str
   files["/etc/passwd"] = "root:x:0:0:root:/:/bin/false\n";
   files["/etc/group"] = "root:x:0:\n";
   files["/etc/nsswitch.conf"] = "passwd: files\ngroup: files\nhosts: files\n";
-  for (const std::string folder :
-       {"/dev", "/proc", "/run", "/sys", "/tmp", ServicesFolder::kInContainer}) {
+  for (const std::string folder : {"/dev", "/proc", "/run", "/sys", "/tmp",
+                                   ServicesFolder::kInContainer, kSysctlsInContainer}) {
     files[folder + "/"] = "";
   }
   return Tar(files);
@@ -87,7 +88,7 @@ ContainerSpec ServicesContainer(const std::string& image, const std::string& fol
       .name = "shakenfist-services",
       .image = image,
       .command = {},
-      .folders = {{ServicesFolder::kInContainer, folder}},
+      .folders = {{ServicesFolder::kInContainer, folder}, {kSysctlsInContainer, kSysctls}},
       // For namespaces and links. dnsmasq needs raw sockets, low ports, and to set its user.
       .capabilities = {"NET_ADMIN", "SYS_ADMIN", "NET_RAW", "NET_BIND_SERVICE", "SETUID", "SETGID"},
       // The package gives this slice more weight than all guests have.

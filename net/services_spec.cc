@@ -130,6 +130,7 @@ void ListFields(DhcpHost& host, auto field) {
   field("mac", host.mac, kRequired);
   field("address", host.address, kRequired);
   field("name", host.name, kRequired);
+  field("instance", host.instance);
 }
 
 void ListFields(DnsRecord& record, auto field) {
@@ -171,6 +172,7 @@ void ListFields(WantedNetwork& network, auto field) {
   field("public_addresses", network.public_addresses);
   field("any_address", network.any_address);
   field("restricted", network.restricted);
+  field("netblock6", network.netblock6);
 }
 
 void ListFields(WantedServices& services, auto field) {
@@ -303,9 +305,16 @@ Result<std::string> DnsmasqConf(const WantedNetwork& network, const std::string&
                        {"hosts_file", hosts_file},
                        {"names_file", names_file}});
   if (!conf) return conf;
-  for (const std::string& name : network.reach_names)
-    *conf += fmt::format("\nnftset=/{}/4#ip#guard#{}\n", name, SetOfName(name));
-  return conf;
+  for (const std::string& name : network.reach_names) {
+    const std::string set = SetOfName(name);
+    *conf += fmt::format("\nnftset=/{}/4#ip#guard#{}{}\n", name, set,
+                         network.netblock6 ? ",6#ip6#guard#" + set : "");
+  }
+  if (!network.netblock6) return conf;
+  return *conf + "\n" +
+         TRY(templates.Render("dnsmasq6.conf", {{"start", ToString(network.netblock6->network)},
+                                                {"nat", network.floating_gateway.has_value()},
+                                                {"mtu", network.mtu - network.tunnel_overhead}}));
 }
 
 std::string SetOfName(const std::string& name) { return "name_" + HexDigest(name, 16); }
@@ -327,6 +336,8 @@ std::string DnsmasqHosts(const WantedNetwork& network) {
   std::string text;
   for (const DhcpHost& host : network.hosts) {
     text += fmt::format("{},{}", host.mac, ToString(host.address));
+    if (network.netblock6)
+      text += fmt::format(",[{}]", ToString(network.netblock6->AddressOf(host.address)));
     text += host.name.empty() ? "\n" : fmt::format(",{}.\n", host.name);
   }
   return text;
@@ -336,13 +347,18 @@ std::string DnsmasqNames(const WantedNetwork& network) {
   std::set<std::string> replaced;
   for (const DnsRecord& record : network.records) replaced.insert(record.name);
   std::string text;
+  std::set<IpAddress> guests;
+  for (const DhcpHost& host : network.hosts) guests.insert(host.address);
+  const auto add = [&](IpAddress address, const std::string& name) {
+    text += fmt::format("{} {}\n", ToString(address), name);
+    if (network.netblock6 && guests.contains(address))
+      text += fmt::format("{} {}\n", ToString(network.netblock6->AddressOf(address)), name);
+  };
   for (const DhcpHost& host : network.hosts) {
     if (host.name.empty() || replaced.contains(CanonicalHostName(host.name))) continue;
-    text += fmt::format("{} {}\n", ToString(host.address), host.name);
+    add(host.address, host.name);
   }
-  for (const DnsRecord& record : network.records) {
-    text += fmt::format("{} {}\n", ToString(record.address), record.name);
-  }
+  for (const DnsRecord& record : network.records) add(record.address, record.name);
   return text;
 }
 

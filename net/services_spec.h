@@ -25,7 +25,8 @@ namespace sf::net {
 struct DhcpHost {
   std::string mac;  ///< lower case
   IpAddress address;
-  std::string name;  ///< a DNS label, or empty
+  std::string name;          ///< a DNS label, or empty
+  InstanceId instance = {};  ///< Only IPv6 needs it: a lease of DHCPv6 belongs to one installation.
   auto operator<=>(const DhcpHost&) const = default;
 };
 
@@ -55,7 +56,8 @@ struct PublishedPort {
   auto operator<=>(const PublishedPort&) const = default;
 };
 
-/// Filters must know the gateway's MAC address where guests may use all others.
+/// Filters must know the gateway's MAC address where guests may use all others. With IPv6, it keeps
+/// the identity of the router and of the DHCP server through a takeover.
 inline constexpr Mac kGatewayMac = {0x02, 0x53, 0x46, 0x47, 0x57, 0x01};
 
 /// The set of gateway_guard.nft with the addresses of a name.
@@ -87,6 +89,9 @@ struct WantedNetwork {
   bool any_address = false;  ///< the gateway then has kGatewayMac
   bool restricted = false;   ///< guests reach only the next two
   std::vector<std::string> reach_names = {}, reach_blocks = {};
+  std::optional<Ipv6Netblock> netblock6 = {};  ///< none without IPv6
+  std::vector<std::string> reach_blocks6 = {};
+  std::vector<Ipv6Address> public_addresses6 = {};
   auto operator<=>(const WantedNetwork&) const = default;
 };
 
@@ -98,6 +103,7 @@ struct WantedEgress {
   bool masquerade = false;                        ///< whether to use this host's address as source
   std::optional<IpAddress> publish_address = {};  ///< see WantedNetwork
   bool has_neighbours = true;  ///< false: each address of `nic` is alone in its netblock
+  bool has_ipv6 = false;       ///< whether IPv6 can leave by `nic`
   auto operator<=>(const WantedEgress&) const = default;
 };
 

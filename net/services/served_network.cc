@@ -14,6 +14,7 @@
 #include <regex>
 #include <set>
 #include <system_error>
+#include <tuple>
 
 #include "net/checksums.h"
 #include "net/egress.h"
@@ -22,6 +23,7 @@
 #include "net/nat_rules.h"
 #include "net/nftables.h"
 #include "net/services/dhcp_release.h"
+#include "net/services/ipv6_gateway.h"
 #include "net/services/network_namespace.h"
 #include "node/base/file.h"
 #include "node/base/host_name.h"
@@ -32,11 +34,8 @@
 namespace sf::net {
 namespace {
 
-constexpr char kInside[] = "eth0";
-constexpr char kOutside[] = "out0";
 const Netblock kEverything = Netblock::Parse("0.0.0.0/0").value();
 constexpr int kLoopback = 1;
-constexpr std::uint32_t kFilteredMark = 0x40000000;  // see gateway_guard.nft
 // Otherwise the gateway would take the routes that guests advertise.
 constexpr char kWithoutIpv6[] =
     "table ip6 guard { chain shut { type filter hook prerouting priority raw; policy drop; }; }";
@@ -117,16 +116,20 @@ Result<int> OpenWayOut(Netlink& host, Netlink& inside, const WantedNetwork& want
 }
 
 /// Replaces the rules of the current namespace in one step. Sets of the guard keep their content.
-Result<void> LoadRules(const std::string& before, const std::string& rules) {
+Result<void> LoadRules(const std::string& before, const std::string& rules, bool ipv6) {
   Nftables nftables = TRY(Nftables::Open());
   std::string removal;
   for (const std::string& table : TRY(nftables.Tables()))
     removal += fmt::format("{} table {}\n", table.ends_with(" guard") ? "flush" : "delete", table);
   static const std::regex set_of_name("set (name_[0-9a-f]{32}) ");
+  std::set<std::string> gone;
   for (std::sregex_iterator set(before.begin(), before.end(), set_of_name), end; set != end;
        ++set) {
-    if (rules.find(set->str()) == rules.npos)
-      removal += "delete set ip guard " + set->str(1) + "\n";
+    if (rules.find(set->str()) == rules.npos) gone.insert(set->str(1));
+  }
+  for (const std::string& set : gone) {
+    removal += "delete set ip guard " + set + "\n";
+    if (ipv6) removal += "delete set ip6 guard " + set + "\n";
   }
   TRY(nftables.Run(removal + rules));
   const auto added = AddChecksumRule();
@@ -143,7 +146,7 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
       program, "--keep-in-foreground",
       fmt::format("--conf-file={}", folder.ConfFile(network.uuid).string()),
       // Otherwise it stops at 1000 guests.
-      fmt::format("--dhcp-lease-max={}", network.netblock.size()),
+      fmt::format("--dhcp-lease-max={}", network.netblock.size() * (network.netblock6 ? 2 : 1)),
       // Otherwise it asks other servers for a guest's IPv6 address. Without such servers it
       // refuses the query, and then musl does not find the IPv4 address either.
       "--domain-needed",
@@ -170,18 +173,19 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
 
 /// The set of a name, if this line of dnsmasq says that an address could not be added to it.
 std::optional<std::string> FullSetIn(std::string_view line) {
-  const std::size_t set = line.find(": nftset ip guard name_");
+  const std::size_t set =
+      std::min(line.find(": nftset ip guard name_"), line.find(": nftset ip6 guard name_"));
   if (set == line.npos || line.find("Error") == line.npos) return std::nullopt;
   return std::string(line.substr(line.find("name_", set), SetOfName("").size()));
 }
 
-/// The hosts of `before` that have another address in `after`, or none.
+/// The hosts of `before` that have another address or instance in `after`, or none.
 std::vector<DhcpHost> GoneHosts(const WantedNetwork& before, const WantedNetwork& after) {
-  std::set<std::pair<std::string, IpAddress>> there;
-  for (const DhcpHost& host : after.hosts) there.emplace(host.mac, host.address);
+  std::set<std::tuple<std::string, IpAddress, InstanceId>> there;
+  for (const DhcpHost& host : after.hosts) there.emplace(host.mac, host.address, host.instance);
   std::vector<DhcpHost> gone;
   std::ranges::copy_if(before.hosts, std::back_inserter(gone), [&](const DhcpHost& host) {
-    return !there.contains({host.mac, host.address});
+    return !there.contains({host.mac, host.address, host.instance});
   });
   return gone;
 }
@@ -215,7 +219,8 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
 
   if (wanted.any_address) TRY(TRY(Nftables::Open()).Run(kWithoutIpv6));
   // The other end is created in this process's namespace. The socket still refers to the host's.
-  const auto mac = wanted.any_address ? std::optional(kGatewayMac) : std::nullopt;
+  const auto mac =
+      wanted.any_address || wanted.netblock6 ? std::optional(kGatewayMac) : std::nullopt;
   const int leg = TRY(AddPair(host.netlink, LegName(wanted.vni), kInside, wanted.mtu, mac)).index;
   const Change outer[] = {SetLink{.index = leg, .alias = alias, .master = bridge}, NoLinkLocal{leg},
                           SetLink{.index = leg, .up = true}};
@@ -237,6 +242,7 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
     way_out = OpenWayOut(host.netlink, netlink, wanted, host.cluster_id);
     if (!way_out) joined = tl::unexpected(way_out.error());
   }
+  if (joined) joined = StartIpv6Gateway(netlink, wanted);
   if (!joined) {
     // The leg disappears with the namespace, but later. A retry would find it and fail.
     (void)host.netlink.Do(RemoveLink{leg});
@@ -272,7 +278,7 @@ bool ServedNetwork::CanChange(const WantedNetwork& network) const {
   const WantedNetwork& is = network_.wanted;
   return is.vni == network.vni && is.netblock == network.netblock &&
          is.gateway == network.gateway && is.mtu == network.mtu &&
-         is.floating_gateway == network.floating_gateway;
+         is.netblock6 == network.netblock6 && is.floating_gateway == network.floating_gateway;
 }
 
 void ServedNetwork::Update(const Host& host, const ServicesFolder::Network& network) {
@@ -281,8 +287,11 @@ void ServedNetwork::Update(const Host& host, const ServicesFolder::Network& netw
                           old.local_names == network.local_names;
   const bool same_conf =
       old.conf == network.conf && old.wanted.restricted == network.wanted.restricted;
-  if (dnsmasq_ == 0 || (same_conf && same_hosts)) return;
-  if (same_conf) {
+  // Only its holder can release a lease of DHCPv6, but a new dnsmasq has none.
+  const bool can_stay =
+      same_conf && (!wanted().netblock6 || GoneHosts(old.wanted, wanted()).empty());
+  if (dnsmasq_ == 0 || (can_stay && same_hosts)) return;
+  if (can_stay) {
     ::kill(dnsmasq_, SIGHUP);
     // Only now, because dnsmasq no longer knows these guests, and they cannot renew their leases.
     if (Release(host, GoneHosts(old.wanted, network.wanted))) return;
@@ -340,10 +349,11 @@ Result<void> ServedNetwork::KeepGateway(const Host& host) {
     Home home(host.name_space);
     TRY(home.Enter(name_space_));
     TRY(RouteIntoMesh());
-    TRY(LoadRules(loaded_, network_.rules));
+    TRY(LoadRules(loaded_, network_.rules, wanted().netblock6.has_value()));
     loaded_ = network_.rules;
-    const auto forgotten =
-        ForgetFlows([&](const Flow& flow) { return IsOutdated(wanted(), flow); });
+    auto forgotten = ForgetFlows([&](const Flow& flow) { return IsOutdated(wanted(), flow); });
+    if (forgotten && wanted().netblock6)
+      forgotten = ForgetFlows([&](const Ipv6Flow& flow) { return IsOutdatedIpv6(wanted(), flow); });
     if (!forgotten) log::Warn("network={}: {}", wanted().uuid, forgotten.error().message);
   }
   TRY(host.netlink.Do(added));
@@ -356,13 +366,17 @@ Result<void> ServedNetwork::ReadCounters(const Host& host) {
   if (rules_.empty()) return {};
   Home home(host.name_space);
   TRY(home.Enter(name_space_));
-  over_cap_ = TRY(TRY(Nftables::Open()).Packets("ip guard over_cap"));
+  Nftables nftables = TRY(Nftables::Open());
+  over_cap_ = TRY(nftables.Packets("ip guard over_cap"));
+  if (wanted().netblock6) over_cap_ += TRY(nftables.Packets("ip6 guard over_cap"));
   return {};
 }
 
 Result<void> ServedNetwork::BeginForwarding(const Host& host) {
   if (forwards_ || way_out_ == 0) return {};
   TRY(host.netlink.Do(Forward{way_out_}));
+  if (const auto& netblock = wanted().netblock6)
+    TRY(OpenIpv6WayOut(host.netlink, WayOutName(wanted().vni), *netblock));
   forwards_ = true;
   return {};
 }

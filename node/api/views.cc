@@ -62,11 +62,13 @@ std::optional<LoginView> ToView(const LoginFacts& login, const std::string& powe
 }  // namespace
 
 InterfaceView View(const Interface& interface) {
+  const auto ipv6 = Ipv6Of(interface);
   return {.uuid = interface.uuid.value,
           .network_uuid = interface.network.value,
           .instance_uuid = interface.instance.value,
           .mac = interface.mac,
           .ipv4 = IfSet(interface.ipv4),
+          .ipv6 = ipv6 ? std::optional(ToString(*ipv6)) : std::nullopt,
           .order = interface.order,
           .model = interface.model,
           .floating = IfSet(interface.floating),
@@ -157,6 +159,8 @@ NetworkView View(const Network& network) {
   view.reach = ReachView(network.reach);
   view.reachable = ReachView(network.Reachable());
   view.any_address = network.any_address;
+  view.ipv6 = network.netblock6.has_value();
+  if (network.netblock6) view.netblock6 = ToString(*network.netblock6);
   view.floating_gateway = IfSet(network.floating_gateway);
   view.vxid = network.vni;
   view.state = network.state;

@@ -10,6 +10,7 @@
 #include "net/docker.h"
 #include "net/guest_nics.h"
 #include "net/host_guard.h"
+#include "net/ipv6_forwarding.h"
 #include "net/public_ports.h"
 #include "net/vxlan_mesh.h"
 #include "net/wireguard.h"
@@ -65,6 +66,7 @@ Result<void> LeaveMeshes(const Config& config, const std::string& cluster_id,
   const auto outcome = TRY(mesh.Keep({}, kernel));
   if (!outcome.errors.empty()) return tl::unexpected(outcome.errors.begin()->second);
   TRY(net::PublicPorts(settings, "", templates).Keep({}));
+  TRY(net::Ipv6Forwarding(cluster_id, templates).Clear());
   TRY(mesh.KeepNodeLink({}, kernel));
   TRY(net::HostGuard(settings, templates).Keep({}));
   TRY(net::WireGuard(settings).RemoveLink());

@@ -3,8 +3,11 @@
 
 #include <fmt/chrono.h>
 
+#include <algorithm>
 #include <chrono>
+#include <vector>
 
+#include "net/host_ipv6.h"
 #include "node/base/file.h"
 #include "node/base/host_name.h"
 #include "node/base/log.h"
@@ -27,10 +30,27 @@ std::string ToDate(Clock::time_point time) {
 constexpr std::chrono::days kRenewBefore{30};
 constexpr std::string_view kAuthoritySetting = "authority";
 
-bool IsGood(const std::filesystem::path& path, const std::string& ip) {
+/// Returns the IPv6 addresses at which clients call the API.
+std::vector<std::string> ApiIpv6Addresses(const Config& config) {
+  std::vector<std::string> addresses;
+  for (const std::string& text : config.api_addresses) {
+    const auto address = Ipv6Address::Parse(text);
+    if (!address) continue;
+    if (*address != Ipv6Address()) {
+      addresses.push_back(text);
+    } else if (const auto own = net::PublicIpv6Address(config.node_egress_nic)) {
+      addresses.push_back(ToString(*own));
+    }
+  }
+  return addresses;
+}
+
+bool IsGood(const std::filesystem::path& path, const Config& config) {
   const auto text = ReadSecret(path);
   http::TlsServer server;
-  return text && server.Use({path, *text}, {path, *text}) && server.IsFor(ip) &&
+  const auto is_named = [&server](const std::string& ip) { return server.IsFor(ip); };
+  return text && server.Use({path, *text}, {path, *text}) && is_named(config.node_ip) &&
+         std::ranges::all_of(ApiIpv6Addresses(config), is_named) &&
          server.expires() - std::chrono::system_clock::now() > kRenewBefore;
 }
 
@@ -40,7 +60,8 @@ Result<void> Issue(const Config& config, const http::CertifiedKey& authority) {
   if (!name) name = RunChild({"hostname"}, {});
   const std::string host(Trimmed(name.value_or("")));
   const http::CertifiedKey made = TRY(http::IssueCertificate(
-      authority, config.node_name, config.node_ip, IsHostName(host) ? host : ""));
+      authority, config.node_name, config.node_ip, IsHostName(host) ? host : "",
+      http::Lifetime::kYear, ApiIpv6Addresses(config)));
   // Includes the authority, because a joining machine recognises the node by it. A single file, so
   // that key and certificate are replaced together.
   TRY(WriteWhole(path, made.key + made.certificate + authority.certificate, Readable::kByOwner,
@@ -215,13 +236,13 @@ Result<void> EnsureNodeCertificate(const Config& config, store::Store& store) {
   if (authority.used.empty()) return Fail(Code::kNotFound, "the cluster has no authority");
   TRY(TrustAuthority(config, authority));
   const std::string issuer = store::CertificatesOf({authority.used});
-  if (ReadWhole(path).value_or("").ends_with(issuer) && IsGood(path, config.node_ip)) return {};
+  if (ReadWhole(path).value_or("").ends_with(issuer) && IsGood(path, config)) return {};
   return Issue(config, {issuer, authority.used});
 }
 
 Result<void> RenewNodeCertificate(const Config& config, store::Store& store) {
   const auto path = NodeCertificatePath(config.storage_path);
-  if (config.api_tls_cert != path || IsGood(path, config.node_ip)) return {};
+  if (config.api_tls_cert != path || IsGood(path, config)) return {};
   return EnsureNodeCertificate(config, store);
 }
 

@@ -278,6 +278,7 @@ void Daemon::Stop(Ending ending) {
   guests_.agents.Stop();
   networks_.meshes.Stop();
   networks_.public_ports.Stop();
+  networks_.ipv6.Stop();
   networks_.database.Stop();
   secrets_job_.Stop();
   files_.copies.Stop();

@@ -27,7 +27,8 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
                                         .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
                                         .mesh_encrypted = networks.meshes.IsEncrypted(),
                                         .mesh_problem = networks.meshes.ProbeProblem(),
-                                        .public_ports_problem = networks.public_ports.problem()},
+                                        .public_ports_problem = networks.public_ports.problem(),
+                                        .ipv6_problem = networks.ipv6.problem()},
                            .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
                            .calls = api::CountCalls(router.answers(), router.took()),
                            .passes = guests.reconciler.passes(),
@@ -91,6 +92,14 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
                               core.config.node_egress_nic, core.templates},
                     .metrics = core.metrics,
                     .wake = wake}),
+      ipv6({.self = core.self,
+            .loop = core.loop,
+            .workers = core.workers,
+            .rows = core.rows,
+            .cluster = core.view,
+            .forwarding = {core.cluster_id, core.templates},
+            .egress_nic = core.config.node_egress_nic,
+            .metrics = core.metrics}),
       database(core.config, core.loop, core.workers, core.rows, core.view),
       meshes({.self = core.self,
               .loop = core.loop,
@@ -103,6 +112,7 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
               .on_pass =
                   [this] {
                     public_ports.Wake();
+                    ipv6.Wake();
                     database.Wake();
                   }}),
       voice(meshes, core.rows, core.config.node_lost_grace),

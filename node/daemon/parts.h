@@ -14,6 +14,7 @@
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
 #include "node/reconcile/networks/connection_keeper.h"
+#include "node/reconcile/networks/ipv6_keeper.h"
 #include "node/reconcile/networks/mesh_keeper.h"
 #include "node/reconcile/networks/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
@@ -76,6 +77,7 @@ struct NetworkParts {
   NetworkParts(Core& core, const api::Wake& wake);
 
   reconcile::PublicPortKeeper public_ports;
+  reconcile::Ipv6Keeper ipv6;
   DatabaseGuard database;
   reconcile::MeshKeeper meshes;
   reconcile::MemberVoice voice;

@@ -9,6 +9,7 @@
 
 #include "compute/capacity.h"
 #include "compute/kvm_probe.h"
+#include "net/host_ipv6.h"
 #include "net/public_ports.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -193,6 +194,9 @@ NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t
   const auto on_nic = net::AddressOnNic(config.node_egress_nic,
                                         IpAddress::Parse(config.node_ip).value_or(IpAddress()));
   if (node.public_ip.empty() && on_nic) node.public_ip = ToString(*on_nic);
+  if (const auto ipv6 = net::PublicIpv6Address(config.node_egress_nic))
+    node.public_ip6 = ToString(*ipv6);
+  for (const Ipv6Address& own : net::OwnIpv6Addresses()) node.addresses6.push_back(ToString(own));
   node.virt_type = virt_type == compute::VirtType::kKvm ? "kvm" : "qemu";
   return node;
 }

@@ -121,7 +121,9 @@ CertifiedKey CreateSharedIdentity(const std::string& name) {
 
 Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const std::string& name,
                                       const std::string& ip, const std::string& host,
-                                      Lifetime lifetime) {
+                                      Lifetime lifetime, const std::vector<std::string>& more_ips) {
+  std::string ips = ip;
+  for (const std::string& more : more_ips) ips += ",IP:" + more;
   const Certificate issuer = TRY(ReadCertificate(authority.certificate));
   const PrivateKey issuers_key(
       PEM_read_bio_PrivateKey(ToBio(authority.key).get(), nullptr, nullptr, nullptr));
@@ -140,7 +142,7 @@ Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const std::
         {NID_ext_key_usage, "serverAuth"},
         {NID_subject_key_identifier, "hash"},
         {NID_authority_key_identifier, "keyid:always"},
-        {NID_subject_alt_name, fmt::format("IP:{},IP:127.0.0.1,DNS:{},DNS:localhost{}", ip, name,
+        {NID_subject_alt_name, fmt::format("IP:{},IP:127.0.0.1,DNS:{},DNS:localhost{}", ips, name,
                                            host.empty() || host == name ? "" : ",DNS:" + host)}});
   return ToPem(certificate.get(), key.get());
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "node/base/result.h"
 
@@ -19,11 +20,12 @@ CertifiedKey CreateAuthority(const std::string& name);
 enum class Lifetime { kYear, kOfAuthority };
 
 /// A new key for the server `name`, with a certificate by `authority` for its name, its address
-/// `ip`, the name of its `host` and loopback. kInvalid: the authority cannot be
+/// `ip` and `more_ips`, the name of its `host` and loopback. kInvalid: the authority cannot be
 /// read.
 Result<CertifiedKey> IssueCertificate(const CertifiedKey& authority, const std::string& name,
                                       const std::string& ip, const std::string& host = {},
-                                      Lifetime lifetime = Lifetime::kYear);
+                                      Lifetime lifetime = Lifetime::kYear,
+                                      const std::vector<std::string>& more_ips = {});
 
 /// A key with a certificate that it has signed itself, valid for a hundred years. Programs that
 /// share both, and trust only that certificate, recognise each other. `name`: at most 64 bytes.

@@ -6,6 +6,12 @@
 
 namespace sf {
 
+std::optional<Ipv6Address> Ipv6Of(const Interface& interface) {
+  if (!interface.netblock6) return std::nullopt;
+  const auto ipv4 = IpAddress::Parse(interface.ipv4);
+  return ipv4 ? std::optional(interface.netblock6->AddressOf(*ipv4)) : std::nullopt;
+}
+
 std::vector<const Interface*> MatchInterfaces(const std::vector<Interface>& old,
                                               const std::vector<InterfaceSpec>& wanted) {
   std::vector<const Interface*> matches(wanted.size(), nullptr);

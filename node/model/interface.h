@@ -4,11 +4,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "node/base/id.h"
+#include "node/base/ipv6.h"
 #include "node/types/interface.h"
 
 namespace sf {
@@ -41,8 +43,11 @@ struct Interface {
   nlohmann::json metadata = nlohmann::json::object();
   std::int64_t version = 0;
   std::vector<PublishedPort> published = {};
-  std::vector<int> open_ports = {};  ///< of its floating address; empty: all
+  std::vector<int> open_ports = {};            ///< of its floating address; empty: all
+  std::optional<Ipv6Netblock> netblock6 = {};  ///< of its network
 };
+
+std::optional<Ipv6Address> Ipv6Of(const Interface& interface);
 
 /// For each of the `wanted` interfaces of a successor, the one in `old` whose addresses it keeps,
 /// or null. That one is in the same network.

@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "node/base/id.h"
+#include "node/base/ipv6.h"
 #include "node/base/netblock.h"
 #include "node/base/result.h"
 #include "node/types/network.h"
@@ -48,6 +50,8 @@ struct Network {
   Reach reach = {};
   Reach namespace_reach = {};
   bool any_address = false;  ///< its guests may use any addresses among themselves
+  /// Only a network with IPv6 has one. NetworkStore::Create() chooses the value.
+  std::optional<Ipv6Netblock> netblock6 = {};
 
   /// The gateway enforces this list. A network without NAT has no way out, and so no list.
   Reach Reachable() const { return provide_nat ? Narrowed(reach, namespace_reach) : Reach(); }

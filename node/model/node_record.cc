@@ -34,6 +34,14 @@ std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes) {
   return addresses;
 }
 
+std::set<Ipv6Address> PublicIpv6AddressesOf(const std::vector<NodeRecord>& nodes) {
+  std::set<Ipv6Address> addresses;
+  for (const NodeRecord& node : nodes) {
+    if (const auto address = Ipv6Address::Parse(node.public_ip6)) addresses.insert(*address);
+  }
+  return addresses;
+}
+
 bool IsDatabaseNode(const NodeRecord& node, const std::string& database_hosts) {
   return ("," + database_hosts).find("," + node.ip + ":") != std::string::npos;
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/base/id.h"
+#include "node/base/ipv6.h"
 #include "node/base/netblock.h"
 #include "node/model/hardware.h"
 
@@ -56,12 +57,15 @@ struct NodeRecord {
   std::string mesh_problem = {};  ///< of that encryption
   std::string public_ip = {};     ///< where it answers public ports; empty: nowhere
   Hardware hardware = {};
-  std::int64_t undo_s = 0;      ///< its option UNDO_TIME
-  std::string public_url = {};  ///< of its API, with the name in API_PUBLIC_CERT
-  std::string rotation = {};    ///< identifies the shared secrets in use there
+  std::int64_t undo_s = 0;                   ///< its option UNDO_TIME
+  std::string public_url = {};               ///< of its API, with the name in API_PUBLIC_CERT
+  std::string rotation = {};                 ///< identifies the shared secrets in use there
+  std::string public_ip6 = {};               ///< empty: it has no way out by IPv6
+  std::vector<std::string> addresses6 = {};  ///< all, except the link-local ones
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);
+std::set<Ipv6Address> PublicIpv6AddressesOf(const std::vector<NodeRecord>& nodes);
 
 /// A UUID for clients that expect one. It is computed from the arguments, so all nodes give the
 /// same one without storing it.

@@ -39,5 +39,7 @@ inline constexpr int kRestoreSchema = 38;
 inline constexpr int kRestartSchema = 39;
 /// Nodes take new secrets while they run.
 inline constexpr int kRotationSchema = 39;
+/// Networks with IPv6, and IPv6 netblocks in the lists of what networks reach.
+inline constexpr int kIpv6Schema = 39;
 
 }  // namespace sf::store

@@ -82,6 +82,8 @@ void ListFields(Interface& nic, auto field) {
   field("version", nic.version);
   field("published", nic.published);
   field("open_ports", nic.open_ports);
+  field("netblock6", nic.netblock6,
+        "(SELECT w.netblock6 FROM networks w WHERE w.uuid = f.network_uuid)");
 }
 
 void ListFields(InstanceDisk& disk, auto field) {
@@ -174,6 +176,7 @@ void ListFields(Network& network, auto field) {
   field("namespace_reach", network.namespace_reach,
         "(SELECT s.reach FROM namespaces s WHERE s.name = n.namespace)");
   field("any_address", network.any_address);
+  field("netblock6", network.netblock6);
 }
 
 void ListFields(Group& group, auto field) {
@@ -223,6 +226,8 @@ void ListFields(NodeRecord& node, auto field) {
   field("mesh_stage", node.mesh_stage);
   field("mesh_problem", node.mesh_problem);
   field("public_ip", node.public_ip);
+  field("public_ip6", node.public_ip6);
+  field("addresses6", node.addresses6);
   field("hardware", node.hardware);
   field("undo_seconds", node.undo_s);
   field("public_url", node.public_url);

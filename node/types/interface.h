@@ -144,6 +144,7 @@ struct InterfaceView {
   std::string instance_uuid;
   std::string mac;
   std::optional<std::string> ipv4;
+  std::optional<std::string> ipv6 = {};
   int order = 0;
   std::string model;
   std::optional<std::string> floating;
@@ -160,6 +161,7 @@ void ListApiFields(InterfaceView& nic, auto field) {
   field("instance_uuid", nic.instance_uuid, {});
   field("macaddr", nic.mac, {});
   field("ipv4", nic.ipv4, {});
+  field("ipv6", nic.ipv6, {.about = "In a network with ipv6", .omitted_if_unset = true});
   field("order", nic.order, {});
   field("model", nic.model, {});
   field("floating", nic.floating, {.about = "Its address in FLOATING_NETWORK"});

@@ -50,6 +50,7 @@ struct NetworkSettings {
   bool provide_dns = false;
   nlohmann::json reach;
   bool any_address = false;
+  bool ipv6 = false;
   nlohmann::json metadata = nlohmann::json::object();
 };
 
@@ -71,6 +72,8 @@ void ListApiFields(NetworkSettings& network, auto field) {
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("any_address", network.any_address,
         {.about = "Guests may use any address, MAC address and IPv6 among themselves"});
+  field("ipv6", network.ipv6,
+        {.about = "Guests get a private IPv6 address, too", .omitted_if_unset = true});
   field("metadata", network.metadata, {}, DescribedAs<MetadataView>());
 }
 
@@ -98,6 +101,7 @@ struct NetworkView : NetworkSettings {
 
   std::string uuid;
   std::string name_space;
+  std::optional<std::string> netblock6;
   nlohmann::json reachable;
   std::optional<std::string> floating_gateway;
   std::int64_t vxid = 0;
@@ -113,6 +117,8 @@ void ListApiFields(NetworkView& view, auto field) {
   field("uuid", view.uuid, {});
   field("namespace", view.name_space, {});
   ListApiFields(static_cast<NetworkSettings&>(view), field);
+  field("netblock6", view.netblock6,
+        {.about = "With ipv6: its private /64", .omitted_if_unset = true});
   field("reachable", view.reachable, {.about = "The part of reach that the namespace allows"},
         DescribedAs<std::optional<std::vector<std::string>>>());
   field("floating_gateway", view.floating_gateway,

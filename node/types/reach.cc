@@ -5,6 +5,7 @@
 #include <set>
 
 #include "node/base/host_name.h"
+#include "node/base/ipv6.h"
 #include "node/base/netblock.h"
 #include "node/base/text.h"
 
@@ -14,6 +15,11 @@ namespace {
 constexpr std::size_t kMostEntries = 200;
 
 bool Covers(const std::string& wide, const std::string& narrow) {
+  if (IsIpv6Entry(wide) || IsIpv6Entry(narrow)) {
+    const auto outer = Ipv6Netblock::Parse(wide), inner = Ipv6Netblock::Parse(narrow);
+    return outer && inner && outer->prefix_length <= inner->prefix_length &&
+           outer->Contains(inner->network);
+  }
   const auto outer = Netblock::Parse(wide), inner = Netblock::Parse(narrow);
   if (!outer && !inner) return narrow == wide || narrow.ends_with('.' + wide);
   return outer && inner && outer->Overlaps(*inner) && outer->size() >= inner->size();
@@ -44,7 +50,10 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
     if (entry.starts_with("*.")) entry.erase(0, 2);
     if (entry.ends_with('.')) entry.pop_back();
     if (IpAddress::Parse(entry)) entry += "/32";
-    if (!IsHostName(entry) && !Netblock::Parse(entry)) {
+    if (Ipv6Address::Parse(entry)) entry += "/128";
+    if (const auto block = Ipv6Netblock::Parse(entry)) {
+      entry = ToString(*block);
+    } else if (!IsHostName(entry) && !Netblock::Parse(entry)) {
       return Fail(
           Code::kInvalid,
           "reach: '{:.80}' is neither a name like example.com, nor a netblock like 192.0.2.0/24",
@@ -54,6 +63,8 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
   }
   return Shortest(entries);
 }
+
+bool IsIpv6Entry(const std::string& entry) { return entry.find(':') != std::string::npos; }
 
 nlohmann::json ReachView(const Reach& reach) {
   if (reach.empty()) return nullptr;

@@ -17,6 +17,9 @@ inline constexpr const char* kNoReach = "-";
 /// Reads null or a list of texts, and puts it in order. kInvalid names the entry.
 Result<Reach> ParseReach(const nlohmann::json& list);
 
+/// Whether this entry of a Reach is an IPv6 netblock.
+bool IsIpv6Entry(const std::string& entry);
+
 /// Returns null if everything is allowed.
 nlohmann::json ReachView(const Reach& reach);
 

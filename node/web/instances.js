@@ -25,7 +25,7 @@ export const imageOf = (disks) => disks[0]?.base?.split(/[?#]/)[0].replace(/^lab
 
 export const sizeOf = ({ cpus, memory: mib }) => h("span", { class: "figure" }, `${plural(cpus, "CPU")}, ${memory(mib)}`);
 
-export const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4]).filter(Boolean);
+export const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4, nic.ipv6]).filter(Boolean);
 
 /** Returns the function that gives the list its instances. `more` are further columns. */
 export function listInstances(place, tools, more, empty) {

@@ -23,7 +23,7 @@ export function interfacesOf(instance, networks, tools) {
     instance.state === "created" && action("Add an interface", add, { class: "quiet" }),
     table("Interfaces", [
       ["Network", (nic) => link(nameOf(nic.network_uuid), "networks", nic.network_uuid)],
-      ["Address", (nic) => nic.ipv4 ?? "none"],
+      ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
       ["Floating address", (nic) =>
         [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`)]],

@@ -50,11 +50,12 @@ async function createNetwork({ changed }) {
     tick("DHCP gives guests their addresses", "provide_dhcp", true),
     tick("NAT lets guests reach the outside", "provide_nat", true),
     tick("DNS knows the names of the guests", "provide_dns", false),
+    tick("Guests get an IPv6 address, too", "ipv6", false),
     tick("Guests may use any address among themselves", "any_address", false),
     reachField(null),
   ], "Create", ({ elements }) => call("POST", "/networks", {
     name: elements.name.value, netblock: elements.netblock.value.trim() || "auto",
-    provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked,
+    provide_dhcp: elements.provide_dhcp.checked, provide_nat: elements.provide_nat.checked, ipv6: elements.ipv6.checked,
     provide_dns: elements.provide_dns.checked, any_address: elements.any_address.checked, reach: reachOf(elements),
   }));
   if (done) changed("The network is being created");
@@ -89,7 +90,8 @@ export function showNetwork(place, tools, ref) {
     if (network.provide_dns && !names.hasChildNodes()) names.append(dnsRecordsOf(tools, ref));
     const reach = network.provide_nat ? network.reachable : [];
     morph(top, h("section", { class: "card" }, h("h2", null, "Details"),
-      facts([["Waits for", users(network)], ["Netblock", network.netblock], ["Services", services(network) || "none"],
+      facts([["Waits for", users(network)], ["Netblock", network.netblock], ["IPv6 netblock", network.netblock6],
+        ["Services", services(network) || "none"],
         ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Outside address", network.floating_gateway],
         ["Addresses of guests", network.any_address ? "any" : null], ["Namespace", network.namespace], ["VXLAN", network.vxid]]),
       h("p", { class: "none" }, copyable(network.uuid, "the UUID"))));
@@ -106,7 +108,7 @@ function addressesOf(addresses, interfaces, instances) {
   return [
     h("section", { class: "card" }, h("h2", null, "Instances"), table("Instances", [
       ["Instance", (nic) => link(called.get(nic.instance_uuid) ?? nic.instance_uuid, "instances", nic.instance_uuid)],
-      ["Address", (nic) => nic.ipv4 ?? "none"],
+      ["Address", (nic) => [nic.ipv4 ?? "none", nic.ipv6 && h("div", null, nic.ipv6)]],
       ["Floating address", (nic) => nic.floating ?? "none"],
       ["MAC", (nic) => h("code", null, nic.macaddr)],
     ], interfaces, (nic) => nic.uuid, "No instance is in it.")),

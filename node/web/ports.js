@@ -11,9 +11,11 @@ const HTTPS_PORTS = [443, 8443];
 // These are the ports of SSH, mail, DNS, databases and remote desktops.
 const NO_WEB_PORTS = [22, 25, 53, 143, 465, 587, 993, 3306, 3389, 5432, 5900, 6379];
 
+const withPort = (address, port) => (address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`);
+
 /** Shows where a published port is reached. It is a link, unless a browser is known to be of no use there. */
 export function portLink(address, { port, to }) {
-  const place = `${address ?? ""}:${port}`;
+  const place = withPort(address ?? "", port);
   if (!address || NO_WEB_PORTS.includes(to)) return place;
   const scheme = HTTPS_PORTS.includes(to) || HTTPS_PORTS.includes(port) ? "https" : "http";
   return h("a", { href: `${scheme}://${place}/`, target: "_blank", rel: "noreferrer" }, place);
@@ -29,7 +31,8 @@ export function publishedPortsOf(tools, ref) {
     table("Published ports", [
       ["Reached at", (one) => (one.public_addresses ?? [one]).map(({ address }) =>
         h("span", { class: "line copyable" }, portLink(address, one), " ",
-          copyButton("Copy", `${address}:${one.port}`, { class: "quiet", "aria-label": `Copy ${address}:${one.port}` })))],
+          copyButton("Copy", withPort(address, one.port),
+            { class: "quiet", "aria-label": `Copy ${withPort(address, one.port)}` })))],
       ["Leads to port", (one) => one.to],
       ["", (one) => action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Port ${one.port} is closed`),
         { class: "quiet", "aria-label": `Close port ${one.port}` })],

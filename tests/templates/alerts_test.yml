@@ -137,6 +137,16 @@ tests:
         eval_time: 13m
         exp_samples: [{labels: '{alertname="ShakenFistPublicPortClosed"}', value: 1}]
 
+  - name: the network node loses IPv6
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_ipv6_problem{instance="n1"}', values: '0x20 1x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="ShakenFistNoIpv6"}', value: 1}]
+
   - name: the table of connections fills
     interval: 30s
     input_series:

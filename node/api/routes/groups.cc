@@ -40,6 +40,7 @@ Result<GroupView> Describe(Context& api, const Call& call, const Group& group) {
   const auto rows = api.rows.Last();
   GroupView view = View(group);
   if (api.publish_address) view.address = ToString(*api.publish_address);
+  std::optional<bool> with_ipv6;  // The first network with NAT has the ports.
   for (const Instance& member : members) {
     GroupMemberView& shown = view.members.emplace_back();
     shown.uuid = member.uuid.value;
@@ -51,14 +52,16 @@ Result<GroupView> Describe(Context& api, const Call& call, const Group& group) {
       for (const std::string& address : {nic.ipv4, nic.floating}) {
         if (!address.empty()) shown.addresses.push_back(address);
       }
+      if (const auto ipv6 = Ipv6Of(nic)) shown.addresses.push_back(ToString(*ipv6));
       const auto network = rows->networks.find(nic.network);
-      if (view.address || nic.ipv4.empty() || network == rows->networks.end()) continue;
-      if (const std::string& gateway = network->second->floating_gateway; !gateway.empty())
-        view.address = gateway;
+      if (nic.ipv4.empty() || network == rows->networks.end() || !network->second->provide_nat)
+        continue;
+      if (!view.address) view.address = network->second->floating_gateway;
+      if (!with_ipv6) with_ipv6 = nic.netblock6.has_value();
     }
   }
   if (std::ranges::any_of(group.published, &PublishedPort::is_public))
-    view.public_addresses = ports::PublicAddresses(api);
+    view.public_addresses = ports::PublicAddresses(api, with_ipv6.value_or(false));
   view.complete = IsComplete(group, members);
   view.members_serving = std::ranges::count_if(members, Serves);
   view.members_ready =
@@ -113,7 +116,7 @@ Result<PortView> Publish(Context& api, const Call& call, const PublishRequest& r
   const Group group = TRY(Resolve(api, call));
   const PublishedPort port = TRY(ports::ReadPort(call, request, kIsPublic));
   const Network network = TRY(control::PublishGroupPort(api.control, group, port));
-  return ports::Describe(api, port, network.floating_gateway);
+  return ports::Describe(api, port, network);
 }
 
 Result<void> Unpublish(Context& api, const Call& call) {

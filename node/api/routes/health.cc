@@ -41,6 +41,9 @@ constexpr Condition kConditions[] = {
     {"PublicPortClosed",
      "The other nodes still answer. Stop the program there (`ss -tulpn` names it), or publish "
      "another port."},
+    {"NoIpv6",
+     "Guests still get out by IPv4. Give each node an IPv6 address and a default route on "
+     "NODE_EGRESS_NIC."},
     {"FlowTableFull",
      "New connections will soon be dropped. Raise net.netfilter.nf_conntrack_max there, or lower "
      "GUEST_FLOWS."},
@@ -112,6 +115,7 @@ std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
   if (!is.networks.mesh_problem.empty()) problems["MeshLosesFrames"] = is.networks.mesh_problem;
   if (!is.networks.public_ports_problem.empty())
     problems["PublicPortClosed"] = is.networks.public_ports_problem;
+  if (!is.networks.ipv6_problem.empty()) problems["NoIpv6"] = is.networks.ipv6_problem;
   if (is.host.flows * 100 > is.host.most_flows * thresholds::kFullPercent)
     problems["FlowTableFull"] =
         fmt::format("it tracks {} of at most {} connections", is.host.flows, is.host.most_flows);

@@ -67,6 +67,7 @@ struct HealthValues {
     bool mesh_encrypted = false;
     std::string mesh_problem = {};  ///< Probes have found this problem.
     std::string public_ports_problem = {};
+    std::string ipv6_problem = {};
   };
   struct Host {
     unsigned cpus = 0;

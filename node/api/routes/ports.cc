@@ -16,9 +16,9 @@ Result<std::vector<InstancePortView>> ListOf(Context& api, const Call& call,
     if (interface.published.empty()) continue;
     const auto networks =
         TRY(ListRows(call, api.store.networks, store::NetworkFilter{.uuid = interface.network}));
-    const std::string gateway = networks.empty() ? "" : networks.front().floating_gateway;
+    const Network network = networks.empty() ? Network() : networks.front();
     for (const PublishedPort& port : interface.published)
-      list.push_back({Describe(api, port, gateway), interface.uuid.value, interface.network.value});
+      list.push_back({Describe(api, port, network), interface.uuid.value, interface.network.value});
   }
   return list;
 }
@@ -47,11 +47,15 @@ Result<void> Unpublish(Context& api, const Call& call) {
 
 }  // namespace
 
-std::vector<PublicAddress> PublicAddresses(Context& api) {
+std::vector<PublicAddress> PublicAddresses(Context& api, bool with_ipv6) {
   std::vector<PublicAddress> addresses;
   const auto rows = api.rows.Read().picture;
   for (const NodeRecord& node : rows->nodes) {
     if (!node.public_ip.empty()) addresses.push_back({node.name.value, node.public_ip});
+  }
+  for (const NodeRecord& node : rows->nodes) {
+    if (with_ipv6 && !node.public_ip6.empty())
+      addresses.push_back({node.name.value, node.public_ip6});
   }
   return addresses;
 }
@@ -62,13 +66,15 @@ Result<PublishedPort> ReadPort(const Call& call, const PublishRequest& request, 
   return PublishedPort{request.port, request.to.value_or(request.port), is_public};
 }
 
-PortView Describe(Context& api, const PublishedPort& port, const std::string& gateway) {
-  PortView view{.address = api.publish_address ? ToString(*api.publish_address) : gateway,
-                .port = port.port,
-                .to = port.to,
-                .is_public = port.is_public};
+PortView Describe(Context& api, const PublishedPort& port, const Network& network) {
+  PortView view{
+      .address = api.publish_address ? ToString(*api.publish_address) : network.floating_gateway,
+      .port = port.port,
+      .to = port.to,
+      .is_public = port.is_public};
   if (!port.is_public) return view;
-  const auto& addresses = view.public_addresses.emplace(PublicAddresses(api));
+  const auto& addresses =
+      view.public_addresses.emplace(PublicAddresses(api, network.netblock6.has_value()));
   if (!addresses.empty()) view.address = addresses.front().address;
   return view;
 }

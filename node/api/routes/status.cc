@@ -165,6 +165,17 @@ void AddObjectProblems(const store::Picture& rows, const ClusterView& cluster,
   }
 }
 
+/// Tells a user what the network node itself reports to administrators.
+void AddIpv6Problems(const store::Picture& rows, const NodeId& holder, const NamespaceId& owner,
+                     Problems& problems) {
+  const auto node = std::ranges::find(rows.nodes, holder, &NodeRecord::name);
+  if (node == rows.nodes.end() || !node->public_ip6.empty()) return;
+  for (const Network* const network : rows.List(store::NetworkFilter{.name_space = owner})) {
+    if (network->netblock6 && network->provide_nat)
+      problems.Add("NoIpv6", "the network node has no way out by IPv6", network->name);
+  }
+}
+
 Result<void> AddMissingFiles(const store::ArtifactStore& artifacts, const NamespaceId& owner,
                              Problems& problems) {
   for (const Artifact& artifact : TRY(artifacts.List({.visible_to = {owner}}))) {
@@ -188,6 +199,7 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
     const MemberView* const holder = cluster->Find(cluster->role.holder);
     if (holder == nullptr || holder->state >= gossip::MemberState::kUnreachable)
       problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
+    AddIpv6Problems(rows, cluster->role.holder, *only, problems);
     if (!call.rows.stale) {
       // A full quota is no problem: a class has a quota that fits its lab exactly.
       status.limits = TRY(api.store.namespaces.Find(*only)).limits;
@@ -209,7 +221,7 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
   if (!call.caller.IsAdmin()) {
     for (ProblemView& problem : status.problems) {
       if (problem.name == "NodeSilent" || problem.name == "NoNetworkServices" ||
-          problem.name == "DatabaseAway")
+          problem.name == "DatabaseAway" || problem.name == "NoIpv6")
         problem.remedy = "Tell an administrator if it lasts.";
       if (problem.name == "BlobsOutOfReach")
         problem.remedy =

@@ -233,6 +233,7 @@ std::string WhereIs(const InstanceView& instance,
   if (instance.state != InstanceState::kCreated) facts.emplace_back("starting");
   for (const InterfaceView& nic : instance.interfaces) {
     if (nic.ipv4) facts.push_back(*nic.ipv4);
+    if (nic.ipv6) facts.push_back(*nic.ipv6);
     if (nic.floating) facts.push_back("floating " + *nic.floating);
     if (const auto found = port_addresses.find(nic.uuid); found != port_addresses.end())
       AddPorts(found->second, nic.published, facts);

@@ -50,6 +50,7 @@ std::string Addresses(const std::vector<InterfaceView>& interfaces) {
     if (!text.empty()) text += ", ";
     text += interface.ipv4.value_or("-");
     if (interface.floating) text += fmt::format(" ({})", *interface.floating);
+    if (interface.ipv6) text += ", " + *interface.ipv6;
   }
   return text.empty() ? "-" : text;
 }

@@ -166,6 +166,7 @@ std::string ServicesInWords(const NetworkView& network) {
   if (network.provide_dhcp) services.emplace_back("DHCP");
   if (network.provide_nat) services.emplace_back("NAT");
   if (network.provide_dns) services.emplace_back("DNS");
+  if (network.ipv6) services.emplace_back("IPv6");
   return services.empty() ? "none" : WithCommas(services);
 }
 
@@ -325,6 +326,7 @@ Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& 
       {{"Name", network.name},
        {"State", StatusInWords(network)},
        {"Netblock", network.netblock},
+       {"IPv6 netblock", network.netblock6},
        {"Services", ServicesInWords(network)},
        {"May reach outside", network.provide_nat ? ReachInWords(network.reachable) : "nothing"},
        {"Outside address", network.floating_gateway},

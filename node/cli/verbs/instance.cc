@@ -142,6 +142,7 @@ Verb AddInterfaceVerb() {
                        Record({{"UUID", &InterfaceView::uuid},
                                {"Network", &InterfaceView::network_uuid},
                                {"Address", &InterfaceView::ipv4},
+                               {"IPv6 address", &InterfaceView::ipv6},
                                {"Floating", &InterfaceView::floating},
                                {"MAC", &InterfaceView::mac},
                                {"State", &InterfaceView::state}}),

@@ -17,6 +17,7 @@ Noun InterfaceNoun() {
                         {"Network", &InterfaceView::network_uuid},
                         {"Order", &InterfaceView::order},
                         {"Address", &InterfaceView::ipv4},
+                        {"IPv6 address", &InterfaceView::ipv6},
                         {"Floating", &InterfaceView::floating},
                         {"Open ports", &InterfaceView::open_ports},
                         {"Published", &InterfaceView::published},

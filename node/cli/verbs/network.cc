@@ -25,6 +25,7 @@ View NetworkRecord() {
                             {"Name", &NetworkView::name},
                             {"Namespace", &NetworkView::name_space},
                             {"Netblock", &NetworkView::netblock},
+                            {"IPv6 netblock", &NetworkView::netblock6},
                             {"DHCP", &NetworkView::provide_dhcp},
                             {"NAT", &NetworkView::provide_nat},
                             {"DNS", &NetworkView::provide_dns},
@@ -44,6 +45,10 @@ Result<json> NetworkRequest(const Arguments& given) {
 }
 
 Result<void> CheckIsObeyed(ApiClient&, const Arguments& given, const std::string& answer) {
+  if (Has(given, "ipv6") && !TRY(ParseAnswer<NetworkView>(answer)).ipv6)
+    return Fail(
+        Code::kConflict,
+        "this node has an older release, and has made the network without --ipv6: delete it");
   if (json::parse(answer).contains(KeyOf(&NetworkView::any_address)) ||
       !(Has(given, "reach") || Has(given, "any-address")))
     return {};
@@ -114,6 +119,7 @@ std::vector<Parameter> NetworkParameters() {
       {"--nat", "let instances reach the outside with NAT (default)", {}, Type::kSwitch},
       {"--no-nat", "do not", {}, Type::kSwitch},
       {"--dns", "provide DNS with the names of the instances", {}, Type::kSwitch},
+      {"--ipv6", "give instances a private IPv6 address, too", &NetworkCreate::ipv6, Type::kSwitch},
       {"--reach", kReachHelp, &NetworkCreate::reach, Type::kReach},
       {"--any-address",
        "guests may use any address, MAC address and IPv6 among themselves, as for keepalived "

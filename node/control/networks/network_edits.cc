@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/networks/network_edits.h"
 
+#include <algorithm>
+
 #include "node/store/features.h"
 
 namespace sf::control {
 
+Result<void> CheckAllObey(const Context& context, const Reach& reach) {
+  if (reach.empty()) return {};
+  const bool has_ipv6 = std::ranges::any_of(reach, IsIpv6Entry);
+  return context.store.nodes.CheckAllKnow(has_ipv6 ? store::kIpv6Schema : store::kReachSchema);
+}
+
 Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list) {
   Reach reach = TRY(ParseReach(list));
-  if (!reach.empty()) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+  TRY(CheckAllObey(context, reach));
   return reach;
 }
 

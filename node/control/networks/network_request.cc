@@ -86,6 +86,11 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   if (!network.reach.empty() && !network.provide_nat) {
     return WrongField("reach", "needs provide_nat: without NAT, guests reach nothing outside");
   }
+  if (request.ipv6 && !request.provide_dhcp)
+    return WrongField("ipv6", "needs provide_dhcp: guests get their IPv6 addresses by DHCP");
+  if (request.ipv6 && request.any_address)
+    return WrongField("ipv6", "cannot be combined with any_address: any guest could be the router");
+  if (request.ipv6) network.netblock6.emplace();
   TRY(CheckAllMetadata(request.metadata, CheckMetadata));
   network.metadata = request.metadata;
   return network;

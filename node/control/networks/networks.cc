@@ -11,6 +11,7 @@
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/metadata.h"
+#include "node/control/networks/network_edits.h"
 #include "node/control/networks/network_request.h"
 #include "node/control/references.h"
 #include "node/types/codec.h"
@@ -67,8 +68,9 @@ Result<void> ChangeDnsRecords(Context& context, const Network& network,
 }
 
 Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
-  if (wanted.any_address || !wanted.reach.empty())
-    TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+  if (wanted.any_address) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+  if (wanted.netblock6) TRY(context.store.nodes.CheckAllKnow(store::kIpv6Schema));
+  TRY(CheckAllObey(context, wanted.reach));
   wanted.uuid = NetworkId(MakeUuid());
   const auto records = std::exchange(wanted.dns_records, {});
   const auto make = [&](Context& within) -> Result<Network> {
@@ -90,6 +92,8 @@ std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted
   std::vector<Difference> differences;
   NoteDifference(differences, {"any_address", is.any_address, wanted.any_address, false});
   NoteDifference(differences, {"dns", records(is), records(wanted), true});
+  NoteDifference(differences,
+                 {"ipv6", is.netblock6.has_value(), wanted.netblock6.has_value(), false});
   NoteDifference(differences, {"metadata", is.metadata, wanted.metadata, true});
   NoteDifference(differences,
                  {"netblock", ToString(is.netblock), ToString(wanted.netblock), false});
@@ -105,7 +109,7 @@ std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted
 Result<void> ChangeNetworkInPlace(Context& context, const Network& is, const Network& wanted) {
   if (wanted.provide_dns && !is.provide_dns) TRY(context.store.networks.ProvideDns(is.uuid));
   if (wanted.reach != is.reach) {
-    if (!wanted.reach.empty()) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+    TRY(CheckAllObey(context, wanted.reach));
     TRY(context.store.networks.SetReach(is.uuid, wanted.reach));
   }
   TRY(ChangeDnsRecords(context, is, wanted.dns_records));

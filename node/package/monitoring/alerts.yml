@@ -92,6 +92,15 @@ groups:
           description: "Clients that call this node do not reach the guest. `sf status` names the port and the cause."
           row: "a program of a node listens on a public port"
 
+      - alert: ShakenFistNoIpv6
+        expr: shakenfist_ipv6_problem == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} does not route IPv6 for guests"
+          description: "Guests still get out by IPv4. `sf status` names the cause."
+          row: "the network node has no IPv6"
+
       - alert: ShakenFistFlowTableFull
         expr: shakenfist_host_flows > 0.9 * shakenfist_host_flows_limit
         for: 1m

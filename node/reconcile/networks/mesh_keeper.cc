@@ -25,6 +25,8 @@ Result<net::GuestNic> ToGuestNic(const Instance* instance, const Interface& inte
                     .mtu = mtu,
                     .mac = interface.mac,
                     .timed = instance != nullptr && !instance->member.group.empty()};
+  nic.has_ipv6 = network.netblock6.has_value();
+  nic.address6 = Ipv6Of(interface);
   if (network.any_address) nic.gateway = network.netblock.gateway();
   if (!interface.ipv4.empty()) nic.addresses.insert(TRY(IpAddress::Parse(interface.ipv4)));
   for (const std::string& routed : network.routed) {

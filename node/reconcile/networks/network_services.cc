@@ -14,6 +14,7 @@
 
 #include <fmt/ranges.h>
 #include "net/egress.h"
+#include "net/host_ipv6.h"
 #include "net/services_image.h"
 #include "net/wireguard.h"
 #include "node/base/log.h"
@@ -52,6 +53,23 @@ std::set<IpAddress> Resolve(const std::string& host) {
     addresses.insert({ntohl(address.sin_addr.s_addr)});
   }
   return addresses;
+}
+
+/// Completes the networks that have IPv6. If this host cannot carry it, they keep their IPv4.
+void AdmitIpv6(const std::vector<NodeRecord>& nodes, WantedNetworks& wanted, net::Shield& shield) {
+  const std::set<Ipv6Address> addresses = PublicIpv6AddressesOf(nodes);
+  for (net::WantedNetwork& network : wanted.networks) {
+    if (!network.netblock6) continue;
+    if (!net::KernelHasIpv6() || network.mtu - network.tunnel_overhead < net::kLeastIpv6Mtu) {
+      wanted.faults.insert(fmt::format(
+          "network {} has no IPv6: that needs a kernel with IPv6, and an MTU of {} for guests",
+          network.uuid, net::kLeastIpv6Mtu));
+      network.netblock6.reset();
+      continue;
+    }
+    network.public_addresses6.assign(addresses.begin(), addresses.end());
+    if (network.floating_gateway) shield.ipv6 = true;
+  }
 }
 
 }  // namespace
@@ -242,8 +260,10 @@ net::Shield NetworkServices::ShieldOf(const std::vector<NodeRecord>& nodes) {
   shield.nodes = PublicAddressesOf(nodes);
   for (const NodeRecord& node : nodes) {
     if (const auto address = IpAddress::Parse(node.ip)) shield.nodes.insert(*address);
+    shield.nodes6.insert(node.addresses6.begin(), node.addresses6.end());
   }
   for (const auto& [host, port] : settings_.databases) {
+    shield.database_ports.insert(port);
     auto addresses = Resolve(host);
     std::set<IpAddress>& known = database_addresses_[host];
     if (!addresses.empty()) known = std::move(addresses);
@@ -298,6 +318,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
                       port.port, network.uuid));
     }
   }
+  AdmitIpv6(rows->nodes, wanted, wish.shield);
   ports_published_ = published;
   restricts_ = std::ranges::any_of(wanted.networks, &net::WantedNetwork::restricted);
   for (const std::string& fault : wanted.faults) {

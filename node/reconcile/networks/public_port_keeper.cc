@@ -21,12 +21,16 @@ net::WantedPublicPorts DescribePublicPorts(const store::Picture& rows, const Clu
     const auto gateway = IpAddress::Parse(network->second->floating_gateway);
     for (const auto* const ports : {&guest.published, &guest.shared}) {
       for (const PublishedPort& port : *ports) {
-        if (gateway && port.is_public && offered.Contains(port.port))
-          wanted.gateways.emplace(static_cast<std::uint16_t>(port.port), *gateway);
+        if (!gateway || !port.is_public || !offered.Contains(port.port)) continue;
+        const auto number = static_cast<std::uint16_t>(port.port);
+        const Network& row = *network->second;
+        if (wanted.gateways.emplace(number, *gateway).second && row.netblock6)
+          wanted.gateways6.emplace(number, row.netblock6->AddressOf(row.netblock.gateway()));
       }
     }
   }
   wanted.addresses = PublicAddressesOf(rows.nodes);
+  wanted.addresses6 = PublicIpv6AddressesOf(rows.nodes);
   wanted.peers = ChoosePeers(view, &rows.nodes, {});
   const MemberView* const holder = view.Find(view.role.holder);
   if (holder != nullptr && !holder->self) wanted.holder = IpAddress{holder->address.ip};

@@ -25,10 +25,14 @@ Result<net::WantedNetwork> DescribeNetwork(const Network& network,
   wanted.dns = network.HasResolver();
   if (wanted.dns) wanted.domain = kGuestDomain;
   wanted.any_address = network.any_address;
+  wanted.netblock6 = network.netblock6;
   for (const std::string& entry : network.Reachable()) {
     wanted.restricted = true;
-    if (entry != kNoReach)
+    if (IsIpv6Entry(entry)) {
+      wanted.reach_blocks6.push_back(entry);
+    } else if (entry != kNoReach) {
       (Netblock::Parse(entry) ? wanted.reach_blocks : wanted.reach_names).push_back(entry);
+    }
   }
   for (const DnsRecord& record : network.dns_records) {
     wanted.records.push_back({record.name, record.address});
@@ -47,6 +51,7 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
                       net::WantedNetwork& network) {
   const IpAddress address = TRY(IpAddress::Parse(guest.ipv4));
   network.hosts.push_back({guest.mac, address, guest.name});
+  if (network.netblock6) network.hosts.back().instance = guest.instance;
   const auto to_port = [](int port) { return static_cast<std::uint16_t>(port); };
   for (const auto& [port, to, is_public] : guest.published) {
     network.published.push_back(

@@ -90,6 +90,7 @@ std::vector<Guest> Picture::Guests() const {
       if (one.ipv4.empty()) continue;
       Guest& guest = guests.emplace_back(Guest{one.network, instance->spec.name, one.mac, one.ipv4,
                                                one.floating, one.published, one.open_ports});
+      guest.instance = id;
       if (group == groups.end()) continue;
       guest.group = group->name;
       guest.node = instance->node;

@@ -86,6 +86,7 @@ struct Guest {
   std::vector<PublishedPort> shared = {};
   bool ready = true;  ///< whether it takes new connections for its group
   NodeId node = {};   ///< of a member
+  InstanceId instance = {};
 };
 
 /// A snapshot of the rows that a node works with, without deleted objects. It is immutable, and

@@ -55,7 +55,7 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
 Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
   const auto rows =
       TRY(session.Query("SELECT namespace, state, netblock, provide_nat, provide_dns, "
-                        "CONCAT(floating_gateway, ' ', routed), name"
+                        "CONCAT(floating_gateway, ' ', routed), name, netblock6"
                         " FROM networks WHERE uuid = ? FOR UPDATE",
                         id));
   if (rows.empty()) return Fail(Code::kNotFound, "network {} not found", id);
@@ -72,6 +72,7 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
   if (network.state == NetworkState::kDeleted) {
     return Fail(Code::kNotFound, "network {} not found", id);
   }
+  if (!rows[0].IsNull(7)) network.netblock6 = TRY(Ipv6Netblock::Parse(rows[0].Text(7)));
   std::istringstream in_use(rows[0].Text(5));
   for (std::string address; in_use >> address;) {
     network.in_use.insert(TRY(IpAddress::Parse(address)));

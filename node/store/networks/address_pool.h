@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
+#include "node/base/ipv6.h"
 #include "node/model/network.h"
 #include "node/store/sql/database.h"
 
@@ -22,6 +24,7 @@ struct LockedNetwork {
   std::set<IpAddress> in_use = {};
   bool provide_dns = false;
   std::string name = {};  ///< for messages
+  std::optional<Ipv6Netblock> netblock6 = {};
 };
 
 /// kNotFound if it does not exist or is deleted.

@@ -62,6 +62,7 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
   Interface made;
   made.uuid = InterfaceId(MakeUuid());
   made.network = network.uuid;
+  made.netblock6 = network.netblock6;
   made.instance = instance;
   made.order = order;
   made.model = spec.model;

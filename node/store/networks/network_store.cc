@@ -37,6 +37,16 @@ Result<void> InsertNetwork(Session& session, const Network& network) {
   return {};
 }
 
+/// Stores the IPv6 netblock that follows from the network's VNI.
+Result<Ipv6Netblock> AssignNetblock6(Session& session, const Network& network) {
+  const auto cluster = TRY(session.Query("SELECT value FROM cluster WHERE name = 'id'"));
+  if (cluster.empty()) return Fail(Code::kInternal, "the cluster has no id");
+  const auto netblock = Ipv6Netblock::OfNetwork(cluster[0].Text(0), network.vni);
+  TRY(session.Execute("UPDATE networks SET netblock6 = ? WHERE uuid = ?", ToString(netblock),
+                      network.uuid));
+  return netblock;
+}
+
 /// Addresses of such a network would also be floating ones, which lead to other instances.
 Result<void> CheckNotFloating(Session& session, const Netblock& netblock) {
   const auto rows =
@@ -187,6 +197,7 @@ Result<Network> NetworkStore::Create(const Network& wanted, bool takes_the_place
       if (inserted || inserted.error().code != Code::kConflict) break;
     }
     TRY(std::move(inserted));
+    if (made.netblock6) made.netblock6 = TRY(AssignNetblock6(session, made));
     TRY(events_.Add(session, {.object_type = "network",
                               .object = made.uuid.value,
                               .message = "network created",

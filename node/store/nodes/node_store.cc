@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/nodes/node_store.h"
 
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -58,12 +59,12 @@ Result<void> Report(auto& database, const NodeRecord& node) {
       " disk_limit_gb = ?, key_ring = ?, virt_type = ?, overhead_mb = ?, mtu = ?, mesh_key = ?, "
       "mesh_stage = ?,"
       " mesh_problem = LEFT(?, 1024), public_ip = ?, hardware = ?, undo_seconds = ?,"
-      " public_url = ?, rotation = ?,"
+      " public_url = ?, rotation = ?, public_ip6 = ?, addresses6 = ?,"
       " knows_schema = ?, knew_at = heartbeat WHERE name = ? AND state <> 'deleted'",
       node.limit.cpus, node.limit.memory_mb, node.limit.disk_gb, node.key_ring, node.virt_type,
       node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, node.public_ip,
-      ToString(node.hardware), node.undo_s, node.public_url, node.rotation, NewestStep(),
-      node.name));
+      ToString(node.hardware), node.undo_s, node.public_url, node.rotation, node.public_ip6,
+      fmt::to_string(fmt::join(node.addresses6, " ")), NewestStep(), node.name));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node.name);
   return {};
 }

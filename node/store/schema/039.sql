@@ -13,3 +13,9 @@ ALTER TABLE nodes ADD COLUMN rotation VARCHAR(36) NOT NULL DEFAULT '';
 ALTER TABLE namespace_keys
   ADD COLUMN made_on  VARCHAR(63) NULL DEFAULT NULL,
   ADD COLUMN orphaned BOOLEAN NOT NULL DEFAULT FALSE;
+
+-- The IPv6 netblock of a network, if it has one.
+ALTER TABLE networks ADD COLUMN netblock6 VARCHAR(43) NULL DEFAULT NULL;
+
+-- Where the node answers public ports by IPv6, and all its IPv6 addresses, which guests must not reach.
+ALTER TABLE nodes ADD COLUMN public_ip6 VARCHAR(45) NOT NULL DEFAULT '', ADD COLUMN addresses6 MEDIUMTEXT NULL DEFAULT NULL;

@@ -21,6 +21,15 @@ TEST_CASE("ParseReach: a list is put in order, as people type it") {
   CHECK_FALSE(sf::ParseReach("a.org"));
 }
 
+TEST_CASE("Reach: an IPv6 netblock includes only netblocks of its family") {
+  CHECK(Of(R"(["2001:DB8:0::1", "2001:db8:1::/48", "2001:db8:1::7"])") ==
+        Reach{"2001:db8:1::/48", "2001:db8::1/128"});
+  CHECK(sf::Narrowed(Of(R"(["::/0"])"), Of(R"(["0.0.0.0/0", "a.org", "2001:db8::/32"])")) ==
+        Reach{"2001:db8::/32"});
+  for (const char* wrong : {"2001:db8::1/64", "::/129", "::/", "fe80::1%eth0"})
+    CHECK_FALSE(sf::ParseReach({wrong}));
+}
+
 TEST_CASE("Narrowed: no list widens another one") {
   const Reach bound = Of(R"(["debian.org", "files.pypi.org", "192.0.2.0/25"])");
   CHECK(sf::Narrowed({}, bound) == bound);

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/networks/ipv6_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/host_ipv6.h"
+#include "node/base/log.h"
+
+namespace sf::reconcile {
+
+Ipv6Keeper::Ipv6Keeper(Options options)
+    : options_(std::move(options)),
+      job_(options_.loop, options_.workers, "ipv6", /*period_ticks=*/1, [this] {
+        const auto kept = Keep();
+        if (!kept && kept.error().message != problem()) log::IfFailed("routing IPv6", kept);
+        problem_.Write(kept ? "" : kept.error().message);
+        return [] {};
+      }) {
+  options_.metrics.Gauge("shakenfist_ipv6_problem",
+                         "1 if this node should route IPv6 for guests, and cannot.",
+                         [this] { return !problem().empty(); });
+}
+
+Result<void> Ipv6Keeper::Keep() {
+  const auto rows = options_.rows.Last();
+  // A daemon that has just started must not undo the work of the one before.
+  if (rows->as_of == 0) return {};
+  const auto needs_it = [](const auto& one) {
+    return one.second->netblock6 && one.second->provide_nat;
+  };
+  if (std::ranges::none_of(rows->networks, needs_it)) return options_.forwarding.Clear();
+  if (net::KernelHasIpv6()) TRY(options_.forwarding.Keep());
+  if (options_.cluster()->role.holder != options_.self ||
+      net::PublicIpv6Address(options_.egress_nic))
+    return {};
+  return Fail(Code::kNotReady,
+              "it serves the networks, but lacks an IPv6 address or default route on '{}'",
+              options_.egress_nic);
+}
+
+}  // namespace sf::reconcile
