@@ -164,7 +164,7 @@ class AllSteps(GroupSteps):
         settings = ("name", "netblock", "provide_dhcp", "provide_nat", "provide_dns", "reach", "any_address",
                     "metadata")
         change = self.call(f"PUT /networks/{network['uuid']}", **{field: network[field] for field in settings},
-                           dns=self.get_current(f"/networks/{network['uuid']}/dns"))
+                           ipv6=network.get("ipv6", False), dns=self.get_current(f"/networks/{network['uuid']}/dns"))
         promise(change["verdict"] == "unchanged", "a network is as its own settings say", change)
 
     @step("PUT /groups/{ref}", keep=one_of(1, 2))
@@ -236,9 +236,13 @@ class AllSteps(GroupSteps):
     # ---- networks --------------------------------------------------------------------------------
 
     @step("POST /networks", name=one_of("front", "back"),
-          netblock=one_of("10.1.0.0/24", "10.1.0.16/29", "127.0.0.0/24", "auto"), any_address=st.booleans())
-    def create_network(self, name, netblock, any_address):
-        made = self.call("POST /networks", name=name, netblock=netblock, provide_dns=True, any_address=any_address)
+          netblock=one_of("10.1.0.0/24", "10.1.0.16/29", "127.0.0.0/24", "auto"),
+          flag=one_of(None, "any_address", "ipv6"))
+    def create_network(self, name, netblock, flag):
+        any_address, ipv6 = flag == "any_address", flag == "ipv6"
+        made = self.call("POST /networks", name=name, netblock=netblock, provide_dns=True, any_address=any_address,
+                         ipv6=ipv6)
+        promise(("netblock6" in made) == ipv6, "only a network with the flag has IPv6", made)
         self.networks[self.owner][name.upper()] = made["uuid"]
         return {("networks", made["uuid"]): {"name": name, "netblock": ANY if netblock == "auto" else netblock,
                                              "any_address": any_address}}

@@ -6,7 +6,7 @@ import itertools
 import select
 import subprocess
 
-from support import stand_ins
+from support import dual_stack, stand_ins
 from support.client import DEADLINE
 from support.cluster import Node, cluster, slow, wait_for
 from support.service import Service
@@ -17,7 +17,7 @@ PORTS = itertools.count(21900)
 # This program sends its input to the first client that greets it.
 SENDER = """
 import socket, sys
-listener = socket.create_server(("", int(sys.argv[1])))
+listener = socket.create_server(("", int(sys.argv[1])), family=socket.AF_INET6, dualstack_ipv6=True)
 while not (link := listener.accept()[0]).recv(1):
     pass
 for line in sys.stdin.buffer:
@@ -145,3 +145,18 @@ class Connections(ThreeNodes):
         self.move()
         self.assertEqual("goes on", self.fate(visit))
         self.assertEqual(b"reset\n", visit[1].communicate(timeout=DEADLINE)[0])
+
+    @slow
+    def test_none_hangs_by_ipv6(self) -> None:
+        self.enterContext(dual_stack.uplink(self.bed, self.hosts))
+        network = self.client.call("POST", "/networks", {"name": "six", "netblock": "auto", "ipv6": True})
+        self.enterContext(stand_ins.guest(self.nodes[2], self.client, "flows6", network))
+        guest, port = ("h3", "ip", "netns", "exec", "flows6"), next(PORTS)
+        connections = [self.connect(("infra",), port, guest, dual_stack.SERVER, str(port))]
+        self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
+        for host in self.hosts:
+            port, to = next(PORTS), next(PORTS)
+            self.client.call("POST", "/instances/flows6/public-ports", {"port": port, "to": to})
+            connections.append(self.connect(guest, to, ("infra",), dual_stack.address_of(host), str(port)))
+        self.move()
+        self.assertEqual(["reset", *["goes on"] * 3], [self.fate(one) for one in connections])

@@ -35,6 +35,9 @@ def guest(node, client, name, network, address=None, **fields):
         ip -n {name} link set lo up
         ip -n {name} link set eth0 up
         ip -n {name} route add default via {block[1]}""")
+    if "ipv6" in nic:
+        bed.run(host, "sh", "-ec", f"ip -n {name} address add {nic['ipv6']}/64 dev eth0 nodad;"
+                                   f"ip -n {name} route add default via fe80::1 dev eth0 metric 2000")
     try:
         yield nic
     finally:
