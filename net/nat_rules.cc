@@ -39,7 +39,7 @@ json InFamily(bool ipv6, json values) {
   values.update({{"ipv6", ipv6},
                  {"ip", ipv6 ? "ip6" : "ip"},
                  {"ip_addr", ipv6 ? "ipv6_addr" : "ipv4_addr"},
-                 {"icmp", ipv6 ? "ipv6-icmp" : "icmp"}});
+                 {"icmp", ipv6 ? "icmpv6" : "icmp"}});
   return values;
 }
 

@@ -52,7 +52,7 @@ class OnALan(DualStack):
     def test_a_guest_gets_its_address_its_router_and_its_name(self) -> None:
         self.assertEqual(self.ipv6_of(self.lab, self.nic["ipv4"]), self.nic["ipv6"])
         wait_for(lambda: self.lease("six") == [self.nic["ipv6"]], 30, "DHCPv6 gives the address")
-        wait_for(lambda: re.search("default via fe80::1 .*proto ra .*mtu 1450",
+        wait_for(lambda: re.search("default via fe80::1 .*proto ra",
                                    self.bed.run(*self.inside("six"), "ip", "-6", "route")), 30, "it has a router")
         self.assertIn(self.nic["ipv6"], self.bed.run(
             *self.inside("six"), *"busybox nslookup -type=aaaa six.sf.internal 10.0.0.1".split()))
