@@ -150,7 +150,7 @@ class DualStack(ThreeNodes):
 
     def sf(self, *words: str) -> str:
         login = ["--apiurl", self.nodes[0].url, "--namespace", "system", "--key", SYSTEM_KEY]
-        return subprocess.check_output([SF, *words, *login], text=True, timeout=DEADLINE)
+        return subprocess.check_output([SF, *login, *words], text=True, timeout=DEADLINE)
 
     def network_node(self) -> Node:
         return wait_for(lambda: [node for node in self.nodes if node.figure("network_services_serving")], 60,
