@@ -85,9 +85,12 @@ Result<void> Ipv6Forwarding::Keep() {
   TRY(KeepDockerRules(fmt::format("{}*", kWayOut), Table(), /*wanted=*/true, "ip6"));
   EnlargeNeighbourTable();
   if (ForwardsIpv6("all")) return {};
-  TRY(WriteWhole(Marker(), ReadSysctl(Ipv6Sysctl("default", "forwarding")), Readable::kByOwner,
-                 Durability::kOrdinary));
-  return SwitchIpv6Forwarding(true);
+  // The marker is empty meanwhile, so that an interrupted switch does not pass for another
+  // program's.
+  TRY(WriteWhole(Marker(), "", Readable::kByOwner, Durability::kOrdinary));
+  TRY(SwitchIpv6Forwarding(true));
+  return WriteWhole(Marker(), ReadSysctl(Ipv6Sysctl("default", "forwarding")), Readable::kByOwner,
+                    Durability::kOrdinary);
 }
 
 Result<void> Ipv6Forwarding::Clear() {

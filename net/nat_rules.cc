@@ -164,8 +164,12 @@ bool LeadsToGuest(const WantedNetwork& network, const Endpoint& outside) {
 Result<std::string> Ipv6GatewayRules(const WantedNetwork& network, const Ipv6Netblock& netblock,
                                      const WantedEgress& egress, json values,
                                      const Templates& templates) {
+  // The LAN of the nodes has public addresses, but a name must not open it. nft masks the rest.
+  json lans = json::array();
+  for (const Ipv6Address& node : network.public_addresses6) lans.push_back(ToString(node) + "/64");
   values.update({{"mss", network.mtu - network.tunnel_overhead - kIpv6AndTcpHeaderBytes},
                  {"blocks", network.reach_blocks6},
+                 {"own_addresses", lans},
                  {"netblock", ToString(netblock)},
                  {"gateway", ToString(netblock.AddressOf(network.gateway))},
                  {"has_way_out", egress.has_ipv6}});

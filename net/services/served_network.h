@@ -74,7 +74,7 @@ class ServedNetwork {
   /// Whether Update() can apply `network`. Otherwise it needs a new leg or namespace.
   bool CanChange(const WantedNetwork& network) const;
   /// Passes the current guests and names to dnsmasq, and releases the leases of deleted guests.
-  /// Only another configuration restarts dnsmasq.
+  /// Only another configuration restarts dnsmasq, or a deleted guest that had IPv6.
   void Update(const Host& host, const ServicesFolder::Network& network);
 
   /// Loads changed rules, and starts dnsmasq if it should run. Each time it fails, the next start

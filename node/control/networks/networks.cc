@@ -67,9 +67,22 @@ Result<void> ChangeDnsRecords(Context& context, const Network& network,
   return {};
 }
 
+Result<void> CheckNodesCarryIpv6(const Context& context) {
+  // Guests need 1280 bytes, VXLAN takes 50, and WireGuard 60.
+  constexpr int kLeastMtu = 1330, kLeastEncryptedMtu = 1390;
+  for (const NodeRecord& node : TRY(context.store.nodes.List())) {
+    const int least = node.mesh_stage > 0 ? kLeastEncryptedMtu : kLeastMtu;
+    if (node.mtu == 0 || node.mtu >= least) continue;
+    return InField("ipv6", Fail(Code::kConflict,
+                                "IPv6 needs an MTU of {} on NODE_MESH_NIC, but node {} has {}",
+                                least, node.name, node.mtu));
+  }
+  return context.store.nodes.CheckAllKnow(store::kIpv6Schema);
+}
+
 Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
   if (wanted.any_address) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
-  if (wanted.netblock6) TRY(context.store.nodes.CheckAllKnow(store::kIpv6Schema));
+  if (wanted.netblock6) TRY(CheckNodesCarryIpv6(context));
   TRY(CheckAllObey(context, wanted.reach));
   wanted.uuid = NetworkId(MakeUuid());
   const auto records = std::exchange(wanted.dns_records, {});
