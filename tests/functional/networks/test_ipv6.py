@@ -89,6 +89,9 @@ class OnALan(DualStack):
         network = self.network("closed", provide_nat=False)
         nic = self.enterContext(stand_ins.guest(self.nodes[0], self.client, "closed", network))
         wait_for(lambda: self.lease("closed") == [nic["ipv6"]], 30, "it has a lease")
+        routes = (*self.inside("closed"), "ip", "-6", "route")
+        self.bed.run(*routes, "del", network["netblock6"])
+        wait_for(lambda: network["netblock6"] in self.bed.run(*routes), 600, "it hears that its neighbours are near")
         self.assertNotIn("proto ra", self.bed.run(*self.inside("closed"), "ip", "-6", "route", "show", "default"))
         self.assertEqual(["silent"], self.call(self.inside("closed"), SERVER))
 
@@ -241,3 +244,5 @@ class OneHost(DualStack):
         for more in ({"ipv6": True}, {"reach": [SERVER]}):
             answer = self.client.request("POST", "/networks", {**wanted, **more})
             self.assertEqual((409, "upgrade_needed"), (answer.status, answer.json["reason"]))
+        self.bed.sql(self.database, "UPDATE nodes SET mtu = 1280 WHERE name = 'older'")
+        self.assertIn("needs an MTU of 1330", self.client.request("POST", "/networks", {**wanted, "ipv6": True}).error)

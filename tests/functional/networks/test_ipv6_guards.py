@@ -101,7 +101,9 @@ class Guards(DualStack):
         self.wait_seen(["refused"] * 2, self.here, *self.outside)
         wait_for(lambda: SERVER in self.bed.run(
             *self.here, "sh", "-c", "busybox nslookup -type=aaaa six.example 10.0.0.1; true"), 20, "it resolves")
-        self.wait_seen([self.seen[1], "refused"], self.here, SERVER, OTHER_SERVER)
+        wait_for(lambda: LAN in self.bed.run(
+            *self.here, "sh", "-c", "busybox nslookup -type=aaaa lan.six.example 10.0.0.1; true"), 20, "it resolves")
+        self.wait_seen([self.seen[1], "refused", "refused"], self.here, SERVER, OTHER_SERVER, f"{LAN}:254")
         self.client.call("PUT", "/networks/lab/reach", {"reach": [self.infra, OTHER_SERVER]})
         self.wait_seen([*self.seen, "refused"], self.here, self.infra, OTHER_SERVER, SERVER)
 

@@ -122,7 +122,7 @@ class DualStack(ThreeNodes):
         cls.enterClassContext(stand_ins.running(
             bed, "infra", *"dnsmasq -k -C /dev/null -u root --pid-file= --no-resolv --no-hosts".split(),
             "--bind-interfaces", f"--listen-address={cls.infra}", "--local=/example/",
-            f"--host-record=six.example,{SERVER}"))
+            f"--host-record=six.example,{SERVER}", f"--host-record=lan.six.example,{LAN}:254"))
         super().setUpClass()
         cls.addClassCleanup(cls.clear_hosts)
         cls.client = cls.nodes[0].client()
