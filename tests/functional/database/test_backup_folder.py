@@ -101,7 +101,8 @@ class BackupFolder(ThreeNodes):
         before = self.backups()
         self.upload(self.first, "large", os.urandom(3 << 20))
         # The kernel kills it in the middle of the large file.
-        limited = ["prlimit", "--core=0", f"--fsize={2 << 20}", *self.first.command("backup", "--to", FOLDER, "--prune")]
+        limited = ["prlimit", "--core=0", f"--fsize={2 << 20}",
+                   *self.first.command("backup", "--to", FOLDER, "--prune")]
         done = subprocess.run(limited, env=self.first.environment(), capture_output=True, timeout=120)
         self.assertIn(done.returncode, (-signal.SIGXFSZ, 128 + signal.SIGXFSZ), done)
         self.assertEqual(1, len(list(self.folder.glob("blobs/*.partial"))))
