@@ -68,8 +68,11 @@ std::string TimedRules(const std::string& table, const std::string& tap) {
 Result<std::string> Ipv6NicRules(const std::string& table, const GuestNic& nic,
                                  const Templates& templates) {
   const Ipv6Address address = nic.address6.value_or(Ipv6Address());
+  std::string mac_digits = nic.mac;
+  std::erase(mac_digits, ':');
   std::istringstream lines(
       TRY(templates.Render("guest6.nft", {{"mac", nic.mac},
+                                          {"mac_digits", mac_digits},
                                           {"speaks", nic.address6.has_value()},
                                           {"address", ToString(address)},
                                           {"address_digits", ToHex(address.bytes)}})));

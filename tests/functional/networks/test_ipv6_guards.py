@@ -10,14 +10,15 @@ from support.cluster import Node, slow, wait_for
 from support.dual_stack import ANSWER, LAN, OTHER_SERVER, PORT, SERVER, DualStack, address_of
 
 FLOWS = 60
-# This program sends ICMPv6 messages, each given as SOURCE,TYPE,TARGET, to the neighbours.
+# This program sends ICMPv6 messages, each given as SOURCE,TYPE,TARGET[,MAC...], to the neighbours.
 DISCOVER = """
 import socket, sys
-for source, kind, target in (word.split(",") for word in sys.argv[1:]):
+for source, kind, target, *macs in (word.split(",") for word in sys.argv[1:]):
     link = socket.socket(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)
     link.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, 77)
     link.bind((source, 0, 0, socket.if_nametoindex("eth0")))
-    link.sendto(bytes([int(kind)] + [0] * 7) + socket.inet_pton(socket.AF_INET6, target), ("ff02::1", 0))
+    options = b"".join(bytes.fromhex("0201" + mac.replace(":", "")) for mac in macs)
+    link.sendto(bytes([int(kind)] + [0] * 7) + socket.inet_pton(socket.AF_INET6, target) + options, ("ff02::1", 0))
 """
 # This program opens connections until one fails, and prints how many it has.
 HOLD = f"""
@@ -87,9 +88,11 @@ class Guards(DualStack):
         forged = self.ipv6_of(self.lab, "10.0.0.77")
         self.bed.run(*self.here, "sh", "-ec", f"for own in {forged} fe80::1 fe80::77; do"
                                               " ip address add $own dev eth0 nodad preferred_lft 0; done")
+        claim = f"{own},136,{own},{self.nic['macaddr']}"
         forbidden = (f"{forged},129,::", "fe80::1,129,::", "fe80::77,134,::", "fe80::77,137,::",
-                     f"{own},136,fe80::1", f"{own},136,{near['ipv6']}")
-        for messages, expected in ((forbidden, 0), ((f"{own},136,{own}", "fe80::77,136,fe80::77"), 2)):
+                     f"{own},136,fe80::1", f"{own},136,{near['ipv6']}",
+                     f"{own},136,{own},{near['macaddr']}", f"{claim},{near['macaddr']}")
+        for messages, expected in ((forbidden, 0), ((claim, "fe80::77,136,fe80::77"), 2)):
             with self.counting(self.inside("near"), "ip6 hoplimit 77") as heard:
                 self.bed.run(*self.here, "python3", "-Sc", DISCOVER, *messages)
                 self.wait_seen([self.nic["ipv4"], own], self.here, near["ipv4"], near["ipv6"], kind="udp", size=3000)
