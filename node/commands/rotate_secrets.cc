@@ -54,6 +54,19 @@ Result<void> ConfirmRotation(bool guess) {
   return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
 }
 
+/// Gives the user of the cluster's own MariaDB the stored password that is `used`.
+///
+/// The server closes an idle connection. So a command that was suspended between these statements
+/// cannot set a password that a later rotation has dropped.
+Result<void> ApplyDatabasePassword(store::Database& database) {
+  return database.OnOneConnection<void>([](store::Session& session) -> Result<void> {
+    const auto hash =
+        TRY(session.Query("SELECT PASSWORD(value) FROM cluster WHERE name = 'database_password'"));
+    if (hash.empty()) return Fail(Code::kNotFound, "the database's password is not stored");
+    return session.ExecuteScript(fmt::format("SET PASSWORD = '{}'", hash.front().Text(0)));
+  });
+}
+
 /// One run of the command. Call its functions in their order.
 class SecretsRotation {
  public:
@@ -123,7 +136,7 @@ Result<void> SecretsRotation::AwaitEach(
 
 // The password changes before the wait, so every copy has it before the nodes drop the other one.
 Result<void> SecretsRotation::AwaitStep() {
-  if (!secrets_.database_password.spare.empty()) TRY(store::ApplyDatabasePassword(store_.database));
+  if (!secrets_.database_password.spare.empty()) TRY(ApplyDatabasePassword(store_.database));
   return AwaitEach([this](const NodeRecord& node) { return node.rotation == secrets_.rotation; });
 }
 

@@ -72,15 +72,4 @@ Result<void> CheckNoRotation(Database& database) {
               "repeat it if it was interrupted");
 }
 
-// The server closes an idle connection. So a command that was suspended between these statements
-// cannot set a password that a later rotation has dropped.
-Result<void> ApplyDatabasePassword(Database& database) {
-  return database.OnOneConnection<void>([](Session& session) -> Result<void> {
-    const auto hash =
-        TRY(session.Query("SELECT PASSWORD(value) FROM cluster WHERE name = 'database_password'"));
-    if (hash.empty()) return Fail(Code::kNotFound, "the database's password is not stored");
-    return session.ExecuteScript(fmt::format("SET PASSWORD = '{}'", hash.front().Text(0)));
-  });
-}
-
 }  // namespace sf::store

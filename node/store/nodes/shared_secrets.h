@@ -36,7 +36,4 @@ Result<void> WriteSharedSecrets(Database& database, SharedSecrets& secrets);
 /// kConflict while a rotation is unfinished.
 Result<void> CheckNoRotation(Database& database);
 
-/// Gives the database's user the stored password that is `used`.
-Result<void> ApplyDatabasePassword(Database& database);
-
 }  // namespace sf::store
