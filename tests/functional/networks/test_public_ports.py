@@ -159,8 +159,9 @@ class PublicPorts(ThreeNodes):
         self.sf("apply", file)
         file.write_text(lab.replace("PORT", f"{{port: {NOT_GRANTED}, public: true}}"))
         self.assertIn(f"ports: {NOT_GRANTED} -> {NOT_GRANTED} (public)", self.sf("apply", file))
-        self.assertEqual(self.addresses,
-                         [one["address"] for one in self.admin.call("GET", "/groups/shop")["public_addresses"]])
+        shown = wait_for(lambda: self.admin.call("GET", "/groups/shop").get("public_addresses"), 10,
+                         "this node has read the change")
+        self.assertEqual(self.addresses, [one["address"] for one in shown])
         file.write_text(self.sf("export", "shop"))
         self.assertIn("nothing to change", self.sf("apply", file))
         self.sf("apply", file, "--delete", "--yes")
