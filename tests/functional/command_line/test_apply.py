@@ -8,7 +8,7 @@ import subprocess
 
 from support import manual
 from support.client import SSH_KEY
-from support.cluster import SF, wait_for
+from support.cluster import SF, slow, wait_for
 from support.run_case import RunTest
 from support.sf_program import REFUSED, USAGE
 
@@ -179,6 +179,7 @@ class Recipes(ApplyTest):
         self.assertEqual([("client", "created")] * 2 + [("server", "created")] * 2,
                          [one[:2] for one in sorted(set(seen))])
 
+    @slow
     def test_a_web_service_and_a_playbook(self):
         self.shell("mkdir -p ~/.ssh; ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519")
         script, = self.recipe("A web service", "nginx.yaml", self.tiny)

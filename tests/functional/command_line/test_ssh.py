@@ -9,7 +9,7 @@ import stat
 import subprocess
 
 from support.case import guest
-from support.cluster import wait_for
+from support.cluster import slow, wait_for
 from support.run_case import FAILED, RunTest
 from support.times import measured
 
@@ -97,6 +97,7 @@ class LikeCirros(ShellTest):
         self.assertEqual((FAILED, "sf: the guest runs no command for root; name its user with -l. It says: Log in as "
                                   "cirros\n"), self.shell(f"{run} -l root true"))
 
+    @slow
     def test_a_group_without_an_agent_asks_for_a_passphrase_once(self):
         make_key(self.here / ".ssh/id_ed25519", "secret words")
         ask = self.here / "ask"
@@ -143,6 +144,7 @@ class AsALocalCommand(ShellTest):
                       self.client.history(instance["uuid"])):
             self.assertNotRegex(str(place), r"secret-\d")
 
+    @slow
     def test_a_command_that_traps_ctrl_c_chooses_the_status(self):
         script = """trap 'echo trapped; exit 0' INT; sh -c 'printf "ready [y/n] "; exec sleep 600'"""
         words = ("run", self.tiny, "--memory", "128", "sh", "-c", script)
@@ -155,6 +157,7 @@ class AsALocalCommand(ShellTest):
             os.kill(int(pid), signal.SIGINT)
         self.assertEqual((b"trapped\n", 0), (job.communicate(timeout=600)[0], job.returncode))
 
+    @slow
     def test_a_closed_pipe_ends_the_command_and_a_full_disk_fails(self):
         self.assertEqual((0, "y\n141\n"), self.shell(f"{self.run_on_tiny()} yes | head -1; echo ${{PIPESTATUS[0]}}"))
         self.assertEqual((FAILED, "sf: standard output: No space left on device\n"),

@@ -117,6 +117,7 @@ class Debian13(DebianTest):
                 alice@box.sf:/tmp/site/data copied
             cmp site/data copied; sf cp box:/etc/os-release .; grep -q Debian os-release""")
 
+    @slow
     def test_a_command_outlives_the_last_login_of_its_user(self):
         """logind cleans up after a user ten seconds after the last session."""
         self.assertEqual("before\nafter\n", self.shell("""
