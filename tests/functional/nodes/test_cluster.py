@@ -85,8 +85,10 @@ class Trio(ThreeNodes):
         with within(2):
             victim.kill()
             self.wait_unreachable(victim, marks)
+        # A node logs a change before it publishes its list of members.
+        wait_for(lambda: self.states(others[0])[victim.name] in ("unreachable", "dead"), 2, "the list shows it",
+                 others[0].tail)
         seen = self.members(others[0])[victim.name]
-        self.assertIn(seen["state"], ("unreachable", "dead"))
         self.assertIn("gone", {one["found"] for one in seen["evidence"]}, seen)
         self.assertEqual("missing", self.rows(others[0])[victim.name]["state"])
         self.wait_state("dead", victim, others, 8)
