@@ -402,10 +402,11 @@ Result<HttpResponse> ApiClient::Send(const Outgoing& call) {
   Result<HttpResponse> response = http_.Request(request);
   if (response) return response;
   Error& error = response.error();
-  error.code = Code::kUnavailable;
-  if (!settings_.authorities.empty() && error.message.find("not trusted") != std::string::npos)
+  // kInvalid means that the login's settings do not fit, usually because of the certificate.
+  if (error.code == Code::kInvalid && !settings_.authorities.empty())
     error.message +=
         "; if the cluster has a new authority, ask for its fingerprint, and log in again";
+  error.code = Code::kUnavailable;
   return response;
 }
 
