@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is left on a drained node, and the question before a node is deleted.
+// Lists the instances and files that a drained node still has, and asks before a node is deleted.
 
 import { call, get, path } from "./api.js";
 import { ask } from "./dialog.js";

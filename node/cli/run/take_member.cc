@@ -82,8 +82,8 @@ Result<void> CheckOpens(const std::optional<SshKey>& key, const std::string& gro
 }
 
 /// Takes a member, also if an answer is lost. A name of the user's choice may be that of another
-/// job, so then only the job's key identifies its member. One that is not found ends with its
-/// lease.
+/// job, so then only the job's key identifies its member. If sf cannot identify the member, the
+/// cluster deletes it when its lease ends.
 Result<InstanceView> TakeDespiteOutage(ApiClient& client, const GroupView& group, const Job& job,
                                        const TakeRequest& request) {
   const bool can_identify = request.ssh_key || !Has(job.given, "name");

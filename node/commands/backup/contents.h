@@ -16,7 +16,7 @@ struct NeededFile {
   std::string name;  ///< It is for messages, and safe to print.
 };
 
-/// What a cluster needs besides the rows of a backup.
+/// The files and options that a revived cluster needs besides the rows of a backup.
 struct BackupContents {
   /// Stored blobs that are in use, and named images from URLs, whose source may have changed.
   std::vector<NeededFile> files;

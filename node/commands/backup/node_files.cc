@@ -59,11 +59,13 @@ Result<void> ReadFromPeer(const Config& config, const Blob& blob, const BlobLoca
 
 }  // namespace
 
+std::filesystem::path PathOnThisNode(const Config& config, const Blob& blob) {
+  if (blob.stored) return config.storage_path / "blobs" / blob.sha256;
+  return images::ImageIndex(config.storage_path / "images").ImagePath(blob.sha256);
+}
+
 FileSource SourceOnNode(const Config& config, const Blob& blob, const BlobLocation& holder) {
-  if (holder.node.value == config.node_name) {
-    if (blob.stored) return SourceOfFile(config.storage_path / "blobs" / blob.sha256);
-    return SourceOfFile(images::ImageIndex(config.storage_path / "images").ImagePath(blob.sha256));
-  }
+  if (holder.node.value == config.node_name) return SourceOfFile(PathOnThisNode(config, blob));
   return [&config, &blob, &holder](const http::ByteSink& sink) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::hours(1);
     for (;; std::this_thread::sleep_for(std::chrono::milliseconds(500))) {

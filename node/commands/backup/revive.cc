@@ -16,6 +16,7 @@
 #include "node/cluster/cluster_secrets.h"
 #include "node/commands/backup/checked_copy.h"
 #include "node/commands/backup/folder.h"
+#include "node/commands/backup/node_files.h"
 #include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
@@ -31,11 +32,6 @@ namespace fs = std::filesystem;
 /// The file names the database that a revival has found empty. Only there may it drop tables.
 fs::path RevivalMark(const Config& config) { return config.storage_path / "reviving"; }
 
-fs::path PlaceOfBlob(const Config& config, const Blob& blob) {
-  if (blob.stored) return config.storage_path / "blobs" / blob.sha256;
-  return images::ImageIndex(config.storage_path / "images").ImagePath(blob.sha256);
-}
-
 Result<void> ClaimEmptyDatabase(const Config& config) {
   const std::string database = WithoutPassword(config.sql);
   if (ReadWhole(RevivalMark(config)) == database) return {};
@@ -49,7 +45,7 @@ Result<void> ClaimEmptyDatabase(const Config& config) {
 }
 
 Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const Blob& blob) {
-  const fs::path place = PlaceOfBlob(config, blob);
+  const fs::path place = PathOnThisNode(config, blob);
   const auto saved = folder.Find(blob);
   // After an interruption, an image may lack its record.
   if (Exists(place) && (blob.stored || !saved)) return {};
@@ -139,7 +135,7 @@ void PrintRevival(const Config& config, const Revival& revival) {
   std::size_t found = 0;
   std::int64_t bytes = 0;
   for (const NeededFile& file : revival.files) {
-    if (!folder.Find(file.blob) && !Exists(PlaceOfBlob(config, file.blob))) continue;
+    if (!folder.Find(file.blob) && !Exists(PathOnThisNode(config, file.blob))) continue;
     ++found;
     bytes += file.blob.size;
   }
