@@ -7,8 +7,9 @@ import contextlib
 import os
 import pathlib
 import sys
+import time
 
-from figures import Figures
+from figures import Figures, now
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 os.environ.setdefault("SF_BUILD", str(ROOT / "build/release"))
@@ -37,6 +38,33 @@ def package():
 def statements(node):
     """Returns the number of statements that the node has sent to the database."""
     return int(node.figure("database_statement_seconds_count"))
+
+
+def poll(condition, pause, what, seconds=600):
+    """Waits inside a measured time. The waits of the functional tests would round it up by as much as 0.5 s."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise RuntimeError(f"not within {seconds} s: {what}")
+        time.sleep(pause)
+
+
+def await_created(look, pause):
+    """Polls the object that `look` returns."""
+    def is_created():
+        view = look()
+        if view["state"] in ("error", "deleted"):
+            raise RuntimeError(view)
+        return view["state"] == "created"
+    poll(is_created, pause, "the object is created")
+
+
+def start_ms(node):
+    """Starts the node, and returns the time until it answers."""
+    begun = now()
+    node.start(wait=False)
+    poll(node.answers, 0.01, f"{node.name} answers")
+    return now() - begun
 
 
 @contextlib.contextmanager
