@@ -2,7 +2,7 @@
 """A cluster of one implementation, which tests/bench/gossip.py observes from outside.
 
 Each cluster has a separate network namespace that contains only the loopback device. Member i is at
-127.1.x.y:7946. The program that hosts a member (README.md describes its protocol) adds the time to
+127.1.x.y:7946. The program that hosts a member (gossip_adapter.cc has its protocol) adds the time to
 each event. All faults are made by the kernel.
 """
 

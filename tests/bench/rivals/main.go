@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Runs members of HashiCorp's memberlist or serf for tests/bench/gossip.py, which sends commands to
-// standard input. README.md describes the protocol. Events of the members are printed on standard
+// standard input. gossip_adapter.cc has the protocol. Events of the members are printed on standard
 // output, with the time at which they happened.
 package main
 
