@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from support import manual
 from support.client import DEADLINE
-from support.cluster import slow, wait_for
+from support.cluster import BOOT, slow, wait_for
 from support.run_case import FAILED, RunTest
 from support.times import check_time, timed
 
@@ -82,8 +82,14 @@ class Run(RunTest):
         self.assertEqual(os.geteuid(), (self.here / "out/runs").stat().st_uid)
 
     def test_reach_makes_a_network_that_ends_with_the_machine(self):
-        status, _, errors = self.on_tiny("--name", "shut", "--reach", "good.example", "--", "nslookup", "bad.example.")
-        self.assertEqual(1, status, errors)
+        # sf gives the node only a second to record a refusal, so the command stays until its input ends.
+        job = self.start(self.tiny, "--memory", "128", "--name", "shut", "--reach", "good.example", "--",
+                         "sh", "-c", "nslookup bad.example.; status=$?; cat; exit $status")
+        network = self.wait_created("shut")["interfaces"][0]["network_uuid"]
+        wait_for(lambda: job.poll() is not None or "bad.example" in self.client.history(network, "networks"), BOOT,
+                 "the node has recorded the refusal", self.node.tail)
+        errors = job.communicate(timeout=DEADLINE)[1].decode()
+        self.assertEqual(1, job.returncode, errors)
         self.assertRegex(errors, "--reach: names refused.*bad.example")
         wait_for(lambda: "shut" not in self.sf("network", "list"), 30, "the network is deleted")
         self.sf("network", "create", "ci", "10.1.0.0/24", "--reach", "github.com,192.0.2.0/24")
