@@ -123,7 +123,7 @@ class AsALocalCommand(ShellTest):
         job = self.start(self.tiny, "--memory", "128", "--name", "job", "--in", ".", "--out", ".",
                          "-e", "WORD=secret-1", "--env-file", "env", "-e", "PASSED", "sh", "-c", """
             cp -p same-size time; echo new >same-size; touch -r time same-size; rm time env
-            mkdir frozen; cat /proc/*/cmdline >frozen/lines; chmod 777 frozen/lines; chmod 555 frozen
+            mkdir frozen; cat /proc/*/cmdline >frozen/lines 2>/dev/null; chmod 777 frozen/lines; chmod 555 frozen
             echo "$WORD|$FILE|$PASSED" | tr '\\n' '|'; echo; sleep 600""", PASSED="secret-3\n'", HOME="/nonexistent")
         self.assertEqual(b"secret-1|secret-2 $x|secret-3|'|\n", job.stdout.readline())
         lines = [pathlib.Path(f"/proc/{pid}/cmdline").read_bytes() for pid in (job.pid, *children(job.pid))]
@@ -140,6 +140,7 @@ class AsALocalCommand(ShellTest):
         os.umask(umask)
         self.assertEqual([0o555 & ~umask | 0o700, 0o777 & ~umask],
                          [stat.S_IMODE((self.here / name).stat().st_mode) for name in ("frozen", "frozen/lines")])
+        self.assertIn(b"sleep 600", (self.here / "frozen/lines").read_bytes())
         for place in (*lines, (self.here / "frozen/lines").read_bytes(), instance, self.node.log.read_text(),
                       self.client.history(instance["uuid"])):
             self.assertNotRegex(str(place), r"secret-\d")
