@@ -150,8 +150,8 @@ class Backup(ThreeNodes):
         self.assertIn("the database is in use from", refused.stderr)
         self.assertIn("stop sf-node on all nodes", refused.stderr)
         self.assertEqual([], self.tables(self.database))
+        mark = len(second.log.read_text())  # The node logs it once, maybe before the command has ended.
         self.assertEqual(0, first.tool("migrate").returncode)
-        mark = second.log.stat().st_size
         wait_for(lambda: "nothing is reconciled for now error=the database belongs to another cluster"
                  in second.log.read_text()[mark:], 30, "it sees that this is not its database",
                  second.tail)
