@@ -119,8 +119,10 @@ class Mesh(ThreeNodes):
         self.wait_mesh([vni], self.nodes, 5)
         self.assertEqual(0, self.nodes[2].stop())
         self.wait_mesh([vni], self.nodes[:2], 5)
-        # The stopped node keeps its own links, because its instances run on.
-        self.assertEqual(2, len(self.links(self.nodes[2])))
+        # The stopped node keeps its own links, because its instances run on. If it has served the network, the
+        # kernel removes the gateway's link some time after the container.
+        wait_for(lambda: len(self.links(self.nodes[2])) == 2, 5, "only the mesh is left",
+                 lambda: list(self.links(self.nodes[2])))
         self.nodes[2].start()
         self.wait_mesh([vni], self.nodes, 5)
 
@@ -175,6 +177,7 @@ class Mesh(ThreeNodes):
         self.assertEqual({"50"}, set(passes), late.tail())
         # The other tests have three nodes. If killed, this one would be a peer for another 30 s.
         self.assertEqual(0, late.stop())
+        self.wait_state("left", late, self.nodes[:1], 2)
         self.nodes[0].client().call("DELETE", "/nodes/mesh-4")
 
     def test_a_mesh_that_somebody_damaged_is_mended(self):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Removing a node restores its host as it was before, except for the node's own folder."""
 
+import re
 import unittest
 
 from support import disk_images
@@ -23,12 +24,18 @@ class ClearHost(unittest.TestCase):
                 "domains": see("virsh", "list", "--all", "--name"),
                 "answers": see("ip", "neigh", "show", "proxy"), "routes": see("ip", "route")}
 
+    def wait_no_gateways(self):
+        """Those of a killed daemon run on for seconds. The kernel removes their links later still."""
+        links = lambda: self.bed.run(self.node.host, "ip", "-br", "link")
+        wait_for(lambda: not re.search("sf-(leg|out)-[0-9a-f]{6}", links()), 10, "no gateway is left", links)
+
     def clear(self):
         """Runs clear-host as the removal of the package does: the unit has stopped, so its
         credentials no longer exist."""
         return self.node.tool("clear-host", options={"SQL_URL": "/run/credentials/sf-node.service/sql-url"})
 
     def test_the_host_is_as_it_was(self):
+        self.wait_no_gateways()
         before = self.host()
         self.assertIn("has nothing of the node parting", self.clear().stdout)  # it is no node yet
         self.node.bootstrap()
@@ -59,5 +66,6 @@ class ClearHost(unittest.TestCase):
         self.assertEqual(0, cleared.returncode, cleared)
         self.assertIn(f"removed: mesh {network['vxid']} of network {network['uuid']}", cleared.stdout)
         self.assertIn("removed: image parting:1", cleared.stdout)
+        self.wait_no_gateways()
         self.assertEqual(before, self.host())
         self.assertNotIn("removed", self.clear().stdout)
