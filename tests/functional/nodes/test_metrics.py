@@ -124,15 +124,16 @@ class Metrics(NodeTest):
         self.assertGreater(self.figure('api_request_seconds_count{method="GET",route="/instances/{ref}"}'), 3)
 
     def test_an_instance_and_its_making_are_seen(self):
-        # The next pass of the reconciler counts it.
         wait_for(lambda: self.figure('instances{state="created"}') >= 1, 30, "it is counted", self.read)
-        self.assertGreaterEqual(self.figure("used_cpus"), 1)
+        # These are counted after the row has its state: by the next pass, and at the end of the build.
+        wait_for(lambda: self.figure("used_cpus") >= 1, 30, "its CPU is counted", self.read)
+        wait_for(lambda: self.figure('reconcile_action_seconds_sum{action="build"}') > 0, 30, "its build is timed",
+                 self.read)
         # The limits are known from the first heartbeat on.
         wait_for(lambda: self.figure("limit_memory_bytes") > self.figure("used_memory_bytes"), 30,
                  "there is room", self.read)
         self.assertGreater(self.figure('reconcile_passes_total{result="planned"}'), 1)
         self.assertGreaterEqual(self.figure('reconcile_actions_total{action="build",result="done"}'), 1)
-        self.assertGreater(self.figure('reconcile_action_seconds_sum{action="build"}'), 0)
         self.assertGreaterEqual(self.figure('image_requests_total{result="fetched"}'), 1)
         self.assertGreater(self.figure("image_cache_bytes"), 0)
         self.assertEqual(1, self.figure("database_up"))
