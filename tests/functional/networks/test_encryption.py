@@ -11,6 +11,7 @@ from support.deaf_server import BYTES, deaf_server
 from support.three_nodes import ThreeNodes
 
 MARK = "5345435245542121"  # These bytes spell SECRET!!
+END = b"THE-END!"
 
 
 class Encryption(ThreeNodes):
@@ -53,12 +54,18 @@ class Encryption(ThreeNodes):
 
     def line(self, seconds=30):
         """Returns whether the guests reach each other, and whether a capture shows their data."""
-        with stand_ins.running(self.bed, "h1", *"tcpdump -Anl --immediate-mode -i eth0 not tcp".split(),
-                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as capture:
-            while b"listening" not in capture.stdout.readline():
-                self.assertIsNone(capture.poll())
+        capture = self.bed.dir / "line.txt"
+
+        def has_caught_up():
+            self.bed.run("h1", "sh", "-c", f"ping -c 1 -W 1 -p {END.hex()} {self.bed.address('h2')}; true")
+            return END in capture.read_bytes()
+
+        tcpdump = "tcpdump -Anl --immediate-mode -i eth0 not tcp".split()
+        with open(capture, "wb") as output, stand_ins.running(self.bed, "h1", *tcpdump, stdout=output, stderr=output):
+            wait_for(lambda: b"listening" in capture.read_bytes(), 10, "tcpdump listens", capture.read_text)
             answered = self.pings(seconds)
-        return answered, b"SECRET!!" in capture.stdout.read()
+            wait_for(has_caught_up, 10, "tcpdump has printed all packets")  # At its end, it drops the unread ones.
+        return answered, b"SECRET!!" in capture.read_bytes()
 
     def check_large_segments(self):
         """Each guest has an MTU of 1500, as a container does. One is not on the network node. The long header
