@@ -233,10 +233,10 @@ Result<void> Daemon::Run() {
   core_.store->database.KeepAlive();  // The first requests need the distance.
   core_.certificates->Report(/*fresh=*/true);
   front_.api.context.health.Sample();
+  Schedule();  // A signal may follow the first answer.
   auto local_server = ServeLocally(core_.config, front_.api.router);
   front_.server.Start();
   TestPoint("daemon", "serve");
-  Schedule();
   log::Info("ready node={} port={} gossip_port={} virt_type={}", core_.config.node_name,
             core_.config.api_port, core_.config.gossip_port,
             core_.accelerator->type() == compute::VirtType::kKvm ? "kvm" : "qemu");
@@ -255,6 +255,8 @@ Result<void> Daemon::Run() {
   local_server.reset();
   front_.tunnels.Stop(fmt::format("node {} is stopping", core_.config.node_name));
   core_.workers.Stop();
+  // The workers may have dropped the job of Stop(), or run another heartbeat after it.
+  if (stopping_) networks_.voice.OnStop();
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
   if (const auto rows = core_.rows.Fresh())
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));

@@ -51,6 +51,36 @@ class StopAndStart(NodeTest):
             self.assertTrue(self.node.domain(uuid))
         self.assertEqual([], self.node.downloads())
 
+    @slow
+    def test_sigterm_just_after_the_first_answer_is_an_orderly_stop(self):
+        self.node.stop()
+        self.node.start(SF_HOLD_AT="daemon:serve")
+        self.assertEqual(0, self.node.stop())
+
+    @slow
+    def test_sigterm_during_a_heartbeat_lets_members_of_groups_send_without_a_limit(self):
+        def sql(statement):
+            return self.bed.sql(self.node.database, statement)
+
+        def allowed():
+            return self.bed.run("h2", "nft", "list", "set", "netdev", f"shakenfist_{self.node.cluster_id[:8]}", "allowed")
+
+        self.client.call("POST", "/networks", {"name": "herd", "netblock": "10.7.0.0/24", "provide_nat": False})
+        self.client.call("POST", "/groups", {"name": "herd", "keep": 1, "instance": {
+            "cpus": 1, "memory": 64, "disk": [{"base": self.empty}], "network": [{"network_uuid": "herd"}]}})
+        wait_for(lambda: self.client.call("GET", "/groups/herd")["complete"], 60, "the group is complete")
+        # The next heartbeat corrects the MTU, and so takes four seconds.
+        sql("CREATE TRIGGER slow BEFORE UPDATE ON nodes FOR EACH ROW DO SLEEP(IF(OLD.mtu < NEW.mtu, 4, 0))")
+        self.addCleanup(sql, "DROP TRIGGER slow")
+        sql("UPDATE nodes SET mtu = mtu - 1")
+        wait_for(lambda: sql("SELECT id FROM information_schema.processlist WHERE state = 'User sleep'"), 20,
+                 "a heartbeat is under way")
+        self.assertEqual(0, self.node.stop())
+        while_stopped = allowed()
+        self.node.start()
+        self.client.call("DELETE", "/groups/herd")
+        self.assertRegex(while_stopped, r'elements = \{ "sf-\w+" \}')
+
     def test_sigint_is_as_good(self):
         os.kill(self.node.pid, signal.SIGINT)
         self.assertEqual(0, self.node.ended(10))
