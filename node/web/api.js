@@ -98,7 +98,7 @@ async function authorized(method, path, body) {
     return await send(method, path, body, token);
   } catch (error) {
     // The answer to a call of an earlier login does not end the present one.
-    if (error.status === 401 && session.token === token) {
+    if (error.status === 401 && token && session.token === token) {
       session.close();
       lostSession();
     }

@@ -57,6 +57,15 @@ class Forms(InBrowser, NodeTest):
         })""")
         self.assertEqual(["Copied", "Copy"], self.browser.wait("window.labels"))
 
+    def test_a_late_call_after_a_logout_leaves_the_form_alone(self) -> None:
+        self.log_in("system", SYSTEM_KEY)
+        self.browser.click("Log out")
+        self.browser.fill("key", "half")
+        self.browser.js("""import("/ui/api.js").then(({ call }) => call("GET", "/instances"))
+          .catch((error) => { window.refusal = error.status; })""")
+        self.assertEqual(401, self.browser.wait("window.refusal"))
+        self.assertEqual("half", self.browser.js("document.querySelector('[name=key]').value"))
+
     def test_lists_of_people_are_read_as_they_are_typed_and_saved(self) -> None:
         self.log_in("system", SYSTEM_KEY)
         self.browser.click("Namespaces")
