@@ -26,7 +26,9 @@ class ClearHost(unittest.TestCase):
 
     def wait_no_gateways(self):
         """Those of a killed daemon run on for seconds. The kernel removes their links later still."""
-        links = lambda: self.bed.run(self.node.host, "ip", "-br", "link")
+        def links():
+            return self.bed.run(self.node.host, "ip", "-br", "link")
+
         wait_for(lambda: not re.search("sf-(leg|out)-[0-9a-f]{6}", links()), 10, "no gateway is left", links)
 
     def clear(self):

@@ -166,7 +166,7 @@ class Invited(InBrowser, SfTest):
         first = students[0].show("mine")
         self.assertEqual(("lesson", 128, True, 1), (first["disk_spec"][0]["base"], first["memory"],
                                                     first["has_password"], len(first["interfaces"])))
-        browser.call("Page.reload")
+        browser.reload()
         browser.wait_text("Its password was shown once")
         self.assertNotRegex(browser.text().replace(first["uuid"], ""), PASSWORD)
         browser.click("Status")

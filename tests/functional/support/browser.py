@@ -176,6 +176,12 @@ class Browser:
         self.call("Page.navigate", url=url)
         self.wait("document.readyState === 'complete'")
 
+    def reload(self):
+        """Returns when the old document is gone, whose text could satisfy the next wait."""
+        self.js("window.isOld = true")
+        self.call("Page.reload")
+        self.wait("!window.isOld")
+
     def click(self, text, selector="button, a"):
         """Clicks the middle of the element with `text`, once it exists, stays in its place, and nothing
         covers it. If the page moves under the pointer, the click has no effect and is repeated."""
