@@ -175,7 +175,7 @@ class Changes(ThreeNodes):
         second = self.set_label(disk_images.qcow2("3M"))
         self.assertEqual(("unchanged", []), self.verdict(request))
         replaced = self.client.wait(self.put({**request, "cpus": 2, "replace": True}).json["uuid"], "created")
-        rebuilt = self.client.wait(self.client.call("POST", "/instances/box/rebuild")["uuid"], "created")
+        rebuilt = self.client.wait(self.client.insist("POST", "/instances/box/rebuild").json["uuid"], "created")
         self.assertEqual([first, second], [one["disks"][0]["blob_uuid"] for one in (replaced, rebuilt)])
 
     def test_the_successor_of_a_stopped_guest_stays_although_another_node_has_more_room(self):

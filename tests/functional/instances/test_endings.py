@@ -115,6 +115,8 @@ class NoRoomForBoth(SmallNode):
     def test_a_successor_does_not_fail_for_its_own_room(self):
         upload = self.client.begin_upload(disk_images.raw(MARK) + b"x" * (45 << 20))
         big = self.client.call("POST", "/artifacts/upload/big", {"upload_uuid": upload})
+        wait_for(lambda: self.client.call("GET", f"/artifacts/{big['uuid']}")["blobs"]["1"]["inspection"] == "disk",
+                 30, "the upload is inspected", self.node.tail)
         self.client.wait(self.client.create("box", disk=[{"size": 1}])["uuid"], "created")
         answer = self.client.request("POST", "/instances/box/rebuild", {"image": big["source_url"]})
         self.assertIn("no room for both", answer.warning)
