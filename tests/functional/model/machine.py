@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
 
 from support.client import patience
-from support.cluster import SYSTEM_KEY
+from support.cluster import SYSTEM_KEY, wait_for
 from model import promises
 from model.group_promises import GroupWatch
 from model.promises import Broken, promise
@@ -84,10 +84,14 @@ class Machine(RuleBasedStateMachine):
         upload = self.call("POST /upload")["uuid"]
         self.send(self.owner, self.key, f"POST /upload/{upload}", FILES[file])
         try:
-            return self.call(f"POST /artifacts/upload/{name}", upload_uuid=upload)
+            made = self.call(f"POST /artifacts/upload/{name}", upload_uuid=upload)
         finally:
             self.calls[-1] += f" ({file})"
             self.send(self.owner, self.key, f"DELETE /upload/{upload}")
+        # The answer waits only briefly for the inspection, and a rebuild is refused until its end.
+        wait_for(lambda: self.get(f"/artifacts/{made['uuid']}")["blobs"][str(made["index"])]["inspection"] != "pending",
+                 30, "the upload is inspected")
+        return made
 
     # ---- calls -----------------------------------------------------------------------------------
 
