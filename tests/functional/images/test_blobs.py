@@ -133,6 +133,7 @@ class Versions(NodeTest):
 
     def test_of_the_newest_version_deleted_the_one_before_is_shown(self):
         artifact = self.versions("newest", 2)
+        wait_for(lambda: not self.show(artifact)["fetching"], 30, "no fetch can add the version again")
         first = self.client.call("GET", f"/artifacts/{artifact}/versions")[0]["uuid"]
         view = self.client.call("DELETE", f"/artifacts/{artifact}/versions/2")
         self.assertEqual((1, first), (view["index"], view["blob_uuid"]))
