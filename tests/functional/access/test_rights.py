@@ -91,8 +91,12 @@ class Rights(ThreeNodes):
 
     def rows(self):
         """Checksums of all tables that a caller could have changed."""
-        wait_for(lambda: not self.bed.sql(self.database, "SELECT uuid FROM artifacts WHERE fetch_node <> ''"), 60,
-                 "the fetches that earlier calls have asked for have ended")
+        under_way = functools.partial(self.bed.sql, self.database, " UNION ".join(
+            f'SELECT "{rows}" FROM {rows}' for rows in (
+                "artifacts WHERE fetch_node <> ''", "snapshots WHERE state IN ('initial', 'creating')",
+                "instances WHERE state IN ('initial', 'creating', 'delete-wait')",
+                "instance_groups WHERE completed = ''")))
+        wait_for(lambda: not under_way(), 60, "the work that earlier calls have asked for has ended", under_way)
         living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies")
         tables = [row[0] for row in self.bed.sql(self.database, "SHOW TABLES")]
         tables = [t for t in tables if t not in living]
