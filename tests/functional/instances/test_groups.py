@@ -288,7 +288,7 @@ class Groups(GroupNodes, SfTest):
             409, "POST", f"/instances/{self.herd()['web-1']['uuid']}/ports", {"port": 80}))
         self.assertEqual("ci-7", json.loads(sf("take", "web", "ci-7"))["name"])
         sf("delete", "web")
-        self.assertEqual(["ci-7"], [one["name"] for one in self.client.call("GET", "/instances")])
+        self.assertEqual(["ci-7"], [one["name"] for one in self.node.client().call("GET", "/instances")])
 
     def test_what_cannot_be_a_group_is_refused(self):
         member = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
