@@ -300,7 +300,10 @@ class Streams(ThreeNodes):
         self.assertNotEqual(described, older)
         (node.storage / "older.xml").write_text(older)
         node.virsh("define", f"{node.options['STORAGE_PATH']}/older.xml")
+        node.stop()  # A daemon that sees the destroyed domain keeps the instance off.
         self.bed.run(node.host, "sh", "-ec", f"virsh destroy {domain}; virsh start {domain}")
+        node.start()
+        self.wait_well()
         path = client.call("POST", "/instances/older/ticket", {"to": "screen"})["path"]
         refused = Stream(self.asked.url, path)
         self.addCleanup(refused.close)
