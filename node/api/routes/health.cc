@@ -26,8 +26,8 @@ constexpr Condition kConditions[] = {
      "`sudo sf-node database` names the machine. Start it, or run `sudo sf-node database add` on "
      "another one."},
     {"DatabaseFar",
-     "The cause is the distance between the machines. Keep them within 50 ms of each other and of "
-     "the database."},
+     "The cause is the distance between the machines, unless they are overloaded. Keep them within "
+     "50 ms of each other and of the database."},
     {"NoNetworkServices",
      "Bring the database back if it is away. Otherwise start Docker on a node."},
     {"TwoNetworkServices",
