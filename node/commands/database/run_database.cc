@@ -39,8 +39,10 @@ std::vector<std::string> ServerCommand() {
 Result<DatabasePosition> RecoverPosition(const LocalCopy& copy) {
   const fs::path log = copy.folder / "recovery.log";
   std::vector<std::string> command = ServerCommand();
-  command.insert(command.end(), {"--wsrep-recover", "--wsrep-cluster-address=gcomm://",
-                                 "--log-error=" + log.string()});
+  // With an open port, the other copies would take this one for running, and try to join it.
+  command.insert(command.end(),
+                 {"--wsrep-recover", "--skip-networking", "--wsrep-cluster-address=gcomm://",
+                  "--log-error=" + log.string()});
   std::error_code ignored;
   fs::remove(log, ignored);
   TRY(RunChild(command, kRecoveryLimits));
