@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the sf of a release with today's node, and today's sf with the node of that release. SF_RELEASED names a folder
-into which the package of 11c2b25 was unpacked; the stage `upgrade` sets it."""
+into which the package of 11c2b25 or 5172b2d was unpacked; the stage `upgrade` sets it."""
 
 import json
 import os
@@ -45,6 +45,7 @@ class ReleasedPrograms(ThreeNodes):
         self.home = self.enterContext(tempfile.TemporaryDirectory())
         node, = self.nodes
         old_sf = RELEASED / "sf"
+        is_early = "11c2b25" in self.succeed(old_sf, "--version")
         image = cluster().images.offer("/programs/image", disk_images.qcow2())
         lab = {"name": "lab",
                "networks": [{"name": "front", "netblock": "10.8.0.0/24", "dns": [{"name": "db", "value": "10.8.0.9"}]}],
@@ -58,7 +59,10 @@ class ReleasedPrograms(ThreeNodes):
         self.assertIn("default", self.succeed(SF, "network", "list"))
         self.assertIn("front", self.succeed(SF, "export"))
         status, said = self.run_sf(SF, "apply", "-", lab=lab)
-        self.assertEqual((1, True), (status, "has an older release" in said), said)
+        if is_early:
+            self.assertEqual((1, True), (status, "has an older release" in said), said)
+        else:
+            self.assertEqual((0, "nothing to change\n"), (status, said))
 
         node.stop()
         node.program = "node/sf-node"
@@ -67,5 +71,10 @@ class ReleasedPrograms(ThreeNodes):
             self.assertEqual("nothing to change\n", self.succeed(program, "apply", "-", "--dry-run", lab=lab))
         lab["instances"].append({"name": "short", "image": image})
         status, said = self.run_sf(old_sf, "apply", "-", lab=lab)
-        self.assertEqual((2, True), (status, "the field image is unknown" in said), said)
-        self.assertEqual("create instance short\n", self.succeed(SF, "apply", "-", "--dry-run", lab=lab))
+        if is_early:
+            self.assertEqual((2, True), (status, "the field image is unknown" in said), said)
+            self.assertEqual("create instance short\n", self.succeed(SF, "apply", "-", "--dry-run", lab=lab))
+        else:
+            self.assertEqual(0, status, said)
+            for program in (old_sf, SF):
+                self.assertEqual("nothing to change\n", self.succeed(program, "apply", "-", "--dry-run", lab=lab))
