@@ -229,6 +229,7 @@ stage_upgrade() {
     tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)"
   done
   tests/guests/tiny
+  tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of 5172b2d)" build/5172b2d/templates
   tests/package/line build/"$preset"/shakenfist_*.deb
   tests/package/line build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)"
   build "$preset" functional_programs
@@ -236,6 +237,7 @@ stage_upgrade() {
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run -k older_sf test_lab_histories
   rm -rf build/released && dpkg-deb -x "$(tests/package/of 5172b2d)" build/released
+  SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
   SF_OLDER_NODE=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset tests/functional/run -k OlderNode test_restore
   if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi
 }
