@@ -371,7 +371,6 @@ stage_bench() {
   [ -z "$beside" ] || build_beside
   tests/guests/tiny
   tests/guests/debian
-  bed 3
   mkdir -p build/bench
   for suite in tests/bench/*; do
     if [ ! -f "$suite" ] || [ ! -x "$suite" ]; then continue; fi
@@ -380,10 +379,13 @@ stage_bench() {
     printf '\n-- %s, %d s after the start\n' "$name" "$SECONDS"
     rm -f "build/bench/$name.beside.json"
     if [ -n "$beside" ]; then
+      bed 3
       SF_BUILD=$root/build/beside/build/release "$suite" "$root/build/bench/$name.beside.json"
-      "$hosts" down && bed 3 # without the images that the other one has fetched
+      "$hosts" down
     fi
+    bed 3 # New hosts lack the images, meshes and guests of earlier suites.
     SF_BUILD=$root/build/release module "bench.$name" "$suite" "$root/build/bench/$name.json"
+    "$hosts" down
     /usr/bin/python3 -B tests/bench/table.py "build/bench/$name"*.json
   done
 }
