@@ -70,7 +70,7 @@ class AtAnyByte(FolderGuestTest):
         for guest in self.guests:
             self.assertEqual((0, ""), self.broken("""seq 200000 >lines
                 sf run image sh -c 'sleep 600 & echo $! >pid; seq 200000' >out
-                kill "$(cat "$GUEST/work/pid")"; cmp lines out""", [], guest=guest, SERVER="dropbear"))
+                kill "$(cd "$GUEST" && cat work/pid)"; cmp lines out""", [], guest=guest, SERVER="dropbear"))
 
     def test_a_lost_spool_gives_its_last_bytes(self) -> None:
         status, said = self.broken("""sf run image sh -c 'echo last
