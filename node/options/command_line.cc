@@ -150,14 +150,26 @@ void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
 void AddBackupCommands(CLI::App& app, CommandLine& line) {
   auto* const backup = app.add_subcommand(
       "backup",
-      "backup --to FOLDER saves the database, and all uploads, named images and snapshots. With "
-      "--prune,\nit then deletes earlier backups there. backup FILE writes only the database, and "
-      "- "
-      "is standard\noutput. A backup contains secrets. It does not contain the disks of "
-      "instances.");
+      "backup --to DIR saves the database, and all uploads, named images and snapshots, but not "
+      "the disks\nof instances. A backup contains secrets. --verify also rereads the saved files, "
+      "and replaces\ndamaged ones. --prune then deletes the earlier backups. --daily repeats the "
+      "backup each night, and\nkeeps 14 days, or --keep-days N. backup --off ends that. backup "
+      "--list DIR shows the saved files.\nbackup FILE writes only the database, and - is standard "
+      "output.");
+  constexpr int kMaxKeepDays = 36500;
   auto* const folder = backup->add_option("--to", line.backup_folder);
-  backup->add_option("FILE", line.backup_file)->excludes(folder);
-  backup->add_flag("--prune", line.prune)->needs(folder);
+  auto* const file = backup->add_option("FILE", line.backup_file)->excludes(folder);
+  auto* const prune = backup->add_flag("--prune", line.prune)->needs(folder);
+  backup->add_flag("--verify", line.verify)->needs(folder);
+  auto* const daily = backup->add_flag("--daily", line.daily)->needs(folder)->excludes(prune);
+  backup->add_option_function<int>("--keep-days", [&line](int days) { line.keep_days = days; })
+      ->check(CLI::Range(1, kMaxKeepDays))
+      ->needs(daily);
+  auto* const list = backup->add_option("--list", line.listed_directory)
+                         ->check(CLI::ExistingDirectory)
+                         ->excludes(folder, file);
+  auto* const off = backup->add_flag("--off", line.off)->excludes(folder, file, list);
+  backup->add_flag("--scheduled", line.scheduled)->excludes(folder, file, list, off);
   auto* const restore = app.add_subcommand(
       "restore",
       "Restore a backup from FILE, or from standard input if FILE is -, while no node runs. "
@@ -297,7 +309,8 @@ Result<CommandLine> ReadCommandLine(const std::vector<std::string>& arguments) {
   TRY(CheckSecrets(line.settings));
   const auto within = given.front()->get_subcommands();
   line.command = kCommands.at((within.empty() ? given : within).front()->get_name());
-  if (line.command == Command::kBackup && line.backup_file.empty() && line.backup_folder.empty())
+  if (line.command == Command::kBackup && line.backup_file.empty() && line.backup_folder.empty() &&
+      line.listed_directory.empty() && !line.off && !line.scheduled)
     return Fail(Code::kInvalid, "--to FOLDER or FILE is required; see sf-node --help");
   if (line.defaults) line.text = DefaultFile();
   return line;

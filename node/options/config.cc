@@ -220,7 +220,8 @@ Result<Invocation> ReadInvocation(const std::vector<std::string>& arguments,
   if (!line.text.empty()) invocation.command = Command::kPrint;
   const bool has_no_options =
       line.command == Command::kProbeKvm || line.command == Command::kNoteSerials ||
-      line.command == Command::kRunDatabase || line.command == Command::kGuardDatabase;
+      line.command == Command::kRunDatabase || line.command == Command::kGuardDatabase ||
+      !line.listed_directory.empty();
   if (!invocation.text.empty() || has_no_options) return invocation;
 
   // merge() keeps existing entries, so the first source has precedence.

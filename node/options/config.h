@@ -145,8 +145,8 @@ enum class Command {
 /// The command line of one call of sf-node.
 struct Invocation {
   Command command = Command::kRun;
-  std::string encrypted;  ///< For kEncrypt: "mesh" or "database".
-  bool off = false;
+  std::string encrypted;                    ///< For kEncrypt: "mesh" or "database".
+  bool off = false;                         ///< kEncrypt, kBackup
   bool new_authority = false;               ///< kRotateSecrets
   Config config;                            ///< Not for commands without options.
   std::string text;                         ///< kPrint: help, version or the settings in force.
@@ -154,6 +154,11 @@ struct Invocation {
   std::string backup_file;                  ///< kBackup, kRestore; "-" is standard output or input.
   std::string backup_folder;                ///< kBackup: --to; kSetup: --from
   bool prune = false;                       ///< kBackup
+  bool verify = false;                      ///< kBackup
+  bool daily = false;                       ///< kBackup
+  std::optional<int> keep_days;             ///< kBackup
+  bool scheduled = false;                   ///< kBackup: the timer runs it
+  std::string listed_directory;             ///< kBackup: --list
   bool replace = false;                     ///< kRestore
   bool yes = false;                         ///< kSetup, kRecoverDatabase: ask nothing
   bool dry_run = false;                     ///< kSetup
