@@ -106,8 +106,9 @@ using KeptSettings = std::map<std::string, std::string>;
 
 /// The rows about the database itself, such as the hosts of its copies.
 constexpr std::string_view kOwnRows = "name LIKE 'database\\_%'";
-/// A restore must not undo a rotation of these.
-constexpr std::string_view kSecretRows = "name IN ('gossip_keys', 'token_secret', 'authority')";
+/// A restore must not undo a rotation of the secrets, nor end the scheduled backups.
+constexpr std::string_view kLastingRows =
+    "name IN ('gossip_keys', 'token_secret', 'authority', 'backup_schedule')";
 /// The state of a rotation. That of the backup is out of date.
 constexpr std::string_view kRotationRows = "(name = 'rotation' OR name LIKE '%\\_spare')";
 
@@ -122,7 +123,7 @@ KeptSettings ReadKeptSettings(const Config& config, store::Database& database,
   const auto rows = database.Query(
       fmt::format("SELECT name, value FROM cluster WHERE {} OR (({} OR {}) AND EXISTS"
                   " (SELECT 1 FROM cluster c WHERE c.name = 'id' AND c.value = ?))",
-                  kOwnRows, kSecretRows, kRotationRows),
+                  kOwnRows, kLastingRows, kRotationRows),
       cluster_id);
   for (const store::Row& row : rows.value_or(std::vector<store::Row>()))
     kept[row.Text(0)] = row.Text(1);

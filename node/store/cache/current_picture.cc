@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/log.h"
+#include "node/base/number.h"
 #include "node/base/test_point.h"
 
 namespace sf::store {
@@ -98,6 +99,9 @@ void CurrentPicture::Tick() {
 void CurrentPicture::AddMetrics(Metrics& metrics) const {
   metrics.Gauge("shakenfist_database_up", "Whether the database answered when it was last asked.",
                 [this] { return away() ? 0 : 1; });
+  metrics.Gauge("shakenfist_backup_timestamp_seconds",
+                "Time of the cluster's last complete backup with all files; 0 if there is none.",
+                [this] { return ToNumber<double>(Last()->cluster.saved_at).value_or(0); });
   for (const InstanceState state :
        {InstanceState::kInitial, InstanceState::kCreating, InstanceState::kCreated,
         InstanceState::kDeleteWait, InstanceState::kError}) {

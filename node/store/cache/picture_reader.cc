@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "node/store/backup_schedule.h"
 #include "node/store/nodes/cluster_store.h"
 #include "node/store/nodes/node_store.h"
 
@@ -33,7 +34,8 @@ constexpr char kChanges[] =
     " WHERE changed_at >= LEAST(CAST(? AS DATETIME(6)), NOW(6)) - INTERVAL 30 SECOND"
     " UNION ALL SELECT 'cluster', name, value, '' FROM cluster"
     " WHERE name IN ('id', 'gossip_keys', 'database_hosts', 'database_authority', "
-    "'mesh_encryption', 'public_ports', 'saved_at', 'database_clients', 'rotation')"
+    "'mesh_encryption', 'public_ports', 'saved_at', 'database_clients', 'rotation',"
+    " 'backup_schedule')"
     " UNION ALL SELECT 'role', holder, CAST(term AS CHAR), '' FROM roles"
     " WHERE role = 'network-services'"
     " UNION ALL SELECT 'lease', uuid, CAST(lease AS CHAR), '' FROM instances WHERE lease > 0"
@@ -97,6 +99,7 @@ bool TakeClusterRow(const Row& row, ClusterRows& cluster) {
    : row.Text(1) == kDatabaseAuthority ? cluster.database_authority
    : row.Text(1) == kMeshEncryption    ? cluster.mesh_encryption
    : row.Text(1) == kSavedAt           ? cluster.saved_at
+   : row.Text(1) == kBackupSchedule    ? cluster.backup_schedule
    : row.Text(1) == kPublicPorts       ? cluster.public_ports
    : row.Text(1) == kDatabaseClients   ? cluster.database_clients
    : row.Text(1) == kRotation          ? cluster.rotation

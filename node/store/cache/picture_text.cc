@@ -46,6 +46,7 @@ Result<Picture> ParseBody(std::string_view body) {
   picture.cluster.mesh_encryption = text.value("mesh_encryption", "");
   picture.cluster.public_ports = text.value("public_ports", "");
   picture.cluster.saved_at = text.value("saved_at", "");
+  picture.cluster.backup_schedule = text.value("backup_schedule", "");
   picture.cluster.database_clients = text.value("database_clients", "");
   TRY(DecodeInto(text.at("nodes"), picture.nodes, "nodes"));
   TRY(DecodeInto(text.value("groups", json::array()), picture.groups, "groups"));
@@ -115,6 +116,7 @@ std::string ToText(const Picture& picture) {
                     {"mesh_encryption", picture.cluster.mesh_encryption},
                     {"public_ports", picture.cluster.public_ports},
                     {"saved_at", picture.cluster.saved_at},
+                    {"backup_schedule", picture.cluster.backup_schedule},
                     {"database_clients", picture.cluster.database_clients},
                     {"nodes", Encoded(picture.nodes)},
                     {"groups", Encoded(picture.groups)},
