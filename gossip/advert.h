@@ -42,6 +42,7 @@ struct Capacity {
   Amounts limit;  ///< what all instances together may use
   Amounts used;
   std::int64_t instances = 0;  ///< how many are placed there
+  bool can_build = true;       ///< by its own test; true if not announced
   bool operator==(const Capacity&) const = default;
 };
 

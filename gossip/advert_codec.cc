@@ -124,7 +124,7 @@ std::string EncodeItem(const Identity& i) {
 
 std::string EncodeItem(const Capacity& c) {
   return Array(c.limit.cpus, c.limit.memory_mb, c.limit.disk_gb, c.used.cpus, c.used.memory_mb,
-               c.used.disk_gb, kNoLoad, c.instances);
+               c.used.disk_gb, kNoLoad, c.instances, c.can_build);
 }
 
 std::string EncodeItem(const Role& role) {
@@ -154,7 +154,8 @@ bool DecodeItem(std::string_view payload, Capacity& out) {
   const bool good = Fields(payload, [&](std::span<const msgpack::object> fields) {
     return GetFirst(fields, c.limit.cpus, c.limit.memory_mb, c.limit.disk_gb, c.used.cpus,
                     c.used.memory_mb, c.used.disk_gb, load) &&
-           (fields.size() == 7 || Get(fields[7], c.instances));
+           (fields.size() == 7 || Get(fields[7], c.instances)) &&
+           (fields.size() <= 8 || Get(fields[8], c.can_build));
   });
   return Accept(good, c, out);
 }

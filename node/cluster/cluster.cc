@@ -135,6 +135,11 @@ void Cluster::SetInstances(std::size_t count, const gossip::Amounts& used) {
   Say();
 }
 
+void Cluster::SetCanBuild(bool can_build) {
+  advert_.capacity.can_build = can_build;
+  Say();
+}
+
 void Cluster::SetImages(std::set<std::uint32_t> marks) {
   advert_.images = std::move(marks);
   Say();

@@ -71,6 +71,7 @@ class Cluster {
   void SetLimit(const gossip::Amounts& limit);
   /// The number of instances placed here, and what they use.
   void SetInstances(std::size_t count, const gossip::Amounts& used);
+  void SetCanBuild(bool can_build);
   /// Marks of the images in this node's cache.
   void SetImages(std::set<std::uint32_t> marks);
   /// Tells a node that rows which concern it have changed. The hint may be lost.

@@ -33,6 +33,24 @@ const MemberView* Housekeeper(const ClusterView& view) {
   return first == view.members.end() ? nullptr : &*first;
 }
 
+bool CanBuild(const ClusterView& view, const NodeId& node) {
+  const MemberView* const member = view.Find(node);
+  return member == nullptr || !member->advert || member->advert->capacity.can_build;
+}
+
+const MemberView* FirstBuilder(const ClusterView& view) {
+  const auto first = std::ranges::find_if(view.members, [](const MemberView& member) {
+    return member.state == MemberState::kAlive && member.advert &&
+           member.advert->capacity.can_build;
+  });
+  return first == view.members.end() ? nullptr : &*first;
+}
+
+NodeId NodeForImages(const ClusterView& view, const NodeId& self) {
+  const MemberView* const other = CanBuild(view, self) ? nullptr : FirstBuilder(view);
+  return other == nullptr ? self : other->name;
+}
+
 void CorrectState(NodeRecord& node, const ClusterView& view) {
   if (node.state != "created" && node.state != "stopping") return;
   const MemberView* const member = view.Find(node.name);

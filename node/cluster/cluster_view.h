@@ -50,6 +50,16 @@ std::string_view ToString(gossip::MemberState state);
 /// first live one. Null if there is none.
 const MemberView* Housekeeper(const ClusterView& view);
 
+/// False only if the node announces that it can neither build instances nor fetch images.
+bool CanBuild(const ClusterView& view, const NodeId& node);
+
+/// The first node that is alive and can build. Null if there is none.
+const MemberView* FirstBuilder(const ClusterView& view);
+
+/// The node that fetches, inspects or receives an image for a request to `self`. That is `self`,
+/// unless only another node can build.
+NodeId NodeForImages(const ClusterView& view, const NodeId& self);
+
 /// Corrects the state in a node's row with what gossip knows: a silent node is "missing", one that
 /// has left is "stopped". For nodes unknown to gossip, only their heartbeat counts.
 void CorrectState(NodeRecord& node, const ClusterView& view);

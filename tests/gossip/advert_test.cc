@@ -110,6 +110,15 @@ TEST_CASE("Advert items: a node from before HTTPS uses plain HTTP") {
   CHECK_FALSE(identity.api_tls);
 }
 
+TEST_CASE("Advert items: a node can build unless it announces otherwise") {
+  Capacity read;
+  REQUIRE(DecodeItem(EncodeItem(Capacity{.limit = {}, .used = {}, .can_build = false}), read));
+  CHECK_FALSE(read.can_build);
+  REQUIRE(DecodeItem("\x98\x01\x02\x03\x04\x05\x06\x07\x08", read));  // from an older node
+  CHECK(read.instances == 8);
+  CHECK(read.can_build);
+}
+
 TEST_CASE("Advert items: malformed ones are refused and change nothing") {
   Role role = {.highest = {.term = 3, .holder = NodeId("a")}, .ready = true};
   const Role before = role;

@@ -26,7 +26,8 @@ struct PlacementPicture {
 /// cpus, memory and disk) and ranks the rest: first by that affinity, then by how few members of
 /// its group they have, then by how much of the scarcest resource would be left, with a bonus for
 /// cached images. The order of equal nodes depends on the instance's UUID, so that many instances
-/// are spread over them. Pure.
+/// are spread over them. Suspect nodes come after all others, and nodes that cannot build last.
+/// Pure.
 ///
 /// kNotFound: the node that the owner requires is not up. kConflict: it is drained, or no node
 /// meets the requirements of the affinity. kNoCapacity says what each node lacks. Its reason is

@@ -22,6 +22,20 @@ NodeRecord Row(const std::string& name, const std::string& state, double silent_
   return node;
 }
 
+TEST_CASE("NodeForImages: a node that cannot build chooses a live one that can, if there is one") {
+  ClusterView view;
+  for (const char* name : {"a", "b", "c"}) {
+    view.members.emplace_back().name = NodeId(name);
+    view.members.back().advert.emplace();
+  }
+  view.members[0].state = MemberState::kDead;
+  CHECK(NodeForImages(view, NodeId("c")).value == "c");
+  view.members[2].advert->capacity.can_build = false;
+  CHECK(NodeForImages(view, NodeId("c")).value == "b");
+  view.members[1].advert->capacity.can_build = false;
+  CHECK(NodeForImages(view, NodeId("c")).value == "c");
+}
+
 TEST_CASE("ClusterView: a row's state is corrected by what gossip knows") {
   struct Example {
     std::string row;

@@ -215,6 +215,15 @@ TEST_CASE("Place: a suspect node comes last, but can be chosen") {
   CHECK(scene.Ranked() == Names{"b", "a"});
 }
 
+TEST_CASE("Place: a node that cannot build comes after a suspect one, but can be chosen") {
+  Scene scene({Node("a"), Node("b", {4, 0, 0}), Node("c", {8, 0, 0})});
+  scene.cluster.members = {Member("a", gossip::MemberState::kAlive),
+                           Member("b", gossip::MemberState::kSuspect)};
+  scene.cluster.members[0].advert->capacity.can_build = false;
+  CHECK(scene.Ranked() == Names{"c", "b", "a"});
+  CHECK_THAT(scene.Place()->ranked[2].why, Contains("cannot build"));
+}
+
 TEST_CASE("Place: a drained node gets no instances, even if the owner requires it") {
   Scene scene({Node("a"), Node("b")});
   scene.nodes[1].drained = true;
