@@ -152,6 +152,9 @@ struct Instance {
 
   bool was_built() const { return power_state != "initial"; }
   bool is_unfinished_undo() const { return !was_built() && !disks_from.empty(); }
+  /// An error_message with this beginning is no failure: the node keeps trying, and then clears it.
+  static constexpr const char* kNoProgress = "no progress on node ";
+  bool makes_no_progress() const { return error_message.starts_with(kNoProgress); }
 };
 
 /// The first instance in its row of replacements. Named snapshots belong to that row.

@@ -176,6 +176,19 @@ Result<Artifact> ArtifactStore::Request(const NamespaceId& name_space, const std
   return Find(id);
 }
 
+Result<bool> ArtifactStore::MoveRequests(const std::vector<NodeId>& from, const NodeId& node) {
+  if (from.empty()) return false;
+  std::vector<Parameter> values;
+  values.emplace_back(node.value);
+  const std::string statement =
+      "UPDATE artifacts SET fetch_node = ?, version = version + 1,"
+      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE " +
+      AnyOf("fetch_node", from, values);
+  return database_.OnOneConnection<bool>([&](Session& session) -> Result<bool> {
+    return TRY(session.ExecuteBound(statement, values)) > 0;
+  });
+}
+
 Result<std::vector<Artifact>> ArtifactStore::List(const ArtifactFilter& filter) const {
   std::string where = "1";
   std::vector<Parameter> values;

@@ -65,6 +65,8 @@ class ArtifactStore {
   /// there needs it. `shared` also shares an existing artifact.
   Result<Artifact> Request(const NamespaceId& name_space, const std::string& url, bool shared,
                            const NodeId& node, Freshness freshness = Freshness::kCachedWillDo);
+  /// Moves the requested fetches of the nodes `from` to `node`. Returns whether there were any.
+  Result<bool> MoveRequests(const std::vector<NodeId>& from, const NodeId& node);
   Result<std::vector<Artifact>> List(const ArtifactFilter& filter) const;  ///< live, by creation
   Result<Artifact> Find(const ArtifactId& id) const;                       ///< kNotFound
 

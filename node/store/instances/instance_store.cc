@@ -315,6 +315,19 @@ Result<void> InstanceStore::RecordObstacle(const InstanceId& id, const std::stri
   });
 }
 
+Result<void> InstanceStore::ReplaceMessage(const Instance& instance, const std::string& message) {
+  const std::string text = Storable(message);
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const auto changed = TRY(session.Execute(
+        "UPDATE instances SET error_message = ?, version = version + 1"
+        " WHERE uuid = ? AND state = ? AND error_message = ? AND error_message <> ?",
+        text, instance.uuid, ToString(instance.state), instance.error_message, text));
+    if (changed == 0 || text.empty()) return {};
+    return events_.Add(session,
+                       {.object_type = "instance", .object = instance.uuid.value, .message = text});
+  });
+}
+
 Result<void> InstanceStore::WantPower(const InstanceId& id, bool on) {
   TRY(database_.Execute(
       "UPDATE instances SET power_wanted = ?, power_ons = power_ons + ?, version = version + 1"

@@ -130,6 +130,9 @@ class InstanceStore {
   /// message.
   Result<void> RecordObstacle(const InstanceId& id, const std::string& message,
                               PowerState power = PowerState::kOff);
+  /// Replaces the error_message that `instance` has by `message`, and adds it as an event unless it
+  /// is empty. Does nothing if the row has another state or message by now.
+  Result<void> ReplaceMessage(const Instance& instance, const std::string& message);
   /// Records that its owner has paused it. Any other power state clears that.
   Result<void> WantPause(const InstanceId& id);
   Result<void> WantPower(const InstanceId& id, bool on);
