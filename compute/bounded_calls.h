@@ -58,6 +58,9 @@ class BoundedCalls {
     return GivenUp(key);
   }
 
+  /// kUnavailable if Run() would refuse a call with `key`.
+  Result<void> Admit(const std::string& key) const;
+
   /// Waits until all abandoned calls with `key` have returned, but no longer than for a call.
   void AwaitAbandoned(const std::string& key) const;
 
@@ -70,7 +73,6 @@ class BoundedCalls {
     std::multiset<std::string> abandoned;  // keys
   };
 
-  Result<void> Admit(const std::string& key) const;
   static Result<void> Begin(std::function<void()> body);
   tl::unexpected<Error> GivenUp(const std::string& key) const;
 

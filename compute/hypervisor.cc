@@ -85,6 +85,7 @@ struct PowerChange {
   std::vector<Power> from;
   std::vector<Power> done;
   int (*act)(virDomainPtr);
+  bool starts_qemu = false;
   bool ends_qemu = false;
 };
 
@@ -109,6 +110,7 @@ Result<void> Change(LibvirtLink& link, const InstanceId& id, const PowerChange& 
     if (LostQemu()) failure.value().code = Code::kUnavailable;
     return failure;
   };
+  if (change.starts_qemu) return link.CallToStart(id, link.OnDomain(id, work));
   return change.ends_qemu ? link.CallToEnd(id, work) : link.CallOnDomain(id, work);
 }
 
@@ -183,7 +185,7 @@ Result<std::map<InstanceId, DomainState>> Hypervisor::List() {
 }
 
 Result<DomainState> Hypervisor::State(const InstanceId& id) {
-  return link_->CallOnDomain(id, StateOf);
+  return link_->CallForState(id, StateOf);
 }
 
 Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xml) {
@@ -208,15 +210,15 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
     log::Warn("its disks use threads instance={} error={}", id, started.error().message);
     return DefineAndCreate(connection, id, WithDiskThreads(text));
   };
-  return link_->Call(id.value, start);
+  return link_->CallToStart(id, start);
 }
 
 Result<void> Hypervisor::Remove(const InstanceId& id, bool keep_nvram) {
   const unsigned nvram = keep_nvram ? VIR_DOMAIN_UNDEFINE_KEEP_NVRAM : VIR_DOMAIN_UNDEFINE_NVRAM;
-  // First, because other calls are refused while a QEMU that hangs does not answer one.
+  // First, because a call to a QEMU that hangs holds the lock of the domain.
   const auto off = PowerOff(id);
   if (!off && off.error().code == Code::kUnavailable) return off;
-  auto removed = link_->CallOnDomain(id, [id, nvram](virDomainPtr domain) -> Result<void> {
+  auto removed = link_->CallToRemove(id, [id, nvram](virDomainPtr domain) -> Result<void> {
     // A start that was stuck may have succeeded since.
     if (virDomainIsActive(domain) == 1 && virDomainDestroy(domain) < 0) {
       const auto failure = LibvirtFailure("instance {} could not be stopped", id);
@@ -242,7 +244,8 @@ Result<void> Hypervisor::PowerOn(const InstanceId& id) {
                 {.verb = "switched on",
                  .from = {Power::kOff, Power::kCrashed},
                  .done = {Power::kOn},
-                 .act = &Create});
+                 .act = &Create,
+                 .starts_qemu = true});
 }
 
 Result<void> Hypervisor::PowerOff(const InstanceId& id) {

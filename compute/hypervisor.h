@@ -56,8 +56,9 @@ struct CopyProgress {
 /// Each call reads the state from libvirt, and can be repeated. The connection is opened when it is
 /// first needed, and again after a restart of libvirtd. Without a connection, calls return
 /// kUnavailable. They also do if libvirtd does not answer in time. Such a call may still take
-/// effect, and until it ends, other calls for the same domain are refused in the same way, except
-/// those that end its QEMU.
+/// effect, and until it ends, other calls for the same domain are refused in the same way.
+/// PowerOff() still works. So do State() and Remove(), unless that call starts or removes the
+/// domain.
 ///
 /// Thread: worker (libvirt blocks).
 class Hypervisor {

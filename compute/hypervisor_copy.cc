@@ -78,10 +78,29 @@ Result<CopyProgress> FollowMirror(virDomainPtr domain, const Mirror& mirror) {
   return CopyProgress{.done = mirror.ready, .bytes = job.cur, .total_bytes = job.end};
 }
 
+/// Runs `work(domain)`. libvirt gives up after 30 s of waiting for the lock of the domain, when the
+/// caller has long stopped waiting and expects the call to take effect. So `work` is repeated then.
+template <class Work, class Answer = std::invoke_result_t<Work, virDomainPtr>>
+Answer CallForCopy(Hypervisor& hypervisor, LibvirtLink& link, const InstanceId& id, Work work) {
+  constexpr int kMaxAttempts = 4;
+  Answer answer = link.CallOnDomain(id, [work = std::move(work)](virDomainPtr domain) -> Answer {
+    for (int attempt = 1;; ++attempt) {
+      Answer done = work(domain);
+      if (done || done.error().code != Code::kTimeout || attempt == kMaxAttempts) return done;
+    }
+  });
+  if (answer || answer.error().code != Code::kUnavailable) return answer;
+  const auto state = hypervisor.State(id);
+  // A lost call must not keep a copy under way, because that holds back a deletion.
+  if (state && IsOff(*state)) return Fail(Code::kConflict, "instance {} is off", id);
+  if (state) link.PauseQemuPolling();
+  return answer;
+}
+
 }  // namespace
 
 Result<void> Hypervisor::BeginCopy(const InstanceId& id, const std::string& xml) {
-  return link_->CallOnDomain(id, [id, xml](virDomainPtr domain) -> Result<void> {
+  return CallForCopy(*this, *link_, id, [id, xml](virDomainPtr domain) -> Result<void> {
     // Discard the result of an earlier copy.
     TRY(JobStatistics::Read(domain, VIR_DOMAIN_JOB_STATS_COMPLETED));
     if (virDomainBackupBegin(domain, xml.c_str(), /*checkpointXML=*/nullptr, /*flags=*/0) < 0) {
@@ -95,7 +114,7 @@ Result<void> Hypervisor::BeginThinCopy(const InstanceId& id, const std::string& 
                                        const std::string& path) {
   const std::string xml = fmt::format(
       "<disk type='file'><driver type='qcow2'/><source file='{}'/></disk>", EscapeXml(path));
-  return link_->CallOnDomain(id, [id, device, xml](virDomainPtr domain) -> Result<void> {
+  return CallForCopy(*this, *link_, id, [id, device, xml](virDomainPtr domain) -> Result<void> {
     // Discard the result of an earlier copy.
     TRY(JobStatistics::Read(domain, VIR_DOMAIN_JOB_STATS_COMPLETED));
     constexpr unsigned kFlags =
@@ -110,7 +129,7 @@ Result<void> Hypervisor::BeginThinCopy(const InstanceId& id, const std::string& 
 }
 
 Result<CopyProgress> Hypervisor::FollowCopy(const InstanceId& id) {
-  return link_->CallOnDomain(id, [id](virDomainPtr domain) -> Result<CopyProgress> {
+  return CallForCopy(*this, *link_, id, [id](virDomainPtr domain) -> Result<CopyProgress> {
     if (const auto mirror = TRY(FindMirror(domain))) return FollowMirror(domain, *mirror);
     const JobStatistics now = TRY(JobStatistics::Read(domain, /*flags=*/0));
     if (now.type() != VIR_DOMAIN_JOB_NONE) {
@@ -131,7 +150,7 @@ Result<CopyProgress> Hypervisor::FollowCopy(const InstanceId& id) {
 }
 
 Result<void> Hypervisor::AbortCopy(const InstanceId& id) {
-  const auto aborted = link_->CallOnDomain(id, [id](virDomainPtr domain) -> Result<void> {
+  const auto aborted = CallForCopy(*this, *link_, id, [id](virDomainPtr domain) -> Result<void> {
     if (const auto mirror = TRY(FindMirror(domain))) TRY(EndMirror(domain, *mirror));
     const JobStatistics now = TRY(JobStatistics::Read(domain, /*flags=*/0));
     if (now.type() == VIR_DOMAIN_JOB_NONE || virDomainAbortJob(domain) == 0) return {};

@@ -4,6 +4,7 @@
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -78,11 +79,15 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   /// Runs `work(connection)`, and repeats it if the connection was broken, most likely by a restart
   /// of libvirtd. So it must be safe to repeat `work`. It must also own everything that it uses,
   /// because it may continue after the timeout. `key` names its subject: while a call is stuck,
-  /// others with the same key fail. kUnavailable if there is no answer.
+  /// others with the same key fail, and so do those that name it as `after`. kUnavailable if there
+  /// is no answer.
   template <class Work, class Answer = std::invoke_result_t<Work, virConnectPtr>>
-  Answer Call(const std::string& key, Work work) {
-    auto answer = calls_.Run<typename Answer::value_type>(
-        key, [self = shared_from_this(), work = std::move(work)] { return self->CallNow(work); });
+  Answer Call(const std::string& key, Work work, const std::string& after = {}) {
+    auto answer = [&]() -> Answer {
+      TRY(calls_.Admit(after));
+      return calls_.Run<typename Answer::value_type>(
+          key, [self = shared_from_this(), work = std::move(work)] { return self->CallNow(work); });
+    }();
     if (!answer && answer.error().code == Code::kUnavailable) {
       Leave();
       answer.error().message = fmt::format("libvirt at {}: {}", uri_, answer.error().message);
@@ -93,17 +98,55 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   /// The same for `work(domain)`, with the domain of `id`.
   template <class Work>
   auto CallOnDomain(const InstanceId& id, Work work) {
-    return CallAbout(id.value, id, std::move(work));
+    return Call(id.value, OnDomain(id, std::move(work)), LifecycleKey(id));
+  }
+
+  /// The same for a `work` that only reads the state. libvirtd knows that without QEMU.
+  template <class Work>
+  auto CallForState(const InstanceId& id, Work work) {
+    return Call("the state of " + id.value, OnDomain(id, std::move(work)), LifecycleKey(id));
+  }
+
+  /// The same for a `work` that undefines the domain. It waits only for a stuck start, because no
+  /// other late call can bring the domain back.
+  template <class Work>
+  auto CallToRemove(const InstanceId& id, Work work) {
+    return Call(LifecycleKey(id), OnDomain(id, std::move(work)));
   }
 
   /// The same for a `work` that ends the domain's QEMU. If QEMU hangs, other calls may be stuck
   /// until it ends. So this one is not refused because of them, and waits for them when it is done.
   template <class Work>
   auto CallToEnd(const InstanceId& id, Work work) {
-    const auto answer = CallAbout("the end of " + id.value, id, std::move(work));
-    if (answer) calls_.AwaitAbandoned(id.value);
+    const auto answer = Call("the end of " + id.value, OnDomain(id, std::move(work)));
+    if (answer) {
+      calls_.AwaitAbandoned(id.value);
+      calls_.AwaitAbandoned(LifecycleKey(id));
+    }
     return answer;
   }
+
+  /// Call() for a `work(connection)` that may define or start the domain of `id`.
+  template <class Work>
+  auto CallToStart(const InstanceId& id, Work work) {
+    return Call(LifecycleKey(id), std::move(work), id.value);
+  }
+
+  /// Makes a `work(connection)` of a `work(domain)`.
+  template <class Work, class Answer = std::invoke_result_t<Work, virDomainPtr>>
+  auto OnDomain(const InstanceId& id, Work work) {
+    return [this, id, work = std::move(work)](virConnectPtr connection) -> Answer {
+      const DomainHandle domain = TRY(Find(connection, id));
+      return work(domain.get());
+    };
+  }
+
+  /// libvirt locks a domain while it asks its QEMU for figures. With a starved QEMU, the polling
+  /// would hold that lock most of the time. So it pauses for a minute when a copy has had to wait.
+  void PauseQemuPolling() {
+    polls_from_ = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  }
+  bool MayPollQemu() const { return std::chrono::steady_clock::now() >= polls_from_.load(); }
 
   /// Calls `read` with the figures of each of our domains. `figures` and `which` are flags of
   /// virConnectGetAllDomainStats(): one call reads all domains, and skips figures for which it
@@ -135,12 +178,8 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   const std::string& prefix() const { return prefix_; }
 
  private:
-  template <class Work, class Answer = std::invoke_result_t<Work, virDomainPtr>>
-  Answer CallAbout(const std::string& key, const InstanceId& id, Work work) {
-    return Call(key, [this, id, work = std::move(work)](virConnectPtr connection) -> Answer {
-      const DomainHandle domain = TRY(Find(connection, id));
-      return work(domain.get());
-    });
+  static std::string LifecycleKey(const InstanceId& id) {
+    return "the start or removal of " + id.value;
   }
 
   template <class Work>
@@ -162,6 +201,7 @@ class LibvirtLink : public std::enable_shared_from_this<LibvirtLink> {
   const std::string uri_;
   const std::string prefix_;
   BoundedCalls calls_;
+  std::atomic<std::chrono::steady_clock::time_point> polls_from_ = {};
   std::mutex mutex_;  // protects connection_, also while it is being opened
   ConnectionHandle connection_;
 };
