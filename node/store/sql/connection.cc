@@ -147,7 +147,10 @@ void Session::Connection::Note(Failure failure) {
   last_failure = failure;
   if (failure == Failure::kDeadlock) ++counters_.deadlocks;
   if (IsAway(failure)) ++counters_.gone;
-  if (failure == Failure::kFull) ++counters_.full;
+  if (failure == Failure::kFull) {
+    ++counters_.full;
+    counters_.last_full = Clock::now();
+  }
 }
 
 Session::Connection::Connection(Counters& counters) : counters_(counters) {
@@ -250,11 +253,13 @@ Result<bool> Session::Connection::CheckReady() {
   if (galera.empty() || galera[0].Text(1) != "ON") return false;
   std::map<std::string, std::string> status;
   for (const Row& row : TRY(Query("SHOW GLOBAL STATUS WHERE variable_name IN ('wsrep_ready',"
-                                  " 'wsrep_cluster_size', 'wsrep_local_state')",
+                                  " 'wsrep_cluster_size', 'wsrep_local_state',"
+                                  " 'wsrep_incoming_addresses')",
                                   {}))) {
     status[row.Text(0)] = row.Text(1);
   }
   replicas = static_cast<int>(Row({status["wsrep_cluster_size"]}).Integer(0));
+  members = status["wsrep_incoming_addresses"];
   synced = status["wsrep_local_state"] == "4";
   if (status["wsrep_ready"] == "ON") return true;
   last_failure = Failure::kServerGone;

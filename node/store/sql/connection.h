@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <list>
@@ -49,6 +50,7 @@ class Session::Connection {
     Count deadlocks = 0;  ///< and lock timeouts
     Count gone = 0;       ///< statements and connection attempts that no server answered
     Count full = 0;       ///< statements that the server had no disk space for
+    std::atomic<std::chrono::steady_clock::time_point> last_full = {};
   };
 
   explicit Connection(Counters& counters);
@@ -84,9 +86,10 @@ class Session::Connection {
   bool may_have_changed = false;  ///< a statement other than a query was sent outside a transaction
   bool may_have_committed = false;  ///< since the pool has last looked
   std::chrono::steady_clock::time_point last_used;
-  int generation = 0;  ///< of the pool, when it was opened
-  bool synced = true;  ///< as of CheckReady(): not busy with a transfer to or from another member
-  int replicas = 0;    ///< members of the Galera cluster, as of CheckReady()
+  int generation = 0;   ///< of the pool, when it was opened
+  bool synced = true;   ///< as of CheckReady(): not busy with a transfer to or from another member
+  int replicas = 0;     ///< members of the Galera cluster, as of CheckReady()
+  std::string members;  ///< their addresses, as HOST:PORT with commas
 
  private:
   struct Prepared;

@@ -272,6 +272,7 @@ struct Database::Pool {
         return false;
     }
     replicas = static_cast<std::uint64_t>(check.replicas);
+    members.Write(check.members);
     return true;
   }
 
@@ -281,6 +282,7 @@ struct Database::Pool {
   Published<Hosts> hosts;
   ByLabels<Count> used;               ///< 1 for the host in use, 0 for others
   Count replicas = 0;                 ///< copies of the database that are up to date or catch up
+  Published<std::string> members;     ///< their addresses
   Clock::time_point chosen_at;        // only for ChooseHost(), like the next
   std::int64_t chosen_after = -1;     ///< statements
   std::atomic<std::size_t> host = 0;  ///< in use
@@ -376,6 +378,24 @@ std::string Database::host_name() const {
 
 std::size_t Database::host_count() const { return pool_->hosts.Read()->order.size(); }
 std::uint64_t Database::replicas() const { return pool_->replicas; }
+
+std::vector<std::string> Database::MissingHosts() const {
+  const auto hosts = pool_->hosts.Read();
+  const std::string members = "," + *pool_->members.Read();
+  std::vector<std::string> missing;
+  for (const std::size_t i : hosts->order) {
+    const std::string& name = hosts->options.hosts.at(i).name;
+    if (members.find("," + name + ":") == std::string::npos) missing.push_back(name);
+  }
+  if (replicas() == 0 || missing.size() + replicas() != hosts->order.size()) missing.clear();
+  return missing;
+}
+
+bool Database::WasFullLately() const {
+  constexpr std::chrono::seconds kLately{20};
+  return pool_->counters.full > 0 && Clock::now() - pool_->counters.last_full.load() < kLately;
+}
+
 std::int64_t Database::statements() const {
   return static_cast<std::int64_t>(pool_->counters.statements.count());
 }

@@ -186,6 +186,10 @@ class Database {
   std::size_t host_count() const;
   /// The number of hosts that have a copy and are connected; 0 with one host.
   std::uint64_t replicas() const;
+  /// The names of the other hosts. It is empty if Galera knows the hosts by other names.
+  std::vector<std::string> MissingHosts() const;
+  /// Whether a statement has failed for a full disk in the last seconds.
+  bool WasFullLately() const;
 
   /// The number of statements since the start. Benchmarks use it.
   std::int64_t statements() const;
