@@ -62,6 +62,7 @@ struct NodeRecord {
   std::string rotation = {};                 ///< identifies the shared secrets in use there
   std::string public_ip6 = {};               ///< empty: it has no way out by IPv6
   std::vector<std::string> addresses6 = {};  ///< all, except the link-local ones
+  bool replica_has_space = false;  ///< Only the other replicas of the database read its column.
 };
 
 std::set<IpAddress> PublicAddressesOf(const std::vector<NodeRecord>& nodes);
