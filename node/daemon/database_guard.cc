@@ -104,6 +104,7 @@ DatabaseGuard::DatabaseGuard(const Config& config, EventLoop& loop, WorkerPool& 
       cluster_(std::move(cluster)),
       job_(loop, workers, "database guard", /*period_ticks=*/30, [this] {
         return [this, kept = Keep()] {
+          job_.NoteResult(kept);
           const std::string error = kept ? "" : kept.error().message;
           if (error_.Changes(error)) log::Warn("the database is not guarded error={}", error);
         };

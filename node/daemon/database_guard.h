@@ -41,6 +41,7 @@ class DatabaseGuard {
                 const store::CurrentPicture& rows, ReadCluster cluster);
 
   void Wake() { job_.Wake(); }
+  PeriodicJob& job() { return job_; }
   void Tick() { job_.Tick(); }
   void Stop() { job_.Stop(); }
 

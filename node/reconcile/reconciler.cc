@@ -210,6 +210,7 @@ Result<Reconciler::Comparison> Reconciler::WithoutDatabase(const Actual& actual,
 }
 
 void Reconciler::OnGathered(const Result<Comparison>& found) {
+  gathering_.NoteResult(found);
   ++(found ? passes_ : passes_failed_);
   if (error_.Changes(found ? "" : found.error().message)) {
     log::Warn("nothing is reconciled for now error={}", found.error().message);

@@ -73,6 +73,7 @@ class Reconciler {
 
   /// Something may have changed. Thread: any.
   void Wake() { gathering_.Wake(); }
+  PeriodicJob& job() { return gathering_; }
   /// Call every second. Retries failures, and repeats everything a whole period after the last
   /// pass.
   void Tick() {

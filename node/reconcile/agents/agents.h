@@ -81,6 +81,7 @@ class Agents {
   void EndBoot(const InstanceId& id, BootState next);
   /// There may be a new operation.
   void Wake() { looking_.Wake(); }
+  PeriodicJob& job() { return looking_; }
   /// Begins nothing new, and ends waits for other nodes.
   void Stop() {
     looking_.Stop();

@@ -87,6 +87,7 @@ bool GroupKeeper::Pass() {
     const OpenPorts open = Probe(picture);
     for (const Group& group : picture.groups) {
       ++(Keep(group, picture, open, *tenure) ? complete : incomplete);
+      PeriodicJob::NoteProgress();
     }
   }
   counts_[{{"state", "complete"}}] = complete;

@@ -52,6 +52,7 @@ class GroupKeeper {
 
   /// Groups or members may have changed. Thread: any.
   void Wake() { job_.Wake(); }
+  PeriodicJob& job() { return job_; }
   /// Call every second, with the tenure of this node if it has one.
   void Tick(const std::optional<Tenure>& tenure);
   void Stop() { job_.Stop(); }

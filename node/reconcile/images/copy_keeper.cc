@@ -66,6 +66,7 @@ PeriodicJob::Finish CopyKeeper::Look() {
 }
 
 void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
+  looking_.NoteResult(plan);
   looked_at_ = ticks_;
   std::string error = plan ? "" : plan.error().message;
   if (plan && plan->without_room > 0) error = "no node has room for more copies of some blobs";

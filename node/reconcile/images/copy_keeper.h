@@ -44,6 +44,7 @@ class CopyKeeper {
 
   /// Blobs, nodes or their files may have changed. Frequent calls are combined. Thread: any.
   void Wake();
+  PeriodicJob& job() { return looking_; }
   /// Call every second. Plans if there was a reason, and at the latest a whole period after the
   /// last time.
   void Tick();

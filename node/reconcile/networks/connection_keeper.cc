@@ -35,6 +35,7 @@ ConnectionKeeper::ConnectionKeeper(EventLoop& loop, WorkerPool& workers,
       cluster_id_(std::move(cluster_id)),
       job_(loop, workers, "connections", /*period_ticks=*/1, [this] {
         return [this, passed = Pass()] {
+          job_.NoteResult(passed);
           if (error_.Changes(passed ? "" : passed.error().message))
             log::IfFailed("keeping the connections of guests", passed);
         };

@@ -25,6 +25,7 @@ class ConnectionKeeper {
 
   /// Call every second.
   void Tick() { job_.Tick(); }
+  PeriodicJob& job() { return job_; }
 
  private:
   Result<void> Pass();  // worker

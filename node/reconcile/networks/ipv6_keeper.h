@@ -33,6 +33,7 @@ class Ipv6Keeper {
 
   /// Call after each pass over the meshes.
   void Wake() { job_.Wake(); }
+  PeriodicJob& job() { return job_; }
   void Stop() { job_.Stop(); }
 
   /// Returns why IPv6 does not pass this node although it should, or an empty text.

@@ -234,6 +234,7 @@ Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,
 }
 
 void MeshKeeper::OnKept(const Result<Pass>& pass) {
+  job_.NoteResult(pass);
   on_pass_();
   if (!pass) {
     LogNew({{NetworkId("all"), pass.error()}});

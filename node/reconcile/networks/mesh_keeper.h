@@ -55,6 +55,7 @@ class MeshKeeper {
 
   /// Networks or NICs may have changed. Thread: any.
   void Wake() { job_.Wake(); }
+  PeriodicJob& job() { return job_; }
   /// Nodes have joined or left. Thread: any.
   void WakeForPeers() {
     peers_changed_ = true;

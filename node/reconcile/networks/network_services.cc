@@ -150,6 +150,7 @@ Result<void> NetworkServices::Pass() {
 }
 
 void NetworkServices::OnPassed(const Result<void>& passed) {
+  job_.NoteResult(passed);
   const std::string error = passed ? "" : passed.error().message;
   if (error_.Changes(error)) log::Warn("this node cannot serve networks error={}", error);
   // Networks without services should not wait for a whole period.

@@ -101,6 +101,7 @@ class NetworkServices {
 
   /// Networks or their guests may have changed. Thread: any.
   void Wake() { job_.Wake(); }
+  PeriodicJob& job() { return job_; }
   /// Call every second and after each change, with the present duty.
   void Tick(const Duty& duty);
 

@@ -38,6 +38,7 @@ class PublicPortKeeper {
   explicit PublicPortKeeper(Options options);
 
   void Wake() { job_.Wake(); }
+  PeriodicJob& job() { return job_; }
   /// Call every second.
   void Tick();
   void Stop() { job_.Stop(); }
