@@ -35,7 +35,11 @@ sf_library(sf_daemon
   daemon/storage_checks.cc
   daemon/storage_lock.cc
   daemon/database_identity.cc
-  daemon/new_secrets.cc)
+  daemon/new_secrets.cc
+  daemon/disk_probe.cc
+  daemon/health_values.cc
+  daemon/job_scheduler.cc
+  daemon/schedule.cc)
 target_link_libraries(sf_daemon
   PUBLIC sf_cluster sf_api sf_http sf_config sf_reconcile sf_store sf_compute sf_net sf_images sf_templates sf_base
   PRIVATE PkgConfig::SYSTEMD)

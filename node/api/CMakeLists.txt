@@ -52,7 +52,8 @@ sf_library(sf_api
   routes/usage.cc
   routes/client.cc
   routes/client_file.cc
-  auth/key_watch.cc)
+  auth/key_watch.cc
+  routes/conditions.cc)
 target_include_directories(sf_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_api
   PUBLIC sf_control sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base

@@ -18,6 +18,7 @@
 #include "node/api/forwarding/streams.h"
 #include "node/api/router.h"
 #include "node/api/routes/health.h"
+#include "node/base/published.h"
 
 namespace sf::api {
 
@@ -70,6 +71,7 @@ struct Context : ApiOptions {
   KeyWatch key_watch{rows, store.namespaces};
   Streams streams{store, self, keys, cluster, local, forward, key_watch, connect};
   Health health{health_values};
+  Published<NodeNotices> node_notices;
   Slots arriving_uploads{forwards};
   Slots downloads{(forwards + 1) / 2};
   Slots copies{(forwards + 3) / 4};  ///< of blobs, to other nodes

@@ -39,17 +39,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kDatabaseHostPeriod = 2s;
-constexpr auto kAwayPeriod = 30s;
-constexpr auto kPicturePeriod = 10s;
-constexpr auto kCertificatePeriod = 60s;
-
-bool AllAlive(const ClusterView& view) {
-  return std::ranges::all_of(view.members, [](const MemberView& member) {
-    return member.state == gossip::MemberState::kAlive;
-  });
-}
-
 Result<Ground> PrepareGround(const Config& config) {
   auto certificates = TRY(Certificates::Read(config));
   Templates templates = TRY(Templates::Load(config.template_path));
@@ -121,7 +110,9 @@ void Daemon::AddMetrics() {
   core_.metrics.Gauge("shakenfist_database_writable",
                       "Whether the last heartbeat could be written.", core_.database_writable);
   core_.metrics.Gauge("shakenfist_rotation_unfinished",
-                      "Whether this node accepts both old and new secrets.", rotation_unfinished_);
+                      "Whether this node accepts old secrets, or knows that another one does.",
+                      [this] { return IsRotationUnfinished(); });
+  front_.api.context.health.AddMetrics(core_.metrics);
   AddHostMetrics(core_.metrics, core_.config, core_.cluster_id, *core_.accelerator);
 }
 
@@ -149,25 +140,26 @@ Result<void> Daemon::AwaitRegistration() {
 }
 
 // Completes a start without the database when it answers.
-void Daemon::RegisterLate() {
+Result<void> Daemon::RegisterLate() {
+  if (registered_) return {};
   const auto found = FetchSecrets(core_.config, *core_.store);
-  const auto done = found ? Register() : Result<void>(tl::unexpected(found.error()));
+  auto done = found ? Register() : Result<void>(tl::unexpected(found.error()));
+  if (!done && done.error().code == Code::kUnavailable) return done;
   core_.loop.Post([this, done] {
-    registering_ = false;
-    if (!done && done.error().code == Code::kUnavailable) return;
     registered_ = true;
     if (done) return log::Info("the database answers, and knows this node again");
     fatal_ = done.error().message;
     core_.loop.Stop();
   });
+  return {};
 }
 
-void Daemon::RememberRows() {
+Result<void> Daemon::RememberRows() {
   const auto picture = core_.rows.Last();
-  if (picture->changes == remembered_) return;
-  const auto done = store::RememberPicture(core_.config.storage_path, *picture);
-  if (!done) return log::Warn("the rows are not on the disk error={}", done.error().message);
+  if (picture->changes == remembered_) return {};
+  TRY(store::RememberPicture(core_.config.storage_path, *picture));
   remembered_ = picture->changes;
+  return {};
 }
 
 // Joins the cluster through the operator's seeds, and through the nodes that the database knows or
@@ -260,7 +252,7 @@ Result<void> Daemon::Run() {
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
   if (const auto rows = core_.rows.Fresh())
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
-  RememberRows();
+  log::IfFailed("saving the rows", RememberRows());
   if (!fatal_.empty()) return Fail(Code::kConflict, "{}", fatal_);
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);
@@ -276,15 +268,7 @@ void Daemon::Stop(Ending ending) {
     networks_.voice.OnStop();
     (void)core_.store->nodes.SetState(core_.self, "stopping");
   });
-  guests_.reconciler.Stop();
-  guests_.agents.Stop();
-  networks_.meshes.Stop();
-  networks_.public_ports.Stop();
-  networks_.ipv6.Stop();
-  networks_.database.Stop();
-  secrets_job_.Stop();
-  files_.copies.Stop();
-  front_.groups.Stop();
+  jobs_.Stop();
   LeaveCluster(ending);
 }
 
@@ -303,87 +287,37 @@ void Daemon::LeaveCluster(Ending ending) {
 }
 
 void Daemon::WakeJobs() {
-  guests_.reconciler.Wake();
-  guests_.agents.Wake();
-  networks_.meshes.Wake();
-  if (!core_.cluster->role().Serving()) return;
-  networks_.services.Wake();
-  front_.groups.Wake();
+  jobs_.OnRowsChanged();
+  if (core_.cluster->role().Serving()) networks_.services.Wake();
 }
 
 void Daemon::TellServices() {
   const RoleKeeper& role = core_.cluster->role();
   const std::uint64_t term = role.role().highest.term;
+  serving_term_ = role.Serving() ? term : 0;
   networks_.services.Tick({role.Serving(), role.Unsure(), term});
   front_.groups.Tick(role.Serving() ? std::optional(Tenure{term, core_.self}) : std::nullopt);
 }
 
 void Daemon::Tick() {
-  guests_.reconciler.Tick();
-  networks_.meshes.Tick();
-  networks_.connections.Tick();
-  networks_.public_ports.Tick();
-  networks_.database.Tick();
-  secrets_job_.Tick();
-  files_.copies.Tick();
   core_.cluster->Tick();
   core_.rows.Tick();
-  if (!registered_ && !registering_) {
-    registering_ = core_.workers.Submit("heartbeat", [this] { RegisterLate(); });
-  }
-  if (core_.rows.away() && !following_) {
-    following_ = core_.workers.Submit("database move", [this] { FollowDatabase(); });
-  }
   TellServices();
-  if (networks_.voice.EndsSoon()) {
-    (void)core_.workers.Submit("members", [this] { networks_.voice.Prolong(*core_.view()); });
-  }
+  jobs_.Tick(!core_.rows.away() && core_.database_writable != 0);
 }
 
 void Daemon::Schedule() {
+  AddJobs();
   core_.loop.OnSignal(SIGTERM, [this] { Stop(); });
   // Under systemd, SIGINT announces a restart: see sf-node.service.
   const bool is_service = std::getenv("NOTIFY_SOCKET") != nullptr;
   core_.loop.OnSignal(SIGINT,
                       [this, is_service] { Stop(is_service ? Ending::kRestart : Ending::kStop); });
-  const auto refresh = [this] {
-    (void)core_.workers.Submit("certificates", [this] { RefreshCertificates(); });
-  };
-  core_.loop.OnSignal(SIGHUP, refresh);
-  core_.loop.Every(kCertificatePeriod, refresh);
   core_.loop.Every(1s, [this] { Tick(); });
   core_.loop.Every(500ms, [this] {
     // The role keeper notices if this process has been stopped for a while.
     core_.cluster->WakeRole();
     networks_.services.Prolong();
-  });
-  core_.loop.Every(kDatabaseHostPeriod, [this] {
-    core_.store->database.ShareWith(core_.view()->members.size());
-    (void)core_.workers.Submit("database host", [this] { core_.store->database.ChooseHost(); });
-  });
-  core_.loop.Every(api::KeyWatch::kPeriod, [this] {
-    (void)core_.workers.Submit("deleted keys", [this] { front_.api.context.key_watch.Sweep(); });
-  });
-  core_.loop.Every(kPicturePeriod, [this] {
-    (void)core_.workers.Submit("picture memory", [this] { RememberRows(); });
-  });
-  core_.loop.Every(kHeartbeatPeriod, [this] {
-    if (!registered_) return;
-    (void)core_.workers.Submit("heartbeat", [this] { Heartbeat(); });
-    const RoleKeeper& role = core_.cluster->role();
-    if (!role.Serving()) return;
-    (void)core_.workers.Submit("lost nodes",
-                               [this, term = role.role().highest.term] { DeclareLost(term); });
-  });
-  // Blobs of a node that is away have to be copied elsewhere after some time.
-  core_.loop.Every(kAwayPeriod, [this] {
-    if (!AllAlive(*core_.view())) files_.copies.Wake();
-  });
-  core_.loop.Every(kMaintenancePeriod,
-                   [this] { (void)core_.workers.Submit("maintenance", [this] { Maintain(); }); });
-  core_.loop.Every(compute::UsageHistory::kPeriod, [this] {
-    (void)core_.workers.Submit("usage", [this] { ReadUsage(); });
-    (void)core_.workers.Submit("health", [this] { front_.api.context.health.Sample(); });
   });
   std::uint64_t watchdog_us = 0;
   if (sd_watchdog_enabled(0, &watchdog_us) > 0) {

@@ -33,17 +33,19 @@ class Daemon {
  private:
   explicit Daemon(Ground ground) : core_(std::move(ground)) {}
 
-  static constexpr std::chrono::seconds kHeartbeatPeriod{10};
   static constexpr std::chrono::seconds kMaintenancePeriod{60};
 
   void AddMetrics();
   Result<void> RecoverFiles();
   Result<void> AwaitRegistration();
   Result<void> Register();
-  void RegisterLate();  // It runs on a worker.
-  void RememberRows();  // It runs on a worker.
+  Result<void> RegisterLate();  // It runs on a worker.
+  Result<void> RememberRows();  // It runs on a worker.
   Result<void> JoinCluster();
   void Schedule();
+  void AddJobs();
+  void AddKeepers();
+  void AddDatabaseJobs();
   void Tick();  ///< It is called every second.
   enum class Ending { kStop, kRestart };
   void Stop(Ending ending = Ending::kStop);
@@ -52,18 +54,21 @@ class Daemon {
   void WakeNode(const NodeId& node);
   void Report(const reconcile::Desired& desired, const reconcile::Actual& actual);
   void TellServices();
-  void DeclareLost(std::uint64_t term);           // It runs on a worker.
+  Result<void> DeclareLost();                     // It runs on a worker.
   NodeRecord Describe();                          // It runs on a worker.
-  void Heartbeat();                               // It runs on a worker.
+  Result<void> Heartbeat();                       // It runs on a worker.
   void FollowRows(const store::FreshRows& rows);  // It runs on a worker.
   void FollowDatabase();                          // It runs on a worker.
   void FollowKeys(const std::string& key_ring);   // It runs on a worker.
-  void RefreshCertificates();                     // It runs on a worker.
+  Result<void> RefreshCertificates();             // It runs on a worker.
   Result<void> TellLocalCommands();
-  void ReadUsage();           // It runs on a worker.
-  void Maintain();            // It runs on a worker.
-  void TendFiles();           // It runs on a worker.
-  void BringBooksUpToDate();  // It runs on a worker.
+  void ReadUsage();                   // It runs on a worker.
+  Result<void> Maintain();            // It runs on a worker.
+  Result<void> TendFiles();           // It runs on a worker.
+  Result<void> BackUpDaily();         // It runs on a worker.
+  Result<void> BringBooksUpToDate();  // It runs on a worker.
+
+  bool IsRotationUnfinished() const;
 
   // These run on a worker.
   PeriodicJob::Finish FollowSecrets();
@@ -72,6 +77,7 @@ class Daemon {
   Result<void> TakeAuthority(const store::SharedSecret& authority);
 
   Core core_;
+  JobScheduler& jobs_ = core_.jobs;
   const api::Wake wake_ = [this](const NodeId& node) { WakeNode(node); };
   FileParts files_{core_, wake_};
   NetworkParts networks_{core_, wake_};
@@ -82,8 +88,10 @@ class Daemon {
   PeriodicJob secrets_job_{core_.loop, core_.workers, "certificates", /*period_ticks=*/60,
                            [this] { return FollowSecrets(); }};
   LastError secrets_error_;
+  /// A heartbeat wakes it, having found that the database is that of this cluster.
+  PeriodicJob* files_job_ = nullptr;
   Published<std::string> rotation_;  ///< See store::SharedSecrets.
-  Count rotation_unfinished_ = 0;
+  std::atomic<bool> accepts_old_secrets_ = false;
   /// Only the job that writes heartbeats uses it.
   std::string token_secret_ = core_.first.secrets.token_secret;
 
@@ -92,14 +100,14 @@ class Daemon {
   reconcile::LeaseWatch leases_;  ///< Only the job that writes heartbeats uses it.
   /// Maps the members of groups to their versions. Only the loop uses it.
   std::map<InstanceId, std::int64_t> members_;
-  /// It is true once the database knows this node. Only the loop uses it.
-  bool registered_ = !core_.first.remembered;
-  bool registering_ = false;  ///< It is true while the registration runs. Only the loop uses it.
-  bool following_ = false;    ///< It is true while FollowDatabase() runs. Only the loop uses it.
+  /// It is true once the database knows this node.
+  std::atomic<bool> registered_ = !core_.first.remembered;
+  std::atomic<std::uint64_t> serving_term_ = 0;  ///< It is 0 unless this is the network node.
   /// Identifies the cached rows that are on the disk. Only the job that writes them uses it.
   std::uint64_t remembered_ = 0;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  int maintained_ = 0;  ///< Counts the runs of Maintain(). Only that job uses it.
+  /// Only BringBooksUpToDate() uses it.
+  std::chrono::steady_clock::time_point books_due_ = started_;
   bool stopping_ = false;
   std::string fatal_;  ///< It says why the daemon had to stop, unless a signal stopped it.
 };

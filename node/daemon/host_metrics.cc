@@ -56,16 +56,30 @@ double StartTime() {
          StatField(kStartTicks) / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
-double OpenFiles() {
-  std::error_code error;
-  return static_cast<double>(
-      std::distance(std::filesystem::directory_iterator("/proc/self/fd", error), {}));
-}
-
 double MostFiles() {
   rlimit limit = {};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   return static_cast<double>(limit.rlim_cur);
+}
+
+double OpenFiles() {
+  std::error_code error;
+  const auto count = std::distance(std::filesystem::directory_iterator("/proc/self/fd", error), {});
+  return error == std::errc::too_many_files_open ? MostFiles() : static_cast<double>(count);
+}
+
+/// How long the main thread, which runs the event loop, has waited for a CPU.
+std::chrono::nanoseconds CpuWait() {
+  std::int64_t running = 0, waiting = 0;
+  std::ifstream("/proc/self/schedstat") >> running >> waiting;
+  return std::chrono::nanoseconds(waiting);
+}
+
+unsigned RunnableThreads() {
+  double average = 0;
+  unsigned threads = 0;
+  std::ifstream("/proc/loadavg") >> average >> average >> average >> threads;
+  return threads;
 }
 
 double MemoryField(std::string_view name) {
@@ -170,7 +184,11 @@ api::HealthValues::Host ReadHostValues(const Config& config, const std::string& 
       .emulated = accelerator.type() == compute::VirtType::kQemu && !config.wants_emulation(),
       .backup_missing = IsBackupDue(config, cluster_id),
       .flows = Flows(),
-      .most_flows = MostFlows()};
+      .most_flows = MostFlows(),
+      .runnable_threads = RunnableThreads(),
+      .cpu_wait = CpuWait(),
+      .open_files = OpenFiles(),
+      .max_files = MostFiles()};
   if (const auto space = compute::ReadDiskSpace(config.storage_path))
     host.storage_free_bytes = static_cast<double>(space->free_bytes);
   return host;

@@ -24,19 +24,35 @@
 namespace sf {
 namespace {
 
-constexpr int kMaintenancesPerBooks = 10;
+constexpr std::chrono::minutes kBooksPeriod{10};
+
+/// Joins the results of steps that must all run, even if one fails. A list is evaluated in order.
+Result<void> JoinErrors(std::initializer_list<Result<void>> steps) {
+  Result<void> all;
+  for (const Result<void>& step : steps) {
+    if (step) continue;
+    if (all) {
+      all = step;
+    } else {
+      all.error().message += "; " + step.error().message;
+    }
+  }
+  return all;
+}
 
 }  // namespace
 
-void Daemon::DeclareLost(std::uint64_t term) {
+Result<void> Daemon::DeclareLost() {
+  const std::uint64_t term = serving_term_;
+  if (term == 0) return {};
   const auto now = std::chrono::steady_clock::now();
-  const auto rows = core_.rows.Fresh(store::Heartbeats::kNeeded);
-  if (!rows) return;  // The heartbeat logs that failure.
+  const auto rows = TRY(core_.rows.Fresh(store::Heartbeats::kNeeded));
   const bool lost =
-      reconcile::DeclareLost(*core_.store, (*rows)->nodes, *core_.view(),
+      reconcile::DeclareLost(*core_.store, rows->nodes, *core_.view(),
                              {core_.self, term, core_.config.node_lost_grace,
                               std::chrono::duration_cast<std::chrono::seconds>(now - started_)});
   if (lost) core_.rows.Refresh();
+  return {};
 }
 
 NodeRecord Daemon::Describe() {
@@ -50,7 +66,7 @@ NodeRecord Daemon::Describe() {
   return node;
 }
 
-void Daemon::Heartbeat() {
+Result<void> Daemon::Heartbeat() {
   const NodeRecord node = Describe();
   const auto sent = std::chrono::steady_clock::now();
   auto done = core_.store->nodes.Heartbeat(node);
@@ -60,23 +76,26 @@ void Daemon::Heartbeat() {
     log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
   }
   core_.database_writable = done ? 1 : 0;
-  if (!done) log::Warn("no heartbeat error={}", done.error().message);
   core_.loop.Post([this, limit = ToAmounts(node.limit)] { core_.cluster->SetLimit(limit); });
   // An idle node makes only this read. Other nodes announce changes that concern it, but a hint can
   // be lost. The jobs that need the rows log a failure.
   const auto rows = core_.rows.Fresh();
   if (rows) FollowRows(*rows);
   (void)core_.workers.Submit("database pings", [this] { core_.store->database.KeepAlive(); });
-  if (!done || !rows) return leases_.Reset();
+  if (!done || !rows) {
+    leases_.Reset();
+    return done;
+  }
   networks_.voice.OnHeartbeat(sent, *rows);
   for (const NodeId& host : reconcile::DeleteExpired(core_.store->instances, *rows,
                                                      leases_.Expired((*rows)->leases, sent))) {
     WakeNode(host);
   }
+  return {};
 }
 
 void Daemon::FollowRows(const store::FreshRows& rows) {
-  (void)core_.workers.Submit("maintenance", [this] { TendFiles(); });
+  files_job_->Wake();
   FollowKeys(rows->cluster.key_ring);
   FollowDatabaseHosts(core_.config, core_.store->database, rows->cluster.database_hosts);
   const auto trusts = TrustDatabase(core_.config, rows->cluster.database_authority);
@@ -90,12 +109,9 @@ void Daemon::FollowRows(const store::FreshRows& rows) {
 }
 
 void Daemon::FollowDatabase() {
-  const bool moved = FollowDatabaseMove(core_.config, core_.store->database);
-  if (moved) log::Info("the database has moved to another server: this node starts again");
-  core_.loop.Post([this, moved] {
-    following_ = false;
-    if (moved) Stop();
-  });
+  if (!FollowDatabaseMove(core_.config, core_.store->database)) return;
+  log::Info("the database has moved to another server: this node starts again");
+  core_.loop.Post([this] { Stop(); });
 }
 
 Result<void> Daemon::TellLocalCommands() {
@@ -104,14 +120,9 @@ Result<void> Daemon::TellLocalCommands() {
       {LocalUrl(core_.config), front_.api.context.local_token, core_.certificates->public_key()});
 }
 
-void Daemon::RefreshCertificates() {
-  if (const auto renewed = RenewNodeCertificate(core_.config, *core_.store); !renewed) {
-    log::Warn("the certificate is not renewed error={}", renewed.error().message);
-  }
-  if (!core_.certificates->Refresh()) return;
-  if (const auto told = TellLocalCommands(); !told) {
-    log::Warn("commands on this host do not know the API any more error={}", told.error().message);
-  }
+Result<void> Daemon::RefreshCertificates() {
+  return JoinErrors({RenewNodeCertificate(core_.config, *core_.store),
+                     core_.certificates->Refresh() ? TellLocalCommands() : Result<void>()});
 }
 
 // A rotation continues when each node has reported in a heartbeat that it uses the new ring.
@@ -127,7 +138,7 @@ void Daemon::FollowKeys(const std::string& key_ring) {
     (void)core_.workers.Submit("heartbeat", [this, keys] {
       core_.keys.Write(keys);
       RememberSecrets(core_.config, {core_.cluster_id, token_secret_, keys});
-      Heartbeat();
+      log::IfFailed("heartbeat", Heartbeat());
     });
   });
 }
@@ -169,48 +180,52 @@ void Daemon::ReadUsage() {
   guests_.usage.Add(std::chrono::system_clock::now(), users);
 }
 
-void Daemon::TendFiles() {
-  log::IfFailed("noting names", files_.disposal.NoteNames(*core_.rows.Last()));
-  log::IfFailed("recording lost disks", files_.disposal.RecordLostDisks());
-  if (!files_.uploads.Idle().empty()) {
-    log::IfFailed("reaping uploads",
-                  reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads));
-  }
-  const auto returned = files_.disposal.PutBackBlobs();
-  log::IfFailed("putting blobs back", returned);
-  if (returned && *returned)
-    log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
+Result<void> Daemon::TendFiles() {
+  const auto reap_uploads = [this]() -> Result<void> {
+    if (files_.uploads.Idle().empty()) return {};
+    return reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads);
+  };
+  const auto put_back = [this]() -> Result<void> {
+    if (!TRY(files_.disposal.PutBackBlobs())) return {};
+    return files_.shelf.RecordHeld();
+  };
+  return JoinErrors({files_.disposal.NoteNames(*core_.rows.Last()),
+                     files_.disposal.RecordLostDisks(), reap_uploads(), put_back()});
 }
 
-void Daemon::Maintain() {
+Result<void> Daemon::Maintain() {
   core_.accelerator->Choose();
   guests_.builder.ForgetOldKills();
-  log::IfFailed("making room", files_.shelf.MakeRoom());
+  malloc_trim(0);  // Returns memory to the host that was needed only at peak times.
+  const auto freed = files_.shelf.MakeRoom();
+  // The other steps run only if the database is that of this cluster.
+  TRY(core_.rows.Fresh());
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
-  // These steps run only if the database is that of this cluster.
-  if (core_.rows.Fresh()) {
-    if (housekeeper != nullptr && housekeeper->self)
-      store::Reap(*core_.store, core_.config.event_days);
-    log::IfFailed("the daily backup", KeepDailyBackups(core_.config, core_.cluster_id));
-    log::IfFailed("counting the time in lost-found", files_.disposal.Age(kMaintenancePeriod));
-  }
-  if (maintained_++ % kMaintenancesPerBooks == 0) BringBooksUpToDate();
-  malloc_trim(0);  // Returns memory to the host that was needed only at peak times.
+  if (housekeeper != nullptr && housekeeper->self)
+    store::Reap(*core_.store, core_.config.event_days);
+  return JoinErrors({freed, files_.disposal.Age(kMaintenancePeriod), BringBooksUpToDate()});
+}
+
+Result<void> Daemon::BackUpDaily() {
+  if (!IsBackupDue(core_.config, core_.cluster_id)) return {};
+  TRY(core_.rows.Fresh());  // The database must be that of this cluster.
+  return KeepDailyBackups(core_.config, core_.cluster_id);
 }
 
 // Makes the database and the disk agree on the files of this node.
-void Daemon::BringBooksUpToDate() {
+Result<void> Daemon::BringBooksUpToDate() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < books_due_) return {};
   // Files without a row are removed, so the rows must be those of this cluster.
-  const auto rows = core_.rows.Fresh();
-  if (!rows) return log::IfFailed("maintenance", rows);
-  log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
-  log::IfFailed("giving back claims on sources", files_.fetcher.ForgetClaims());
-  log::IfFailed("reaping stored blobs", files_.disposal.DisposeOfBlobs(*rows));
+  const auto rows = TRY(core_.rows.Fresh());
   compute::SweepDomainLogs(core_.cluster_id,
-                           [&](const InstanceId& id) { return (*rows)->instances.contains(id); });
-  log::IfFailed("reaping uploads",
-                reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads));
+                           [&](const InstanceId& id) { return rows->instances.contains(id); });
+  TRY(JoinErrors({files_.shelf.RecordHeld(), files_.fetcher.ForgetClaims(),
+                  files_.disposal.DisposeOfBlobs(rows),
+                  reconcile::ReapUploads(core_.self, core_.store->uploads, files_.uploads)}));
+  books_due_ = now + kBooksPeriod;
+  return {};
 }
 
 }  // namespace sf

@@ -35,6 +35,7 @@ Result<void> Daemon::TakeSecrets() {
   TakeTokenSecret(secrets.token_secret);
   TRY(TakeAuthority(secrets.authority));
   TRY(FollowDatabaseIdentity(core_.config, *core_.store, secrets));
+  accepts_old_secrets_ = !secrets.token_secret.spare.empty();
   rotation_.Write(secrets.rotation);
   log::Info("this node uses the secrets of rotation={}", secrets.rotation);
   return {};
@@ -43,7 +44,7 @@ Result<void> Daemon::TakeSecrets() {
 void Daemon::TakeTokenSecret(const store::SharedSecret& secret) {
   if (secret.used.empty()) return;
   front_.api.context.auth.UseSecret(secret);
-  rotation_unfinished_ = secret.spare.empty() ? 0 : 1;
+  if (!secret.spare.empty()) accepts_old_secrets_ = true;
   (void)core_.workers.Submit("heartbeat", [this, used = secret.used] {
     if (used == token_secret_) return;
     token_secret_ = used;
@@ -56,7 +57,7 @@ Result<void> Daemon::TakeAuthority(const store::SharedSecret& authority) {
   if (authority.used.empty()) return {};
   TRY(TrustAuthority(core_.config, authority));
   TRY(EnsureNodeCertificate(core_.config, *core_.store));
-  RefreshCertificates();
+  log::IfFailed("certificates", RefreshCertificates());
   if (core_.certificates->authorities()->find(store::CertificatesOf({authority.spare})) !=
       std::string::npos)
     return {};
@@ -64,13 +65,21 @@ Result<void> Daemon::TakeAuthority(const store::SharedSecret& authority) {
               AuthorityPath(core_.config.storage_path).string());
 }
 
+// Only the network node reads the heartbeats of the others regularly.
+bool Daemon::IsRotationUnfinished() const {
+  return accepts_old_secrets_ ||
+         (serving_term_ != 0 && !api::NodesWithOldSecrets(*core_.rows.Last()).empty());
+}
+
 PeriodicJob::Finish Daemon::FollowSecrets() {
   const auto before = rotation_.Read();
   const auto taken = TakeSecrets();
+  secrets_job_.NoteResult(taken);
   return [this, why = taken ? "" : taken.error().message, changed = *before != *rotation_.Read()] {
     if (secrets_error_.Changes(why)) log::Info("the new secrets wait: {}", why);
     if (!why.empty()) secrets_job_.BeginIn(1);
-    if (changed) (void)core_.workers.Submit("heartbeat", [this] { Heartbeat(); });
+    if (changed)
+      (void)core_.workers.Submit("heartbeat", [this] { log::IfFailed("heartbeat", Heartbeat()); });
   };
 }
 

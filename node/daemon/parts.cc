@@ -6,44 +6,11 @@
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
 #include "node/control/groups/group_members.h"
-#include "node/daemon/host_metrics.h"
+#include "node/daemon/health_values.h"
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
 
 namespace sf {
-namespace {
-
-api::HealthValues ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
-                             const GuestParts& guests, const api::Router& router) {
-  const auto cluster = core.cluster ? *core.cluster->figures() : ClusterFigures();
-  api::HealthValues values{.database = {.up = !core.rows.away(),
-                                        .writable = core.database_writable != 0,
-                                        .hosts = core.store->database.host_count(),
-                                        .replicas = core.store->database.replicas(),
-                                        .round_trip = core.store->database.round_trip()},
-                           .networks = {.serving = cluster.serving,
-                                        .capable = cluster.role.ready,
-                                        .failed = networks.services.networks_failed(),
-                                        .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
-                                        .mesh_encrypted = networks.meshes.IsEncrypted(),
-                                        .mesh_problem = networks.meshes.ProbeProblem(),
-                                        .public_ports_problem = networks.public_ports.problem(),
-                                        .ipv6_problem = networks.ipv6.problem()},
-                           .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
-                           .calls = api::CountCalls(router.answers(), router.took()),
-                           .passes = guests.reconciler.passes(),
-                           .blobs_out_of_reach = files.copies.out_of_reach(),
-                           .blobs_lacking_copies = files.copies.overdue(),
-                           .lost_found_entries = files.disposal.entries()};
-  if (core.certificates->server() != nullptr) {
-    const Certificates::Expiry first = core.certificates->expiry();
-    values.certificate_expires = first.time;
-    values.expiring_certificate = first.of;
-  }
-  return values;
-}
-
-}  // namespace
 
 FileParts::FileParts(Core& core, const api::Wake& wake)
     : blobs(core.config.storage_path / "blobs"),

@@ -8,7 +8,9 @@
 #include "node/cluster/cluster.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/database_guard.h"
+#include "node/daemon/disk_probe.h"
 #include "node/daemon/host_hardware.h"
+#include "node/daemon/job_scheduler.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/reconcile/groups/group_keeper.h"
@@ -46,6 +48,8 @@ struct Core : Ground {
   store::CurrentPicture rows{*store, self, cluster_id, store::RecallPicture(config.storage_path)};
   const reconcile::JobLimits limits{.builds = config.builds_in_flight};
   WorkerPool workers{limits.threads(), /*waiting jobs*/ 10'000};
+  JobScheduler jobs{loop, workers, metrics};
+  DiskProbe disk_probe{config.storage_path};
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
   Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.
   std::unique_ptr<Cluster> cluster;  ///< It is null until the node joins, which is the last step.

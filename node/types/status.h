@@ -81,11 +81,13 @@ struct HealthView {
 
   std::map<std::string, std::string> problems = {};
   nlohmann::json figures = nlohmann::json::object();
+  std::map<std::string, std::string> notices = {};
 };
 
 void ListApiFields(HealthView& view, auto field) {
   field("problems", view.problems, {.about = "By the names of alerts"});
   field("figures", view.figures, {}, DescribedAs<std::map<std::string, std::optional<double>>>());
+  field("notices", view.notices, {.about = "Only for other nodes", .omitted_if_unset = true});
 }
 
 struct NodeStatus : NodeView {
@@ -128,10 +130,14 @@ struct StatusView {
   std::optional<std::vector<NodeStatus>> nodes = {};
   std::optional<bool> own_database = {};
   std::optional<double> saved_at = {};
+  std::optional<std::vector<ProblemView>> notices = {};
 };
 
 void ListApiFields(StatusView& view, auto field) {
   field("problems", view.problems, {});
+  field("notices", view.notices,
+        {.about = "They need attention, but do not make the cluster unhealthy",
+         .omitted_if_unset = true});
   field("instances", view.instances, {});
   field("limits", view.limits, {.omitted_if_unset = true});
   field("used", view.used, {.omitted_if_unset = true});

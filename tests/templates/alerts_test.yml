@@ -342,3 +342,33 @@ tests:
           - {labels: '{alertname="ShakenFistBackupMissing"}', value: 1}
           - {labels: '{alertname="ShakenFistGuestsEmulated"}', value: 1}
           - {labels: '{alertname="ShakenFistRotationUnfinished"}', value: 1}
+
+  - name: a node reports that it is sick, and then that it has healed
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="DiskUnwritable"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="OutOfDescriptors"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="JobStalled"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="Overloaded"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="DiskSlow"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="NothingReconciled"}', values: '0x20 1x9 0x9'}
+    promql_expr_test:
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistDiskUnwritable"}', value: 1}
+          - {labels: '{alertname="ShakenFistOutOfDescriptors"}', value: 1}
+          - {labels: '{alertname="ShakenFistJobStalled"}', value: 1}
+          - {labels: '{alertname="ShakenFistOverloaded"}', value: 1}
+          - {labels: '{alertname="ShakenFistDiskSlow"}', value: 1}
+          - {labels: '{alertname="ShakenFistNothingReconciled"}', value: 1}
+      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 16m, exp_samples: []}
+
+  - name: a job waits for a member of a group
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_api_requests_total{instance="n1", route="/groups/{ref}/take", status="503"}', values: '0+30x40'}
+      - {series: 'shakenfist_condition{instance="n1", name="ApiErrors"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 15m, exp_samples: []}

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <string>
+
+#include "node/api/routes/conditions.h"
 #include "node/types/codec.h"
 
 namespace sf::api {
@@ -12,87 +14,31 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Condition kConditions[] = {
-    {"NodeDown",
-     "Look at `journalctl -u sf-node` there, and start it. If it is gone for good: `sf node "
-     "delete`."},
-    {"NodeSilent",
-     "Start the machine or its daemon, or mend the network. If it is gone for good: `sf node "
-     "delete`."},
-    {"DatabaseAway",
-     "Instances keep running. Start the database, or make room for it; `sudo sf-node database` "
-     "shows its copies."},
-    {"DatabaseCopyMissing",
-     "`sudo sf-node database` names the machine. Start it, or run `sudo sf-node database add` on "
-     "another one."},
-    {"DatabaseFar",
-     "The cause is the distance between the machines, unless they are overloaded. Keep them within "
-     "50 ms of each other and of the database."},
-    {"NoNetworkServices",
-     "Bring the database back if it is away. Otherwise start Docker on a node."},
-    {"TwoNetworkServices",
-     "Mend the network between the nodes; `sf-node members` shows whom each one sees."},
-    {"MeshBroken",
-     "Guests on these nodes cannot reach each other. Run `sudo sf-node check` on both: is the port "
-     "of WireGuard open?"},
-    {"MeshLosesFrames",
-     "Guests on these nodes lose packets. Run `sudo sf-node check` on both: it names closed ports, "
-     "and compares the MTUs."},
-    {"PublicPortClosed",
-     "The other nodes still answer. Stop the program there (`ss -tulpn` names it), or publish "
-     "another port."},
-    {"NoIpv6",
-     "Guests still get out by IPv4. Give each node an IPv6 address and a default route on "
-     "NODE_EGRESS_NIC."},
-    {"FlowTableFull",
-     "New connections will soon be dropped. Raise net.netfilter.nf_conntrack_max there, or lower "
-     "GUEST_FLOWS."},
-    {"CannotServeNetworks", "Start Docker there; `sudo sf-node check` names other causes."},
-    {"NetworksNotServed",
-     "`docker logs` of the container shakenfist-services-… there says which, and why."},
-    {"DnsmasqRestarts",
-     "`docker logs` of the container shakenfist-services-… there says why. Check your copy of "
-     "dnsmasq.conf."},
-    {"NothingReconciled",
-     "Start libvirtd there; `journalctl -u sf-node` says what does not answer."},
-    {"InstancesInError",
-     "Instances of a lost node return with it. Start, rebuild or delete the others."},
-    {"GroupIncomplete", "The cluster tries again. After a change: `sf group undo`."},
-    {"BlobsOutOfReach",
-     "Bring back a node that has them; `sf blob show` names the nodes. `sf artifact list` names "
-     "the files that no node has."},
-    {"BlobsLackCopies",
-     "Start, undrain or add a node with room. `sf node locks` shows the copies under way."},
-    {"NearlyFull", "New instances will soon be refused. Delete some, or add room."},
-    {"DiskReserve", "Make room there, or delete instances. They stop when the disk is full."},
-    {"FilesSetAside",
-     "They are deleted after seven days. `sudo sf-node lost-found` there lists, exports and "
-     "deletes them."},
-    {"BackupMissing", "`journalctl -u sf-node` there says why the daily backup failed."},
-    {"GuestsEmulated", "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."},
-    {"CertificateExpires",
-     "Renew it; the files are read within a minute. For the cluster's own authority, run `sudo "
-     "sf-node rotate-secrets --authority`."},
-    {"RotationUnfinished", "Repeat `sudo sf-node rotate-secrets`, unless it still runs."},
-    {"ApiErrors",
-     "`journalctl -u sf-node` there has each internal error; a 503 names what is away."},
-    {"ApiSlow", "Look at the load of the node, and at that of the database."},
-};
+/// Whether a call waits for a guest: for its port, its QEMU, or a ready member of a group.
+bool WaitsForGuest(const std::string& route) {
+  constexpr std::string_view kParts[] = {"/take",   "/streams/", "/ping/",  "/power",
+                                         "/reboot", "/pause",    "/unpause"};
+  return std::ranges::any_of(
+      kParts, [&](std::string_view part) { return route.find(part) != std::string::npos; });
+}
 
-/// Transfers and pings are slow by nature, so their duration shows no problem.
+/// Transfers and guests may be slow, so their duration shows no problem.
 bool IsQuickRoute(const Labels& labels) {
   const std::string& route = labels.at("route");
-  return !route.starts_with("/upload/") && !route.starts_with("/blobs/") &&
-         route.find("/ping/") == std::string::npos;
+  return !route.starts_with("/upload/") && !route.starts_with("/blobs/") && !WaitsForGuest(route);
 }
 
+/// An unavailable guest is no failure. If libvirtd or the database is the cause, another condition
+/// names it.
 bool IsFailure(const Labels& labels) {
-  return labels.at("status").starts_with('5') && labels.at("status") != "507";
+  const std::string& status = labels.at("status");
+  if (status == "503" || status == "504") return !WaitsForGuest(labels.at("route"));
+  return status.starts_with('5') && status != "507";
 }
 
-bool IsOften(std::uint64_t bad_calls, std::uint64_t calls) {
-  return bad_calls > thresholds::kBadCalls &&
-         static_cast<double>(bad_calls) > thresholds::kBadCallShare * static_cast<double>(calls);
+bool IsNotice(const std::string& name) {
+  const Condition* const condition = FindCondition(name);
+  return condition != nullptr && condition->is_notice;
 }
 
 /// Returns the problems that show in the present values.
@@ -136,6 +82,10 @@ std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
     problems["FilesSetAside"] =
         fmt::format("disks or files in lost-found: {}", is.lost_found_entries);
   }
+  if (is.host.max_files > 0 &&
+      is.host.max_files - is.host.open_files < thresholds::kMinFreeDescriptors)
+    problems["OutOfDescriptors"] =
+        fmt::format("its daemon is at its limit of {:.0f} open files", is.host.max_files);
   if (is.host.emulated) problems["GuestsEmulated"] = "KVM does not work, so guests are emulated";
   if (is.certificate_expires) {
     const auto left = *is.certificate_expires - std::chrono::system_clock::now();
@@ -188,7 +138,16 @@ std::uint64_t Growth(std::uint64_t then, std::uint64_t now) { return now - std::
 
 }  // namespace
 
-std::span<const Condition> Conditions() { return kConditions; }
+std::vector<NodeId> NodesWithOldSecrets(const store::Picture& rows) {
+  std::vector<NodeId> nodes;
+  for (const NodeRecord& node : rows.nodes) {
+    // A daemon reports none just after its start. If it cannot take the secrets, its job stalls.
+    if (!rows.cluster.rotation.empty() && !node.rotation.empty() &&
+        node.rotation != rows.cluster.rotation)
+      nodes.push_back(node.name);
+  }
+  return nodes;
+}
 
 CallTotals CountCalls(const ByLabels<Count>& answers, const ByLabels<Durations>& took) {
   static_assert(std::ranges::count(Durations::kBounds, thresholds::kSlowCallSeconds) == 1);
@@ -243,21 +202,110 @@ void Health::AddTrends(const HealthValues& is, Clock::time_point now,
   const HealthValues* const earlier = Before(now, 2min);
   if (is.host.backup_missing && earlier != nullptr && earlier->host.backup_missing)
     problems["BackupMissing"] = "there is no backup of the database from today";
+  // A long window finds rare failures. The short one ends the problem soon after its cause.
+  const HealthValues recent = StartOf(now, thresholds::kRecentWindow);
   const auto restarts = StartOf(now, thresholds::kRestartWindow).networks.dnsmasq_restarts;
-  if (Growth(restarts, is.networks.dnsmasq_restarts) > thresholds::kDnsmasqRestarts)
+  if (Growth(restarts, is.networks.dnsmasq_restarts) > thresholds::kDnsmasqRestarts &&
+      is.networks.dnsmasq_restarts > recent.networks.dnsmasq_restarts)
     problems["DnsmasqRestarts"] = "a dnsmasq keeps dying";
   const CallTotals calls = StartOf(now, thresholds::kCallWindow).calls;
-  if (IsOften(Growth(calls.failed, is.calls.failed), Growth(calls.all, is.calls.all)))
+  const auto is_often = [&](auto bad, auto all) {
+    const auto exceeds_share = [&](const CallTotals& since) {
+      return static_cast<double>(Growth(since.*bad, is.calls.*bad)) >
+             thresholds::kBadCallShare * static_cast<double>(Growth(since.*all, is.calls.*all));
+    };
+    return Growth(calls.*bad, is.calls.*bad) > thresholds::kBadCalls && exceeds_share(calls) &&
+           exceeds_share(recent.calls);
+  };
+  if (is_often(&CallTotals::failed, &CallTotals::all))
     problems["ApiErrors"] = "more than one call in twenty has failed in five minutes";
-  if (IsOften(Growth(calls.slow, is.calls.slow), Growth(calls.timed, is.calls.timed)))
+  if (is_often(&CallTotals::slow, &CallTotals::timed))
     problems["ApiSlow"] = "more than one call in twenty takes over a second";
+}
+
+void Health::AddSlowness(const HealthValues& is, Clock::time_point now, Causes& causes) const {
+  const std::lock_guard lock(mutex_);
+  const auto first = std::ranges::find_if(samples_, [&](const auto& sample) {
+    return now - sample.first >= thresholds::kRecentWindow;
+  });
+  if (first == samples_.end()) return;
+  const auto lasts = [&](auto holds) {
+    return holds(is.host) && std::all_of(samples_.begin(), first + 1, [&](const auto& sample) {
+             return holds(sample.second.host);
+           });
+  };
+  // A reading is 0 if the daemon had no descriptor for it.
+  const auto waited = first->second.host.cpu_wait;
+  const double wait_share = waited > 0s ? (is.host.cpu_wait - waited) / (now - first->first) : 0;
+  // The load average needs minutes to fall, so the threads of this moment end the notice.
+  if (is.host.runnable_threads > is.host.cpus &&
+      lasts([](const auto& host) { return host.load > thresholds::kMaxLoadPerCpu * host.cpus; })) {
+    causes["Overloaded"] = fmt::format("it is overloaded, with a load of {:.0f} on {} CPUs",
+                                       is.host.load, is.host.cpus);
+  } else if (wait_share > thresholds::kMaxCpuWaitShare) {
+    causes["Overloaded"] = fmt::format(
+        "it is overloaded, and its daemon waits for a CPU {:.0f} % of the time", 100 * wait_share);
+  }
+  if (lasts([](const auto& host) { return host.write_latency > thresholds::kMaxWriteLatency; })) {
+    causes["DiskSlow"] =
+        fmt::format("a small write to its disk takes {:.1f} s", is.host.write_latency.count());
+  }
+}
+
+Health::Causes Health::Judge(const HealthValues& is, Clock::time_point now) const {
+  Causes causes = ProblemsOf(is);
+  AddTrends(is, now, causes);
+  AddSlowness(is, now, causes);
+  for (const Finding& finding : is.findings) causes.emplace(finding.condition, finding.cause);
+  // A cause hides the symptoms that it explains.
+  constexpr std::pair<const char*, const char*> kExplains[] = {
+      {"OutOfDescriptors", "JobStalled"},
+      {"OutOfDescriptors", "DiskUnwritable"},
+      {"DiskUnwritable", "JobStalled"},
+      {"DiskUnwritable", "DiskSlow"},
+      {"Overloaded", "ApiSlow"}};
+  for (const auto& [cause, symptom] : kExplains) {
+    if (causes.contains(cause)) causes.erase(symptom);
+  }
+  return causes;
 }
 
 HealthView Health::Report(Clock::time_point now) const {
   const HealthValues is = read_();
-  auto problems = ProblemsOf(is);
-  AddTrends(is, now, problems);
-  return {std::move(problems), ToApi(FiguresOf(is))};
+  Causes causes = Judge(is, now);
+  std::erase_if(causes, [](const auto& one) { return IsNotice(one.first); });
+  return {std::move(causes), ToApi(FiguresOf(is))};
+}
+
+HealthView Health::FullReport(Clock::time_point now) const {
+  const HealthValues is = read_();
+  HealthView report{.figures = ToApi(FiguresOf(is))};
+  for (auto& [condition, cause] : Judge(is, now)) {
+    for (const Finding& finding : is.findings) {
+      if (finding.condition == condition && !finding.detail.empty()) cause += "; " + finding.detail;
+    }
+    (IsNotice(condition) ? report.notices : report.problems)[condition] = cause;
+  }
+  return report;
+}
+
+// One judgement serves all series of a scrape.
+bool Health::Holds(const std::string& condition) {
+  const std::lock_guard lock(scrape_mutex_);
+  if (Clock::now() - scraped_at_ > 1s) {
+    scraped_ = Judge(read_(), Clock::now());
+    scraped_at_ = Clock::now();
+  }
+  return scraped_.contains(condition);
+}
+
+void Health::AddMetrics(Metrics& metrics) {
+  for (const Condition& condition : Conditions()) {
+    if (!condition.has_metric) continue;
+    const std::string name(condition.name);
+    metrics.Gauge("shakenfist_condition", "1 if this node reports this problem or notice.",
+                  [this, name] { return Holds(name); }, {{"name", name}});
+  }
 }
 
 }  // namespace sf::api

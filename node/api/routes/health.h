@@ -8,23 +8,16 @@
 #include <map>
 #include <mutex>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "node/base/metrics.h"
+#include "node/store/cache/picture.h"
 #include "node/types/status.h"
 
 namespace sf::api {
-
-/// Describes a kind of problem. Each kind is an alert of node/package/monitoring/alerts.yml, and a
-/// test keeps the two lists equal.
-struct Condition {
-  std::string_view name;  ///< This is the alert's name without "ShakenFist".
-  std::string_view remedy;
-};
-std::span<const Condition> Conditions();
 
 /// A value beyond one of these limits is a problem. A test keeps them equal to those of alerts.yml.
 namespace thresholds {
@@ -37,18 +30,37 @@ inline constexpr double kSlowCallSeconds = 1;
 inline constexpr std::chrono::days kCertificateLeft{14};
 inline constexpr std::chrono::duration<double> kLongestRoundTrip{0.05};
 inline constexpr int kFullPercent = 90;
+
+// The alerts take these from the metric shakenfist_condition.
+/// A condition must hold for so long to be lasting. Failures end when they are older than this.
+inline constexpr std::chrono::seconds kRecentWindow{60};
+inline constexpr double kMaxLoadPerCpu = 4;
+inline constexpr double kMaxCpuWaitShare = 0.25;
+inline constexpr std::chrono::seconds kMaxWriteLatency{1};
+inline constexpr double kMinFreeDescriptors = 16;
 }  // namespace thresholds
 
 /// Counts the calls that the API has answered since the start.
 struct CallTotals {
   std::uint64_t all = 0;
   std::uint64_t failed = 0;  ///< These failed by a fault of the node.
-  std::uint64_t timed = 0;  ///< Transfers and pings are not timed, because they are slow by nature.
-  std::uint64_t slow = 0;   ///< Only timed calls count as slow.
+  std::uint64_t timed = 0;   ///< Transfers, and calls that wait for a guest, are not timed.
+  std::uint64_t slow = 0;    ///< Only timed calls count as slow.
 };
 
 /// Sums up the figures of the router.
 CallTotals CountCalls(const ByLabels<Count>& answers, const ByLabels<Durations>& took);
+
+/// Returns the nodes that have not taken the last step of `rotate-secrets`. `rows` must have their
+/// heartbeats.
+std::vector<NodeId> NodesWithOldSecrets(const store::Picture& rows);
+
+/// A part of the daemon has found this problem or notice.
+struct Finding {
+  std::string condition;    ///< See Conditions().
+  std::string cause;        ///< It needs no key to read, so it must name no object of a user.
+  std::string detail = {};  ///< Only administrators see it.
+};
 
 /// A node's health is judged by these values. Totals count since the start.
 struct HealthValues {
@@ -81,6 +93,11 @@ struct HealthValues {
     bool backup_missing = false;
     double flows = 0;       ///< The kernel tracks this many flows.
     double most_flows = 0;  ///< It is 0 if the kernel tracks no flows.
+    unsigned runnable_threads = 0;
+    std::chrono::duration<double> cpu_wait = {};  ///< The event loop has waited so long for a CPU.
+    double open_files = 0;
+    double max_files = 0;
+    std::chrono::duration<double> write_latency = {};  ///< See DiskProbe.
   };
 
   Database database;
@@ -94,12 +111,19 @@ struct HealthValues {
   /// It is set only with HTTPS.
   std::optional<std::chrono::system_clock::time_point> certificate_expires = {};
   std::string expiring_certificate = {};  ///< which one that is; empty: the node's own
+  std::vector<Finding> findings = {};
 };
 
 /// The function must wait neither for the database nor for libvirt. Thread: any.
 using ReadHealthValues = std::function<HealthValues()>;
 
-/// Finds the problems of this node.
+/// Caches the notices of all nodes, so that tenants who poll their status cause few requests.
+struct NodeNotices {
+  std::chrono::steady_clock::time_point expires = {};
+  std::map<NodeId, std::map<std::string, std::string>> by_node = {};
+};
+
+/// Finds the problems and notices of this node.
 ///
 /// Thread: any.
 class Health {
@@ -111,8 +135,17 @@ class Health {
   void Sample(Clock::time_point now = Clock::now());
   /// The report names no object of a user.
   HealthView Report(Clock::time_point now = Clock::now()) const;
+  /// This report also has the notices, and the details of the findings.
+  HealthView FullReport(Clock::time_point now = Clock::now()) const;
+  /// Publishes which conditions hold, so that the alerts agree with the status.
+  void AddMetrics(Metrics& metrics);
 
  private:
+  using Causes = std::map<std::string, std::string>;  ///< by condition
+
+  Causes Judge(const HealthValues& is, Clock::time_point now) const;
+  bool Holds(const std::string& condition);
+  void AddSlowness(const HealthValues& is, Clock::time_point now, Causes& causes) const;
   /// Returns the newest sample that is at least `age` old, or null. The caller holds mutex_.
   const HealthValues* Before(Clock::time_point now, std::chrono::seconds age) const;
   /// Works like Before(), but falls back to the oldest sample. Without samples, all totals are 0.
@@ -126,6 +159,9 @@ class Health {
   mutable std::mutex mutex_;
   /// The newest sample comes first.
   std::deque<std::pair<Clock::time_point, HealthValues>> samples_;
+  std::mutex scrape_mutex_;  // protects the two below
+  Causes scraped_;
+  Clock::time_point scraped_at_;
 };
 
 }  // namespace sf::api

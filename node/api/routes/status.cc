@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <future>
+#include <set>
 
 #include "node/api/api.h"
+#include "node/api/forwarding/peer_blobs.h"
 #include "node/api/resources.h"
+#include "node/api/routes/conditions.h"
 #include "node/api/views.h"
 #include "node/base/number.h"
 #include "node/protocols/http_client.h"
@@ -18,7 +21,8 @@ namespace {
 
 using nlohmann::json;
 
-/// Collects the causes of problems by their condition. Nodes with the same cause share a line.
+/// Collects the causes of problems and notices by their condition. Nodes with the same cause share
+/// a line.
 class Problems {
  public:
   void Add(const std::string& condition, const std::string& cause, const std::string& node = "") {
@@ -26,11 +30,19 @@ class Problems {
     if (!node.empty()) nodes.push_back(node);
   }
 
-  std::vector<ProblemView> View() {
+  /// Adds a line of a node's report.
+  void AddReported(const std::string& name, const std::string& cause, const NodeId& node) {
+    const Condition* const condition = FindCondition(name);
+    if (condition == nullptr || !condition->is_cluster_wide) return Add(name, cause, node.value);
+    if (!causes_.contains(name)) Add(name, cause);
+  }
+
+  void WriteTo(StatusView& status, const Caller& caller) {
     constexpr std::size_t kMostCauses = 5;
-    std::vector<ProblemView> list;
-    for (const auto& [name, remedy] : Conditions()) {
-      const auto& all = causes_[std::string(name)];
+    std::vector<ProblemView>& notices = status.notices.emplace();
+    for (const Condition& condition : Conditions()) {
+      const auto& all = causes_[std::string(condition.name)];
+      if (all.empty()) continue;
       std::vector<std::string> causes;
       for (const auto& [cause, nodes] : all) {
         if (causes.size() == kMostCauses) break;
@@ -39,9 +51,11 @@ class Problems {
       }
       if (all.size() > kMostCauses)
         causes.push_back(fmt::format("and {} more", all.size() - kMostCauses));
-      if (!all.empty()) list.push_back({std::string(name), causes, std::string(remedy)});
+      const bool for_user = !caller.IsAdmin() && !condition.user_remedy.empty();
+      const std::string remedy(for_user ? condition.user_remedy : condition.remedy);
+      auto& list = condition.is_notice ? notices : status.problems;
+      list.push_back({std::string(condition.name), causes, remedy});
     }
-    return list;
   }
 
  private:
@@ -51,12 +65,27 @@ class Problems {
 /// Returns the report of a node. It is empty if the node's release makes no reports.
 Result<HealthView> AskHealth(Context& api, const NodeId& node) {
   constexpr std::chrono::milliseconds kDeadline{800};
-  if (node == api.self) return api.health.Report();
-  const std::string url =
-      TRY(ApiUrlOf(*api.cluster(), node)) + std::string(endpoints::kCheckHealth.path);
-  const HttpResponse answer =
-      TRY(HttpClient().Request({.url = url, .trust = {*api.authorities()}, .timeout = kDeadline}));
+  if (node == api.self) return api.health.FullReport();
+  http::Request request;
+  request.method = "GET";
+  request.target = endpoints::kCheckHealth.path;
+  const std::string url = TRY(ApiUrlOf(*api.cluster(), node)) + request.target;
+  const std::string token = api.node_tokens.Sign(request, Caller{.name_space = kSystemNamespace},
+                                                 node, std::chrono::system_clock::now());
+  const HttpResponse answer = TRY(HttpClient().Request({.url = url,
+                                                        .headers = {{"Authorization", token}},
+                                                        .trust = {*api.authorities()},
+                                                        .timeout = kDeadline}));
   return ReadAnswer<HealthView>(json::parse(answer.body, nullptr, false)).value_or(HealthView());
+}
+
+/// Asks all nodes at once.
+auto AskAll(Context& api, const std::vector<NodeRecord>& rows) {
+  std::vector<std::future<Result<HealthView>>> reports;
+  reports.reserve(rows.size());
+  for (const NodeRecord& node : rows)
+    reports.push_back(std::async(std::launch::async, AskHealth, std::ref(api), node.name));
+  return reports;
 }
 
 void AddRoomProblem(Problems& problems, std::string_view what, std::int64_t used,
@@ -83,14 +112,10 @@ void AddSlowNode(Problems& problems, const SlowNode& node, Milliseconds between_
                node.name);
 }
 
-/// Asks all nodes at once.
 std::vector<NodeStatus> DescribeNodes(Context& api, const std::vector<NodeRecord>& rows,
                                       Problems& problems) {
   const auto cluster = api.cluster();
-  std::vector<std::future<Result<HealthView>>> reports;
-  reports.reserve(rows.size());
-  for (const NodeRecord& node : rows)
-    reports.push_back(std::async(std::launch::async, AskHealth, std::ref(api), node.name));
+  auto reports = AskAll(api, rows);
   std::vector<NodeStatus> nodes;
   std::vector<std::string> serving;
   Capacity used, limit;
@@ -118,9 +143,11 @@ std::vector<NodeStatus> DescribeNodes(Context& api, const std::vector<NodeRecord
         if (condition == "ApiSlow") {
           slow.push_back({name, cause, round_trip});
         } else {
-          problems.Add(condition, cause, name);
+          problems.AddReported(condition, cause, node.name);
         }
       }
+      for (const auto& [condition, cause] : report->notices)
+        problems.AddReported(condition, cause, node.name);
       if (!node.mesh_problem.empty()) problems.Add("MeshBroken", node.mesh_problem, name);
       used += node.drained ? Capacity() : node.used;
       limit += node.drained ? Capacity() : node.limit;
@@ -188,6 +215,33 @@ Result<void> AddMissingFiles(const store::ArtifactStore& artifacts, const Namesp
   return {};
 }
 
+/// Tells a user about the nodes of her instances, such as that one is overloaded.
+void AddNoticesOfHosts(Context& api, const store::Picture& rows, const NamespaceId& owner,
+                       Problems& problems) {
+  constexpr std::chrono::seconds kCacheTime{10};
+  std::set<NodeId> hosts;
+  for (const Instance* const instance : rows.List(store::InstanceFilter{.name_space = owner}))
+    hosts.insert(instance->node);
+  if (hosts.empty()) return;
+  NodeNotices known = *api.node_notices.Read();
+  if (const auto now = std::chrono::steady_clock::now(); now > known.expires) {
+    known.expires = now + kCacheTime;
+    api.node_notices.Write(known);  // Other requests use the old notices meanwhile.
+    auto reports = AskAll(api, rows.nodes);
+    known.by_node.clear();
+    for (std::size_t i = 0; i < reports.size(); ++i)
+      known.by_node[rows.nodes[i].name] = reports[i].get().value_or(HealthView()).notices;
+    api.node_notices.Write(known);
+  }
+  for (const NodeId& host : hosts) {
+    for (const auto& [name, cause] : known.by_node[host]) {
+      const Condition* const condition = FindCondition(name);
+      if (condition != nullptr && !condition->user_remedy.empty())
+        problems.AddReported(name, cause, host);
+    }
+  }
+}
+
 Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
   const auto only = TRY(ListedNamespace(call, scope.name_space));
   const store::Picture& rows = *call.rows.picture;
@@ -199,6 +253,7 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
     const MemberView* const holder = cluster->Find(cluster->role.holder);
     if (holder == nullptr || holder->state >= gossip::MemberState::kUnreachable)
       problems.Add("NoNetworkServices", "no node serves DHCP, NAT and floating addresses");
+    AddNoticesOfHosts(api, rows, *only, problems);
     AddIpv6Problems(rows, cluster->role.holder, *only, problems);
     if (!call.rows.stale) {
       // A full quota is no problem: a class has a quota that fits its lab exactly.
@@ -210,24 +265,19 @@ Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
     const auto reported = api.rows.Read(store::Heartbeats::kNeeded).picture;
     status.nodes = DescribeNodes(api, reported->nodes, problems);
     if (!call.rows.stale && !rows.cluster.rotation.empty() &&
-        !api.store.cluster.GetOrEmpty("token_secret_spare").value_or("").empty())
+        !api.store.cluster.GetOrEmpty("token_secret_spare").value_or("").empty()) {
       problems.Add("RotationUnfinished",
                    "the secrets are being changed, and the old ones still work");
+    } else if (!call.rows.stale) {
+      for (const NodeId& node : NodesWithOldSecrets(*reported))
+        problems.Add("RotationUnfinished",
+                     "the secrets have changed, but the old ones still work there", node.value);
+    }
     status.own_database = !rows.cluster.database_hosts.empty();
     status.saved_at = ToNumber<double>(rows.cluster.saved_at).value_or(0);
   }
   if (call.rows.stale) problems.Add("DatabaseAway", "the database does not answer");
-  status.problems = problems.View();
-  if (!call.caller.IsAdmin()) {
-    for (ProblemView& problem : status.problems) {
-      if (problem.name == "NodeSilent" || problem.name == "NoNetworkServices" ||
-          problem.name == "DatabaseAway" || problem.name == "NoIpv6")
-        problem.remedy = "Tell an administrator if it lasts.";
-      if (problem.name == "BlobsOutOfReach")
-        problem.remedy =
-            "Upload the same file again, ask an administrator for a backup, or delete it.";
-    }
-  }
+  problems.WriteTo(status, call.caller);
   return status;
 }
 
@@ -239,9 +289,16 @@ Result<std::string> IsReady(Context& api, const Call&) {
   return "ok";
 }
 
+bool IsFromNode(Context& api, const http::Request& request) {
+  if (!NodeTokens::IsIn(request)) return false;
+  const auto sender = api.node_tokens.Verify(request, std::chrono::system_clock::now());
+  return sender && IsPeer(*sender);
+}
+
 // It waits for nothing, because other nodes ask it for /status.
 Answer ShowHealth(Context& api, const Call& call) {
-  const HealthView report = api.health.Report();
+  const HealthView report =
+      IsFromNode(api, call.request) ? api.health.FullReport() : api.health.Report();
   json body = ToApi(report);
   const auto away = report.problems.find("DatabaseAway");
   if (away == report.problems.end()) return FromRows(call, body);

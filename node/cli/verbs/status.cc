@@ -81,6 +81,17 @@ std::string DescribeCluster(const std::vector<NodeStatus>& nodes, const StatusVi
                      encrypted > 0 ? "encrypted" : "not encrypted");
 }
 
+std::string DescribeProblems(const std::vector<ProblemView>& problems, std::string_view mark) {
+  std::string text;
+  for (const ProblemView& problem : problems) {
+    text += "\n";
+    for (const std::string& cause : problem.causes)
+      text += fmt::format("{} {}\n", mark, Printable(cause));
+    text += fmt::format("  {}\n", Printable(problem.remedy));
+  }
+  return text;
+}
+
 Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
   std::string answer;
   const StatusView status = TRY(client.Call(endpoints::kGetStatus, {}, {}, {.text = &answer}));
@@ -98,12 +109,9 @@ Result<Outcome> ShowStatus(ApiClient& client, const Arguments&, Style style) {
     const char* const unit = resource == "memory" ? " MB" : resource == "disk" ? " GB" : "";
     text += fmt::format("Quota:      {} {} of {}{}\n", resource, used[resource], most, unit);
   }
-  if (problems.empty()) text += "\nAll is well.\n";
-  for (const ProblemView& problem : problems) {
-    text += "\n";
-    for (const std::string& cause : problem.causes) text += fmt::format("! {}\n", Printable(cause));
-    text += fmt::format("  {}\n", Printable(problem.remedy));
-  }
+  const auto notices = status.notices.value_or(std::vector<ProblemView>());
+  text += DescribeProblems(problems, "!") + DescribeProblems(notices, "Notice:");
+  if (problems.empty()) text += notices.empty() ? "\nAll is well.\n" : "\nAll else is well.\n";
   return outcome;
 }
 
@@ -194,7 +202,7 @@ Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style styl
 Verb StatusCommand() {
   Verb verb = MakeVerb(
       "status", endpoints::kGetStatus,
-      "Show whether all is well, and what to do if not. The exit status is 0 only if it is.",
+      "Show whether all is well, and what to do if not. Problems exit with 1, notices with 0.",
       "status", Nothing());
   verb.run = &ShowStatus;
   return verb;

@@ -2,7 +2,8 @@
 # Alerts about a Shaken Fist cluster, for Prometheus: name this file under `rule_files`. They take
 # the nodes to be scraped by a job called "shakenfist", as docs/operating.md has it.
 # Each says what to do, and which row of the tables in docs/failures.md is about it.
-# severity: "page" is for now, "ticket" for the next working day.
+# severity: "page" is for now, "ticket" for the next working day, and "notice" is a notice of `sf status`.
+# shakenfist_condition is what a node reports to `sf status`. Nodes of older releases lack it.
 groups:
   - name: shakenfist
     rules:
@@ -57,7 +58,11 @@ groups:
           row: "the database is away"
 
       - alert: ShakenFistNothingReconciled
-        expr: increase(shakenfist_reconcile_passes_total{result="planned"}[5m]) == 0
+        expr: |
+          shakenfist_condition{name="NothingReconciled"} == 1
+          or
+          increase(shakenfist_reconcile_passes_total{result="planned"}[5m]) == 0
+          unless on (instance) shakenfist_condition
         for: 1m
         labels: {severity: page}
         annotations:
@@ -131,7 +136,9 @@ groups:
           row: "a dnsmasq dies"
 
       - alert: ShakenFistDnsmasqRestarts
-        expr: increase(shakenfist_dnsmasq_restarts_total[15m]) > 3
+        expr: |
+          increase(shakenfist_dnsmasq_restarts_total[15m]) > 3
+          unless on (instance) shakenfist_condition{name="DnsmasqRestarts"} == 0
         labels: {severity: ticket}
         annotations:
           summary: "a dnsmasq on {{ $labels.instance }} goes on dying"
@@ -145,6 +152,7 @@ groups:
           and
           sum by (instance) (rate(shakenfist_api_requests_total{status=~"5..", status!="507"}[5m]))
             > 0.05 * sum by (instance) (rate(shakenfist_api_requests_total[5m]))
+          unless on (instance) shakenfist_condition{name="ApiErrors"} == 0
         for: 5m
         labels: {severity: page}
         annotations:
@@ -156,6 +164,7 @@ groups:
         expr: |
           histogram_quantile(0.95, sum by (instance, le) (rate(
             shakenfist_api_request_seconds_bucket{route!~"/upload/.*|/blobs/.*|.*/ping/.*"}[5m]))) > 1
+          unless on (instance) shakenfist_condition{name="ApiSlow"} == 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -292,3 +301,43 @@ groups:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "sf status names the certificate or its authority. A new file is read within a minute."
           row: "a node's certificate has expired"
+
+      - alert: ShakenFistDiskUnwritable
+        expr: shakenfist_condition{name="DiskUnwritable"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to its disk"
+          description: "The disk of STORAGE_PATH is full, read-only or hung. `sf status` has the error."
+          row: "a node's disk is full, read-only or hung"
+
+      - alert: ShakenFistOutOfDescriptors
+        expr: shakenfist_condition{name="OutOfDescriptors"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "the daemon of {{ $labels.instance }} is at its limit of open files"
+          description: "Restart sf-node there; instances keep running. If it returns, raise LimitNOFILE."
+          row: "a daemon runs out of file descriptors"
+
+      - alert: ShakenFistJobStalled
+        expr: shakenfist_condition{name="JobStalled"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "a periodic job of {{ $labels.instance }} makes no progress"
+          description: "`sf status` names the job and its last error. Fix the cause; the node retries."
+          row: "a periodic job keeps failing, or hangs"
+
+      - alert: ShakenFistOverloaded
+        expr: shakenfist_condition{name="Overloaded"} == 1
+        labels: {severity: notice}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded"
+          description: "`sf instance usage` and `top` show what is busy. Stop some instances, or add a node."
+          row: "a node is overloaded"
+
+      - alert: ShakenFistDiskSlow
+        expr: shakenfist_condition{name="DiskSlow"} == 1
+        labels: {severity: notice}
+        annotations:
+          summary: "a small write takes {{ $labels.instance }} over a second"
+          description: "`sf instance usage` shows which guest keeps the disk busy. Otherwise see `dmesg` there."
+          row: "a node's disk is very slow"

@@ -26,7 +26,7 @@ WRONG_UNITS = {"ms", "us", "ns", "s", "sec", "msec", "milliseconds", "microsecon
                "b", "kb", "mb", "gb", "kib", "mib", "gib", "kilobytes", "megabytes", "gigabytes", "bits",
                "percent", "counter", "gauge", "histogram"}
 # All labels. Each has few values, and none of the values comes from a client.
-LABELS = {"action", "host", "le", "method", "operation", "reason", "result", "route", "state",
+LABELS = {"action", "host", "le", "method", "name", "operation", "reason", "result", "route", "state",
           "status", "step", "version", "what"}
 PARTS = {"counter": ("",), "gauge": ("",), "histogram": ("_bucket", "_sum", "_count")}
 

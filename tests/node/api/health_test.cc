@@ -8,6 +8,7 @@
 #include <regex>
 #include <set>
 
+#include "node/api/routes/conditions.h"
 #include "tests/catch.h"
 #include "tests/paths.h"
 
@@ -97,7 +98,7 @@ TEST_CASE("Conditions: they have the thresholds of alerts.yml") {
 TEST_CASE("CountCalls: a full cluster is no failure, and a transfer is not slow") {
   ByLabels<Count> answers;
   answers[{{"status", "200"}}] = 1;
-  answers[{{"status", "503"}}] = 10;
+  answers[{{"route", "/instances"}, {"status", "503"}}] = 10;
   answers[{{"status", "507"}}] = 100;
   ByLabels<Durations> took;
   for (const auto time : {1ms, 1000ms, 1001ms, 60'000ms}) {

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/api/routes/conditions.h"
+
+#include <algorithm>
+
+namespace sf::api {
+namespace {
+
+constexpr std::string_view kTellAdministrator = "Tell an administrator if it lasts.";
+
+constexpr Condition kConditions[] = {
+    {.name = "NodeDown",
+     .remedy = "Look at `journalctl -u sf-node` there, and start or restart it. If it is gone for "
+               "good: `sf node delete`.",
+     .has_metric = false},
+    {.name = "NodeSilent",
+     .remedy = "Start the machine or its daemon, or mend the network. If it is gone for good: `sf "
+               "node delete`.",
+     .user_remedy = kTellAdministrator,
+     .has_metric = false},
+    {.name = "DatabaseAway",
+     .remedy = "Instances keep running. Start the database, or make room for it; `sudo sf-node "
+               "database` shows its copies.",
+     .user_remedy = kTellAdministrator},
+    {.name = "DatabaseCopyMissing",
+     .remedy = "`sudo sf-node database` names the machine. Start it, or run `sudo sf-node database "
+               "add` on another one."},
+    {.name = "DatabaseFar",
+     .remedy = "The cause is the distance between the machines, unless they are overloaded. Keep "
+               "them within 50 ms of each other and of the database."},
+    {.name = "NoNetworkServices",
+     .remedy = "Bring the database back if it is away. Otherwise start Docker on a node.",
+     .user_remedy = kTellAdministrator,
+     .has_metric = false},
+    {.name = "TwoNetworkServices",
+     .remedy = "Mend the network between the nodes; `sf-node members` shows whom each one sees.",
+     .has_metric = false},
+    {.name = "MeshBroken",
+     .remedy = "Guests on these nodes cannot reach each other. Run `sudo sf-node check` on both: "
+               "is the port of WireGuard open?",
+     .has_metric = false},
+    {.name = "MeshLosesFrames",
+     .remedy = "Guests on these nodes lose packets. Run `sudo sf-node check` on both: it names "
+               "closed ports, and compares the MTUs."},
+    {.name = "PublicPortClosed",
+     .remedy = "The other nodes still answer. Stop the program there (`ss -tulpn` names it), or "
+               "publish another port."},
+    {.name = "NoIpv6",
+     .remedy = "Guests still get out by IPv4. Give each node an IPv6 address and a default route "
+               "on NODE_EGRESS_NIC.",
+     .user_remedy = kTellAdministrator},
+    {.name = "FlowTableFull",
+     .remedy = "New connections will soon be dropped. Raise net.netfilter.nf_conntrack_max there, "
+               "or lower GUEST_FLOWS."},
+    {.name = "CannotServeNetworks",
+     .remedy = "Start or restart Docker there; `sudo sf-node check` names other causes."},
+    {.name = "NetworksNotServed",
+     .remedy = "`docker logs` of the container shakenfist-services-… there says which, and why."},
+    {.name = "DnsmasqRestarts",
+     .remedy = "`docker logs` of the container shakenfist-services-… there says why. Check your "
+               "copy of dnsmasq.conf."},
+    {.name = "NothingReconciled",
+     .remedy =
+         "Start or restart libvirtd there; `journalctl -u sf-node` says what does not answer."},
+    {.name = "InstancesInError",
+     .remedy = "Instances of a lost node return with it. Start, rebuild or delete the others.",
+     .has_metric = false},
+    {.name = "GroupIncomplete",
+     .remedy = "The cluster tries again. After a change: `sf group undo`.",
+     .has_metric = false},
+    {.name = "BlobsOutOfReach",
+     .remedy = "Bring back a node that has them; `sf blob show` names the nodes. `sf artifact "
+               "list` names the files that no node has.",
+     .user_remedy = "Upload the same file again, ask an administrator for a backup, or delete it."},
+    {.name = "BlobsLackCopies",
+     .remedy =
+         "Start, undrain or add a node with room. `sf node locks` shows the copies under way."},
+    {.name = "NearlyFull",
+     .remedy = "New instances will soon be refused. Delete some, or add room.",
+     .has_metric = false},
+    {.name = "DiskReserve",
+     .remedy = "Make room there, or delete instances. They stop when the disk is full."},
+    {.name = "FilesSetAside",
+     .remedy = "They are deleted after seven days. `sudo sf-node lost-found` there lists, exports "
+               "and deletes them."},
+    {.name = "BackupMissing",
+     .remedy = "`journalctl -u sf-node` there says why the daily backup failed."},
+    {.name = "GuestsEmulated",
+     .remedy = "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."},
+    {.name = "CertificateExpires",
+     .remedy = "Renew it; the files are read within a minute. For the cluster's own authority, run "
+               "`sudo sf-node rotate-secrets --authority`."},
+    {.name = "RotationUnfinished",
+     .remedy = "Start all nodes, and repeat `sudo sf-node rotate-secrets`, unless it still runs.",
+     .has_metric = false},
+    {.name = "ApiErrors",
+     .remedy = "`journalctl -u sf-node` there has each internal error; a 503 names what is away."},
+    {.name = "ApiSlow", .remedy = "Look at the load of the node, and at that of the database."},
+    {.name = "DiskUnwritable",
+     .remedy = "The disk of STORAGE_PATH there is full, read-only or hung; see `df` and `dmesg`. "
+               "Free space or repair it, or run `sf node drain`."},
+    {.name = "OutOfDescriptors",
+     .remedy = "Run `sudo systemctl restart sf-node` there; instances keep running. If it returns, "
+               "raise LimitNOFILE of that service."},
+    {.name = "JobStalled",
+     .remedy = "Fix the cause that `journalctl -u sf-node` there names; the node retries. If it "
+               "names none, run `sudo systemctl restart sf-node`."},
+    {.name = "Overloaded",
+     .remedy = "Guests and requests are slow there. `sf instance usage` and `top` show what is "
+               "busy. Stop some instances, or add a node.",
+     .user_remedy = "Your instances on this node are slow, also to boot. Stop those that you do "
+                    "not need, or tell an administrator.",
+     .is_notice = true},
+    {.name = "DiskSlow",
+     .remedy = "`sf instance usage` shows which guest keeps the disk busy, and GUEST_IOPS limits "
+               "guests. If none does, look for disk errors in `dmesg` there.",
+     .user_remedy = "Your instances on this node are slow. Tell an administrator if it lasts.",
+     .is_notice = true},
+};
+
+}  // namespace
+
+std::span<const Condition> Conditions() { return kConditions; }
+
+const Condition* FindCondition(std::string_view name) {
+  const auto* const found = std::ranges::find(kConditions, name, &Condition::name);
+  return found == std::end(kConditions) ? nullptr : found;
+}
+
+}  // namespace sf::api

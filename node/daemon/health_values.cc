@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/daemon/health_values.h"
+
+#include <fmt/ranges.h>
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/daemon/host_metrics.h"
+
+namespace sf {
+namespace {
+
+/// Jobs that stall together mostly have one cause, so they share a line with one error.
+void AddStalledJobs(const std::vector<StalledJob>& jobs, std::vector<api::Finding>& findings) {
+  std::map<std::string, std::vector<std::string>> names;
+  std::map<std::string, std::string> errors;
+  for (const StalledJob& job : jobs) {
+    names[job.condition].push_back('"' + job.name + '"');
+    if (!job.last_error.empty()) errors.emplace(job.condition, "last error: " + job.last_error);
+  }
+  for (const auto& [condition, list] : names) {
+    const bool one = list.size() == 1;
+    findings.push_back({condition,
+                        fmt::format("its {} {} {} no progress", one ? "job" : "jobs",
+                                    fmt::join(list, ", "), one ? "makes" : "make"),
+                        errors[condition]});
+  }
+}
+
+}  // namespace
+
+api::HealthValues ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
+                             const GuestParts& guests, const api::Router& router) {
+  const auto cluster = core.cluster ? *core.cluster->figures() : ClusterFigures();
+  api::HealthValues values{.database = {.up = !core.rows.away(),
+                                        .writable = core.database_writable != 0,
+                                        .hosts = core.store->database.host_count(),
+                                        .replicas = core.store->database.replicas(),
+                                        .round_trip = core.store->database.round_trip()},
+                           .networks = {.serving = cluster.serving,
+                                        .capable = cluster.role.ready,
+                                        .failed = networks.services.networks_failed(),
+                                        .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
+                                        .mesh_encrypted = networks.meshes.IsEncrypted(),
+                                        .mesh_problem = networks.meshes.ProbeProblem(),
+                                        .public_ports_problem = networks.public_ports.problem(),
+                                        .ipv6_problem = networks.ipv6.problem()},
+                           .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
+                           .calls = api::CountCalls(router.answers(), router.took()),
+                           .passes = guests.reconciler.passes(),
+                           .blobs_out_of_reach = files.copies.out_of_reach(),
+                           .blobs_lacking_copies = files.copies.overdue(),
+                           .lost_found_entries = files.disposal.entries()};
+  if (core.certificates->server() != nullptr) {
+    const Certificates::Expiry first = core.certificates->expiry();
+    values.certificate_expires = first.time;
+    values.expiring_certificate = first.of;
+  }
+  values.host.write_latency = core.disk_probe.latency();
+  AddStalledJobs(core.jobs.stalled(), values.findings);
+  return values;
+}
+
+}  // namespace sf
