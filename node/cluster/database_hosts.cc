@@ -90,6 +90,11 @@ bool HasDatabase(const Config& config) {
   return std::ranges::find(now.sql.hosts, self) != now.sql.hosts.end();
 }
 
+std::size_t CountDatabaseHosts(const std::string& list) {
+  const auto hosts = ParseSqlHosts(list);
+  return hosts ? hosts->size() : 0;
+}
+
 store::DatabaseOptions ToDatabaseOptions(const Config& config) {
   store::DatabaseOptions options;
   for (const auto& host : config.sql.hosts) options.hosts.push_back({host.name, host.port});

@@ -40,6 +40,9 @@ std::string DatabasePassword(const Config& config);
 /// Whether this host has that database, or a copy of it.
 bool HasDatabase(const Config& config);
 
+/// The number of hosts in the list of the ClusterStore.
+std::size_t CountDatabaseHosts(const std::string& list);
+
 store::DatabaseOptions ToDatabaseOptions(const Config& config);
 
 }  // namespace sf

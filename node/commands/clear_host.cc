@@ -16,6 +16,7 @@
 #include "net/wireguard.h"
 #include "node/base/text.h"
 #include "node/cluster/cluster_secrets.h"
+#include "node/cluster/database_hosts.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/systemd_unit.h"
@@ -129,6 +130,12 @@ Result<void> DeleteRecord(const Config& config, bool force) {
   return {};
 }
 
+Result<std::string> FindReplicaShortage(const Config& config) {
+  const auto opened = OpenStore(config);
+  const std::size_t replicas = CountDatabaseHosts(TRY(opened->cluster.DatabaseHosts()));
+  return DescribeReplicaShortage(replicas, TRY(opened->nodes.List()).size());
+}
+
 }  // namespace
 
 Result<void> CheckNoInstances(const Config& config) {
@@ -172,6 +179,7 @@ Result<void> LeaveCluster(const Invocation& invocation) {
   for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
   // Before the copy here stops, because only then can the others be told.
   if (cluster_stays) TRY(DeleteRecord(config, invocation.force));
+  const std::string shortage = cluster_stays ? FindReplicaShortage(config).value_or("") : "";
   if (has_database || HasReplacedCopy(config)) TRY(RemoveOwnDatabase(config));
   TRY(RemoveDatabaseGuard(config));
   RemoveUserSettings(config);
@@ -188,6 +196,7 @@ Result<void> LeaveCluster(const Invocation& invocation) {
              config.storage_path.string());
   if (cluster_stays)
     fmt::print("To end its access, run this on a node: sudo sf-node rotate-secrets\n");
+  if (!shortage.empty()) fmt::print("Now {}. {}\n", shortage, kHowToAddReplica);
   return {};
 }
 

@@ -14,6 +14,7 @@
 #include "node/cli/perform.h"
 #include "node/types/endpoints/nodes.h"
 #include "node/types/error.h"
+#include "node/types/replicas.h"
 
 namespace sf::cli {
 namespace {
@@ -111,12 +112,17 @@ Result<void> ConfirmNodeDeletion(ApiClient& client, const Arguments& given,
   return Confirm(fmt::format("This deletes {} with {}.", node, fmt::join(losses, " and ")));
 }
 
-Result<void> NameRotation(ApiClient& /*client*/, const Arguments& given,
-                          const std::string& /*answer*/) {
+Result<void> NameNextSteps(ApiClient& client, const Arguments& given,
+                           const std::string& /*answer*/) {
   Warn(
       fmt::format("the machine of {} still has the cluster's secrets. To end its access, run this "
                   "on a node: sudo sf-node rotate-secrets",
                   Text(given, "node")));
+  const auto nodes = client.Call(endpoints::kListNodes, {});
+  if (!nodes) return {};  // The node is deleted, and the status has the same advice.
+  const auto replicas = std::ranges::count_if(*nodes, &NodeView::is_database_node);
+  const auto shortage = DescribeReplicaShortage(static_cast<std::size_t>(replicas), nodes->size());
+  if (!shortage.empty()) Warn(fmt::format("{}. {}", shortage, kHowToAddReplica));
   return {};
 }
 
@@ -140,7 +146,7 @@ Verb DeleteNodeVerb() {
        {"--force", "even if it has the last copy of a file", &NodeDeletion::force, Type::kSwitch},
        YesFlag()});
   verb.prepare = &ConfirmNodeDeletion;
-  verb.follow = &NameRotation;
+  verb.follow = &NameNextSteps;
   return verb;
 }
 

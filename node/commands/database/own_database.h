@@ -7,6 +7,7 @@
 #include "node/daemon/database_identity.h"
 #include "node/options/config.h"
 #include "node/store/store.h"
+#include "node/types/replicas.h"
 
 // The MariaDB that `sf-node setup` creates for a cluster: the service sf-database, with its own
 // port, user and folder. No other MariaDB is touched. The hosts that join next get copies of it, up
@@ -16,7 +17,6 @@
 // work. The first host counts more, so of two hosts it can go on alone.
 namespace sf {
 
-inline constexpr std::size_t kDatabaseCopies = 3;
 /// A whole copy of an empty database, with Galera's cache.
 inline constexpr std::uint64_t kSmallestCopyBytes = 300 << 20;
 
