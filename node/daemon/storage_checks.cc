@@ -2,12 +2,14 @@
 #include "node/daemon/storage_checks.h"
 
 #include <mntent.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <set>
 #include <thread>
 
+#include "compute/capacity.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/periodic_job.h"
@@ -123,6 +125,13 @@ Result<void> AwaitStorage(const Config& config) {
     log::Warn("waiting for the {} error={}", error.code == Code::kNotReady ? "disk" : "database",
               error.message);
   }
+}
+
+Result<void> CheckReplicaDisk(const std::filesystem::path& directory, std::uint64_t needed_bytes) {
+  if (::access(directory.c_str(), W_OK) != 0) return FailErrno("write to", directory);
+  if (TRY(compute::ReadDiskSpace(directory)).free_bytes >= needed_bytes) return {};
+  return Fail(Code::kNoCapacity, "it needs {} MB of free space in {}", needed_bytes >> 20,
+              directory.string());
 }
 
 }  // namespace sf

@@ -22,4 +22,11 @@ void AwaitMount(const std::filesystem::path& storage);
 /// every mount is in fstab, and the node must not begin anew in an empty mount point.
 Result<void> AwaitStorage(const Config& config);
 
+/// A whole replica of an empty database, with Galera's cache.
+inline constexpr std::uint64_t kSmallestCopyBytes = 300 << 20;
+
+/// Fails if the directory of a replica is unwritable, or has less free space than `needed_bytes`.
+/// It writes nothing, so a slow disk neither fails nor delays it.
+Result<void> CheckReplicaDisk(const std::filesystem::path& directory, std::uint64_t needed_bytes);
+
 }  // namespace sf

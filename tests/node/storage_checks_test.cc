@@ -66,4 +66,13 @@ TEST_CASE("CheckIsMounted: only the file systems of the storage count") {
                    ""));
 }
 
+TEST_CASE("CheckReplicaDisk: names the space that is needed, or the error") {
+  const Storage storage;
+  CHECK(CheckReplicaDisk(storage.instances(), 1));
+  CHECK_THAT(CheckReplicaDisk(storage.instances(), std::uint64_t{1} << 60).error().message,
+             Contains("needs 1099511627776 MB of free space"));
+  CHECK_THAT(CheckReplicaDisk(storage.instances() / "none", 1).error().message,
+             Contains("cannot write to"));
+}
+
 }  // namespace sf

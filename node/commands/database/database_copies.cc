@@ -71,11 +71,12 @@ std::vector<Copy> AskAll(const Config& config) {
 
 /// The last changes of copies that wait to start.
 void AskWaiting(std::vector<Copy>& copies) {
+  const bool others_run = std::ranges::any_of(copies, &Copy::ready);
   for (Copy& copy : copies) {
     if (copy.at) continue;
     const auto peers = AskDatabasePeers({copy.ip});
     if (!peers || !peers->front().stopped_at) continue;
-    copy.state = "waits for the others";
+    copy.state = others_run ? "waits; its log says why" : "waits for the others";
     copy.at = peers->front().stopped_at;
   }
 }

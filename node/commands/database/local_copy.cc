@@ -13,6 +13,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
+#include "node/daemon/storage_checks.h"
 #include "node/process/child_process.h"
 
 namespace sf {
@@ -25,6 +26,8 @@ constexpr auto kWatchPeriod = 4s;
 /// A server may be without the other copies for this long.
 constexpr auto kAloneFor = 15s;
 constexpr auto kEndsWithin = 30s;
+/// InnoDB grows its system tablespace in steps of this size, so a write may fail with less space.
+constexpr std::uint64_t kGrowthStepBytes = 64 << 20;
 /// A server that is not ready refuses most other statements.
 constexpr const char* kStatus = "SHOW GLOBAL STATUS LIKE 'wsrep_cluster_status'";
 
@@ -54,9 +57,25 @@ void UpgradeTables(const LocalCopy& copy) {
                          {.deadline = 24h}));
 }
 
+/// Whether two other replicas are ready and have space. A full disk here may fail all heartbeats,
+/// so their age counts from the newest one.
+bool CanOthersGoOn(const LocalCopy& copy) {
+  const auto others = copy.Others();
+  if (others.size() < 2 || !std::ranges::all_of(others, DatabaseRuns)) return false;
+  const std::string found =
+      AskLocalCopy(
+          "SHOW GLOBAL STATUS LIKE 'wsrep_cluster_size';"
+          " SELECT ip, 'has space' FROM shakenfist.nodes WHERE replica_has_space"
+          " AND heartbeat > (SELECT MAX(heartbeat) - 30 FROM shakenfist.nodes)")
+          .value_or("");
+  const auto has_space = [&](const std::string& ip) { return !ValueOf(found, ip, '\t').empty(); };
+  return ValueOf(found, "wsrep_cluster_size", '\t') == std::to_string(others.size() + 1) &&
+         std::ranges::all_of(others, has_space);
+}
+
 /// Returns why the server has to end. After an error of its own, such as a full disk, Galera leaves
 /// the others for good. And copies that were restarted cannot join a minority.
-const char* FollowServer(const LocalCopy& copy) {
+std::string FollowServer(const LocalCopy& copy) {
   int weight = 0;
   bool was_ready = false;
   for (auto well = Clock::now(); !copy.IsReplaced(); std::this_thread::sleep_for(kWatchPeriod)) {
@@ -71,6 +90,11 @@ const char* FollowServer(const LocalCopy& copy) {
       (void)RemoveAll(kJoinAttempts);
       UpgradeTables(copy);
     }
+    if (const auto disk = copy.CheckDisk(); !disk && CanOthersGoOn(copy)) {
+      // The next start then waits for much more space, so that the replica does not come and go.
+      log::IfFailed("noting the failure", NoteJoinAttempt());
+      return "two others can go on, and its disk takes no writes: " + disk.error().message;
+    }
     const int wanted = copy.Weight();
     if (wanted == weight) continue;
     const auto options = AskLocalCopy("SELECT @@wsrep_provider_options").value_or("");
@@ -83,6 +107,11 @@ const char* FollowServer(const LocalCopy& copy) {
 }
 
 }  // namespace
+
+Result<void> NoteJoinAttempt() {
+  return WriteWhole(kJoinAttempts, ReadWhole(kJoinAttempts).value_or("") + ".", Readable::kByAll,
+                    Durability::kOrdinary);
+}
 
 std::string ValueOf(const std::string& text, const std::string& name, char separator) {
   const std::string key = "\n" + name + separator;
@@ -118,6 +147,8 @@ bool LocalCopy::IsListed() const { return std::ranges::count(Hosts(), ip) > 0; }
 bool LocalCopy::IsReplaced() const {
   return !IsListed() && std::ranges::all_of(Hosts(), DatabaseRuns);
 }
+
+Result<void> LocalCopy::CheckDisk() const { return CheckReplicaDisk(folder, kGrowthStepBytes); }
 
 int LocalCopy::Weight() const { return Hosts().front() == ip ? kWeightOfFirst : kWeightOfOthers; }
 

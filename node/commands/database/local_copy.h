@@ -14,6 +14,7 @@ namespace sf {
 inline constexpr const char* kBeginAnyway = "/run/sf-database/begin";
 /// This file has one byte for each attempt to join the others since the last success.
 inline constexpr const char* kJoinAttempts = "/run/sf-database/attempts";
+Result<void> NoteJoinAttempt();
 
 /// Returns the value of "`name``separator`value" in the lines of `text`, or an empty text if there
 /// is none.
@@ -30,6 +31,8 @@ struct LocalCopy {
   bool IsListed() const;
   /// Returns whether this host is no longer in the list, and the hosts in the list run.
   bool IsReplaced() const;
+  /// Fails if the disk is full or unwritable.
+  Result<void> CheckDisk() const;
   /// Returns the copy's votes in Galera. The first host has more, so that it can go on alone if
   /// there are two hosts.
   int Weight() const;
@@ -49,7 +52,8 @@ Result<std::string> AskLocalCopy(const std::string& statement);
 
 /// Starts a process that looks after mariadbd, which this process is about to become. It upgrades
 /// the system tables and keeps the weight right. It ends a server that cannot come back by itself,
-/// so that the service decides anew. `ended` is the history that this start gives up, if any.
+/// or whose disk fails the others' writes, so that the service decides anew. `ended` is the history
+/// that this start gives up, if any.
 void WatchServer(const LocalCopy& copy, bool joins, const std::string& ended);
 
 }  // namespace sf

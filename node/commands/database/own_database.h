@@ -5,6 +5,7 @@
 
 #include "node/base/result.h"
 #include "node/daemon/database_identity.h"
+#include "node/daemon/storage_checks.h"
 #include "node/options/config.h"
 #include "node/store/store.h"
 #include "node/types/replicas.h"
@@ -16,9 +17,6 @@
 // Galera compares the changes that are in each copy, and a host without the majority refuses to
 // work. The first host counts more, so of two hosts it can go on alone.
 namespace sf {
-
-/// A whole copy of an empty database, with Galera's cache.
-inline constexpr std::uint64_t kSmallestCopyBytes = 300 << 20;
 
 /// MariaDB reads its options from the first file, and root connects to it by the socket.
 inline constexpr const char* kDatabaseSettings = "/etc/shakenfist/database.cnf";

@@ -73,6 +73,15 @@ Result<DatabasePosition> FindPosition(const LocalCopy& copy, const std::string& 
   return position;
 }
 
+void AwaitDisk(const LocalCopy& copy) {
+  LastError last;
+  for (auto disk = copy.CheckDisk(); !disk; disk = copy.CheckDisk()) {
+    if (last.Changes(disk.error().message))
+      log::Warn("the database waits: {}", disk.error().message);
+    std::this_thread::sleep_for(1s);
+  }
+}
+
 std::string Describe(const std::vector<DatabasePeer>& peers) {
   std::string text;
   for (const DatabasePeer& peer : peers) {
@@ -92,11 +101,7 @@ std::string WhyNotJoin(const LocalCopy& copy, bool needs_all, Clock::duration wa
   if (failures == 0 && !needs_all) return {};
   const std::uint64_t needed =
       std::max(kSmallestCopyBytes, compute::AllocatedBytes(copy.folder).value_or(0));
-  const auto space = compute::ReadDiskSpace(copy.folder);
-  if (space && space->free_bytes < needed) {
-    return fmt::format("a whole copy needs {} MB of free space in {}", needed >> 20,
-                       copy.folder.string());
-  }
+  if (const auto disk = CheckReplicaDisk(copy.folder, needed); !disk) return disk.error().message;
   const auto pause = std::min<std::chrono::seconds>(5s * failures * failures, 10min);
   if (waited >= pause) return {};
   return fmt::format("it could not join the others, and tries again in {} s", pause.count());
@@ -219,7 +224,10 @@ Result<void> RunDatabase() {
   // An unfinished transfer of a whole copy leaves this folder.
   TRY(RemoveAll(copy.folder / ".new"));
   const std::string state = ReadWhole(copy.StatePath()).value_or("");
-  const DatabasePosition position = TRY(FindPosition(copy, state));
+  auto found = FindPosition(copy, state);
+  // A recovery writes. On a bad disk, the service would repeat it every second.
+  if (!found) AwaitDisk(copy);
+  const DatabasePosition position = TRY(std::move(found));
   const bool is_first = position.change < 0 && copy.Others().empty();
   if ((is_first || Exists(kBeginAnyway)) && Exists(copy.folder / "ibdata1"))
     return BeginNewHistory(copy, position);
@@ -232,8 +240,7 @@ Result<void> RunDatabase() {
   }
   if (how == DatabaseStart::kJoin) {
     TRY(ForgetPartialMajority(copy));
-    TRY(WriteWhole(kJoinAttempts, ReadWhole(kJoinAttempts).value_or("") + ".", Readable::kByAll,
-                   Durability::kOrdinary));
+    TRY(NoteJoinAttempt());
     const bool trusted = ValueOf(state, "uuid", ':') == position.history;
     return BecomeServer(copy, trusted ? std::vector{from} : std::vector<std::string>());
   }
