@@ -155,6 +155,16 @@ function(sf_library name)
   endif()
 endfunction()
 
+# sf_embed(FUNCTION OUTPUT FILE...): makes the source OUTPUT, in which FUNCTION returns these files.
+function(sf_embed function output)
+  add_custom_command(
+    OUTPUT ${output}
+    COMMAND ${CMAKE_COMMAND} "-DTEXTS=${ARGN}" -DFUNCTION=${function} -DOUTPUT=${output}
+            -P ${PROJECT_SOURCE_DIR}/templates/embed.cmake
+    DEPENDS ${ARGN} ${PROJECT_SOURCE_DIR}/templates/embed.cmake
+    VERBATIM)
+endfunction()
+
 include(node/cli/one_file.cmake)
 
 # In the order of dependencies: a target may only link targets that are listed above it.

@@ -5,29 +5,20 @@ set(SF_TEXTS backup.xml dnsmasq.conf domain.xml egress.nft gateway.nft guest.nft
 set(SF_FIXED_TEXTS any_address.nft bridges.nft database.nft gateway_guard.nft mesh.nft ports.nft public.nft
     connections.nft publish.nft shield.nft dnsmasq6.conf forwarding6.nft gateway6.nft guest6.nft)
 
-function(embed function output)
-  add_custom_command(
-    OUTPUT ${output}
-    COMMAND ${CMAKE_COMMAND} "-DTEXTS=${ARGN}" -DFUNCTION=${function} -DOUTPUT=${output}
-            -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-    DEPENDS ${ARGN} embed.cmake
-    VERBATIM)
-endfunction()
-
 set(builtin ${CMAKE_CURRENT_BINARY_DIR}/builtin_texts.cc)
 list(TRANSFORM SF_TEXTS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE text_paths)
-embed(BuiltinTexts ${builtin} ${text_paths})
+sf_embed(BuiltinTexts ${builtin} ${text_paths})
 
 set(fixed ${CMAKE_CURRENT_BINARY_DIR}/fixed_texts.cc)
 list(TRANSFORM SF_FIXED_TEXTS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE fixed_paths)
-embed(FixedTexts ${fixed} ${fixed_paths})
+sf_embed(FixedTexts ${fixed} ${fixed_paths})
 
 set(dashboard ${CMAKE_CURRENT_BINARY_DIR}/dashboard_texts.cc)
 file(GLOB dashboard_paths CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/web/*.*)
-embed(DashboardTexts ${dashboard} ${dashboard_paths})
+sf_embed(DashboardTexts ${dashboard} ${dashboard_paths})
 
 set(guest ${CMAKE_CURRENT_BINARY_DIR}/guest_texts.cc)
-embed(GuestTexts ${guest} ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.py ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.sh)
+sf_embed(GuestTexts ${guest} ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.py ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.sh)
 
 sf_library(sf_templates render.cc xml_text.cc ${builtin} ${fixed} ${dashboard} ${guest})
 target_link_libraries(sf_templates PUBLIC sf_base)

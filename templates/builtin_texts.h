@@ -23,4 +23,7 @@ std::span<const BuiltinText> DashboardTexts();
 /// The agent for guests, and the script that starts it.
 std::span<const BuiltinText> GuestTexts();
 
+/// The shell scripts in node/cli/scripts. Only sf links them.
+std::span<const BuiltinText> ScriptTexts();
+
 }  // namespace sf

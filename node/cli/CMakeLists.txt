@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # sf, the command line: a client of the HTTP API. It shares only base, protocols and types with the daemon.
 
+set(scripts ${CMAKE_CURRENT_BINARY_DIR}/script_texts.cc)
+file(GLOB script_paths CONFIGURE_DEPENDS scripts/*sh)
+sf_embed(ScriptTexts ${scripts} ${script_paths})
+
 sf_library(sf_cli
   args/completion.cc
   args/moment.cc
@@ -84,7 +88,9 @@ sf_library(sf_cli
   run/guest_spool.cc
   run/outage.cc
   run/spooled_run.cc
-  ssh/dialogue.cc)
+  ssh/dialogue.cc
+  scripts/scripts.cc
+  ${scripts})
 target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 
 add_executable(sf main.cc stamp.cc)

@@ -65,6 +65,7 @@ INCLUDES = (
     ("node/api/routes/dashboard.", (*API, "templates/")),
     ("node/api/", API),
     ("node/client/", ("node/client/", "node/protocols/", "node/types/", "node/base/")),
+    ("node/cli/scripts/", ("node/cli/scripts/", "templates/builtin_texts.h", "node/base/")),
     ("node/cli/", ("node/cli/", "node/client/", "node/protocols/", "node/types/", "node/base/")),
 )
 

@@ -6,37 +6,12 @@
 
 #include "node/cli/args/typed_words.h"
 #include "node/cli/args/verb.h"
+#include "node/cli/scripts/scripts.h"
 
 namespace sf::cli {
 namespace {
 
 using NamesAt = std::function<std::vector<std::string>(std::string_view noun)>;
-
-constexpr std::string_view kBash = R"~(# sf completion for bash: eval "$(sf completion bash)"
-_sf() {
-  mapfile -t COMPREPLY < <(sf complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
-  # A path follows INSTANCE:, and a local file may stand in its place.
-  [[ ${COMPREPLY[0]-} == *: ]] || return 0
-  compopt -o nospace 2>/dev/null
-  mapfile -t -O ${#COMPREPLY[@]} COMPREPLY < <(compgen -f -- "${COMP_WORDS[COMP_CWORD]}")
-}
-complete -o default -F _sf sf
-)~";
-
-constexpr std::string_view kZsh = R"~(#compdef sf
-# sf completion for zsh: eval "$(sf completion zsh)", after compinit
-_sf() {
-  local -a candidates
-  candidates=("${(@f)$(sf complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)}")
-  if [[ $candidates[1] == *: ]]; then
-    compadd -S '' -- $candidates
-    _files
-  else
-    compadd -- ${candidates:#} || _files
-  fi
-}
-compdef _sf sf
-)~";
 
 bool IsPlain(const std::string& name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), [](char c) {
@@ -160,8 +135,8 @@ std::vector<std::string> FlagsOf(const Verb* verb) {
 }
 
 Result<std::string> CompletionScript(std::string_view shell) {
-  if (shell == "bash") return std::string(kBash);
-  if (shell == "zsh") return std::string(kZsh);
+  if (shell == "bash") return std::string(ScriptFile("completion.sh"));
+  if (shell == "zsh") return std::string(ScriptFile("completion.zsh"));
   return Fail(Code::kInvalid, "completion exists for bash and zsh, not for {}", shell);
 }
 

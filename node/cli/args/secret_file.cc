@@ -12,6 +12,7 @@
 
 #include "node/base/file.h"
 #include "node/base/uuid.h"
+#include "node/cli/scripts/scripts.h"
 #include "node/cli/ssh/program.h"
 
 namespace sf::cli {
@@ -51,14 +52,10 @@ class SecretFolder {
   const std::string& path() const { return path_; }
 
  private:
-  /// Only sf can write to the shell's input, so that input ends when sf ends, by whatever cause.
-  /// The shell ignores the signals that a service manager sends to all processes of a job.
   Result<void> StartSweeper() {
-    constexpr char kScript[] =
-        R"(trap '' HUP INT TERM; exec >/dev/null 2>&1; read -r line || command -p rm -rf "$0")";
     Pipe pipe = TRY(MakePipe());
-    sweeper_ = TRY(Program::Start({"/bin/sh", "-c", kScript, path_}, pipe.from.get(), -1,
-                                  Program::Group::kApart));
+    sweeper_ = TRY(Program::Start({"/bin/sh", "-c", ScriptText("sweep.sh"), "sh", path_},
+                                  pipe.from.get(), -1, Program::Group::kApart));
     alive_ = std::move(pipe);  // With both ends open, a write raises no SIGPIPE.
     return {};
   }

@@ -15,24 +15,22 @@
 #include "node/cli/files/guest_files.h"
 #include "node/cli/files/pack.h"
 #include "node/cli/files/transfer.h"
+#include "node/cli/scripts/scripts.h"
 
 namespace sf::cli {
 namespace {
 
 using std::filesystem::file_type;
 
-/// With this, the guest cleans up also after the connection has broken.
-constexpr std::string_view kOutliveConnection = "trap '' HUP PIPE\n";
-
 /// Returns the mode that `old` would have after a write, which clears setuid bits except for root.
 unsigned ModeAfterWrite(const GuestFiles& guest, const Occupant& old) {
   return old.mode & (guest.user() == 0 ? 07777U : 01777U);
 }
 
-/// Returns a command that gives "$@" the mode of `old`, and its owner and group where permitted.
-std::string InheritCommand(const GuestFiles& guest, const Occupant& old) {
-  return fmt::format(R"({{ chown {0}:{1} "$@" || chgrp {1} "$@"; chmod {2:o} "$@"; }} 2>/dev/null)",
-                     old.owner, old.group, ModeAfterWrite(guest, old));
+/// Returns the first arguments of `inherit` in upload_write.sh.
+std::vector<std::string> InheritArguments(const GuestFiles& guest, const Occupant& old) {
+  return {fmt::format("{:o}", ModeAfterWrite(guest, old)), std::to_string(old.owner),
+          std::to_string(old.group)};
 }
 
 bool IsWrittenDirectly(const GuestFiles& guest, const std::string& path, CopyAction action) {
@@ -40,29 +38,20 @@ bool IsWrittenDirectly(const GuestFiles& guest, const std::string& path, CopyAct
          (guest.At(path).type != file_type::regular || !guest.At(FolderOf(path)).is_writable);
 }
 
-/// Returns a command that writes its input to `path`, if `check` accepts it in the file $1. A new
-/// file gets `mode`.
-std::string WriteCommand(const GuestFiles& guest, const std::string& path, CopyAction action,
-                         unsigned mode, const std::string& check = "true") {
-  const std::string to = ShellQuoted(path);
-  if (IsWrittenDirectly(guest, path, action)) return "cat >" + to;
-  std::string commit = fmt::format(R"(cat "$1" >{})", to);
-  if (action == CopyAction::kCreate) {
-    commit = fmt::format(R"(chmod {:o} "$1"; mv -f "$1" {})", mode & 0777 & ~guest.mask(), to);
-  } else if (action == CopyAction::kReplace) {
-    // A file that is a mount point cannot be replaced.
-    commit = fmt::format(R"({}; mv -f "$1" {} 2>/dev/null || {})",
-                         InheritCommand(guest, guest.At(path)), to, commit);
-  }
-  return fmt::format(R"sh((part={}
-trap 'test ! -e "$part" || rm -f "$part"' EXIT
-set -- "$part"; umask 077
-cat >"$1" && {} || exit
-{}))sh",
-                     ShellQuoted(FolderOf(path) + "/" + PartName()), check, commit);
+/// Returns the arguments of `write_file` in upload_write.sh, from ACTION on. A new file gets
+/// `mode`.
+std::vector<std::string> WriteArguments(const GuestFiles& guest, const std::string& path,
+                                        CopyAction action, unsigned mode) {
+  if (IsWrittenDirectly(guest, path, action)) return {"direct", path};
+  const std::string part = FolderOf(path) + "/" + PartName();
+  if (action == CopyAction::kCreate)
+    return {"create", path, part, fmt::format("{:o}", mode & 0777 & ~guest.mask())};
+  if (action != CopyAction::kReplace) return {"overwrite", path, part};
+  std::vector<std::string> arguments = InheritArguments(guest, guest.At(path));
+  arguments.insert(arguments.begin(), {"replace", path, part});
+  return arguments;
 }
 
-// One file needs no tar. Its size may be unknown, so a trailer shows that all of it has arrived.
 Result<int> SendOneFile(GuestShell& shell, GuestFiles& guest, const std::string& source,
                         const std::string& named) {
   const FileDescriptor file(::open(source.c_str(), O_RDONLY | O_CLOEXEC));
@@ -73,10 +62,6 @@ Result<int> SendOneFile(GuestShell& shell, GuestFiles& guest, const std::string&
 
   const std::string mark = RandomHex(8);
   const auto trailer = [&mark](std::uintmax_t size) { return fmt::format("{}{:20}", mark, size); };
-  const std::string cut_trailer = fmt::format(
-      R"sh({{ end=$(tail -c {0} "$1") && test "${{end%% *}}" = {1} &&
-  dd if=/dev/null of="$1" bs=1 seek="${{end##* }}"; }} 2>/dev/null)sh",
-      trailer(0).size(), mark);
   const auto content = [&](const ByteSink& send) -> Result<void> {
     std::uintmax_t size = 0;
     TRY(BytesOf(file.get(), source)([&](std::string_view bytes) {
@@ -85,9 +70,9 @@ Result<int> SendOneFile(GuestShell& shell, GuestFiles& guest, const std::string&
     }));
     return IsWrittenDirectly(guest, path, action) ? Result<void>() : send(trailer(size));
   };
-  return shell.Finish(std::string(kOutliveConnection) +
-                          WriteCommand(guest, path, action, status.st_mode, cut_trailer),
-                      content);
+  std::vector<std::string> arguments = WriteArguments(guest, path, action, status.st_mode);
+  arguments.insert(arguments.begin(), {mark, std::to_string(trailer(0).size())});
+  return shell.Finish(Script("upload_file.sh", arguments), content);
 }
 
 /// Holds the archive of a folder, and the script that puts its entries in place.
@@ -116,8 +101,9 @@ class FolderPlan {
     } else if (real != path || action == CopyAction::kOverwrite) {
       const std::string name = fmt::format("/{}", spooled_.size());
       spooled_.push_back({file.path, name, 0600});
-      writes_ += fmt::format("{} <\"$spool\"{} || status=1\n",
-                             WriteCommand(guest_, real, action, file.mode), name);
+      const std::string write =
+          ShellCommand("write_file true", WriteArguments(guest_, real, action, file.mode));
+      writes_ += fmt::format("{} <\"$spool\"{} || status=1\n", write, name);
     } else {
       AddToStage(file, path, action);
     }
@@ -136,17 +122,9 @@ class FolderPlan {
     commit += writes_;
     for (const auto& [level, paths] : closed_folders_)
       commit += ForAllPaths(paths, fmt::format(R"(chmod {:o} "$@" || status=1)", level.second));
-    const std::string top = moves_.empty() ? R"("${TMPDIR:-/tmp}"/)" + stage_ : ShellQuoted(Top());
-    const std::string clean =
-        moves_.empty() ? "rm -rf \"$top\"\n" : ForAllPaths(stages, R"(rm -rf "$@")");
-    // Some tars accept an archive that ends early, so its last entry has to be there.
-    return WithTar(fmt::format(R"sh({0}top={1}; spool=$top/{2}; status=1
-test "$top" = . || (umask 077; mkdir "$top") || exit
-if (cd "$top" && unpack) && test -d "$spool/end"; then
-status=0
-{3}fi
-{4}exit $status)sh",
-                               kOutliveConnection, top, ShellQuoted(Spool()), commit, clean));
+    return fmt::format("commit() {{ :\n{}}}\nremove_stages() {{ :\n{}}}\n{}", commit,
+                       ForAllPaths(stages, R"(rm -rf "$@")"),
+                       cli::Script("upload_tree.sh", {moves_.empty() ? "" : Top(), Spool()}));
   }
 
   Result<void> Pack(const ByteSink& send) const {
@@ -223,7 +201,8 @@ status=0
     staged_.push_back({file.path, packed, old.mode & 0777});
     const unsigned group = folder.setgid != 0 ? guest_.At(parent).group : guest_.group();
     if (old.owner != guest_.user() || old.group != group || old.mode > 0777)
-      preparations_[InheritCommand(guest_, old)].push_back(packed);
+      preparations_[ShellCommand("inherit", InheritArguments(guest_, old)) + R"( "$@")"].push_back(
+          packed);
   }
 
   using Paths = std::vector<std::string>;
@@ -256,19 +235,18 @@ Result<int> SendTree(GuestShell& shell, GuestFiles& guest, const std::string& so
 
 }  // namespace
 
-Result<void> CopyToGuest(SshSession& ssh, const std::string& source, const std::string& choose) {
+Result<void> CopyToGuest(SshSession& ssh, const std::string& source,
+                         const CopyDestination& destination) {
   const auto shell = TRY(GuestShell::Start(ssh));
   GuestFiles guest(*shell);
   Omissions omissions;
   int status = 0;
   if (std::error_code ignored; std::filesystem::is_directory(source, ignored)) {
     const std::vector<SourceFile> files = ListSourceFiles(source, omissions);
-    const std::string top = TRY(guest.Enter(choose + R"sh(
-test -d "${to%/*}/" || mkdir -p "${to%/*}" || exit
-if test -d "$to/."; then to=$to/.; fi)sh"));
+    const std::string top = TRY(guest.Enter(destination, /*is_tree=*/true));
     status = TRY(SendTree(*shell, guest, source, top, files, omissions));
   } else {
-    const std::string path = TRY(guest.Enter(choose));
+    const std::string path = TRY(guest.Enter(destination, /*is_tree=*/false));
     status = TRY(SendOneFile(*shell, guest, source, path));
   }
   if (status != 0) return Fail(Code::kConflict, "{} could not write it", ssh.user());

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "node/base/text.h"
+#include "node/cli/scripts/scripts.h"
 
 namespace sf::cli {
 namespace {
@@ -16,24 +17,6 @@ using std::filesystem::file_type;
 /// No normalized path contains this.
 constexpr std::string_view kEndOfRecord = "//\n";
 constexpr std::string_view kLocked = "locked ";
-
-/// `examine` prints the first four columns of ls -ln for each path that exists, and then the paths
-/// that the user may not write. Not every guest has a stat that does this with one process.
-constexpr std::string_view kExamineFunction = R"sh(user=$(id -u)
-columns() { printf '%s %s %s %s ' "$1" "$2" "$3" "$4"; }
-examine() {
-  stat -c '%A %h %u %g %n//' "$@" || stat -c %h / >/dev/null || for path; do
-    if test -e "$path" || test -h "$path"; then
-      columns $(ls -ldn "$path")
-      printf '%s//\n' "$path"
-    fi
-  done
-  test "$user" = 0 || for path; do
-    if test -d "$path"; then test -w "$path/."; else test -w "$path" || test ! -e "$path"; fi ||
-      printf 'locked %s//\n' "$path"
-  done
-} 2>/dev/null
-set -f)sh";
 
 /// Reads a column such as "drwxr-sr-x". Devices, pipes and sockets need not be told apart.
 Occupant FromModeColumn(std::string column) {
@@ -52,14 +35,11 @@ Occupant FromModeColumn(std::string column) {
 
 }  // namespace
 
-Result<std::string> GuestFiles::Enter(const std::string& choose) {
-  const std::string answer = TRY(shell_.Ask(fmt::format(R"sh({}
-{}
-cd -P "${{to%/*}}/" || exit
-to=./${{to##*/}}
-printf '%s %s %s %s//\n' "$user" "$(id -g)" "$(umask)" "${{PWD%/}}${{to#.}}"
-if test -e "$to" || test -h "$to"; then examine . "$to"; else examine .; fi)sh",
-                                                        kExamineFunction, choose)));
+Result<std::string> GuestFiles::Enter(const CopyDestination& destination, bool is_tree) {
+  const std::string script = Script(
+      "upload_examine.sh", {destination.path, destination.name,
+                            fmt::to_string(destination.is_directory), fmt::to_string(is_tree)});
+  const std::string answer = TRY(shell_.Ask(script));
   const std::size_t begin = answer.find('/');
   const std::size_t end = answer.find(kEndOfRecord);
   std::istringstream numbers(answer.substr(0, begin));
@@ -78,8 +58,7 @@ Result<void> GuestFiles::Examine(const std::vector<std::string>& paths) {
 
 Result<std::string> GuestFiles::Follow(const std::string& path) {
   if (At(path).type != file_type::symlink) return path;
-  std::string real =
-      TRY(shell_.Ask(fmt::format("test -e {0} && readlink -f {0}", ShellQuoted(path))));
+  std::string real = TRY(shell_.Ask(ShellCommand("follow", {path})));
   if (!real.starts_with('/')) return path;
   real.pop_back();
   const std::vector<std::string> both = {real, FolderOf(real)};

@@ -10,14 +10,21 @@
 
 namespace sf::cli {
 
+/// Where the user wants a copy in a guest.
+struct CopyDestination {
+  std::string path;           ///< It begins with "./" or "/".
+  std::string name;           ///< The copy gets this name if `path` is a directory.
+  bool is_directory = false;  ///< `path` is made if it is missing.
+};
+
 /// Finds out what a guest has in the places that a copy will write. Paths begin with "./" or "/".
 class GuestFiles {
  public:
   explicit GuestFiles(GuestShell& shell) : shell_(shell) {}
 
-  /// Runs `choose`, which sets $to, and changes to the folder of that path. Examines both, and
-  /// returns the path as seen from there.
-  Result<std::string> Enter(const std::string& choose);
+  /// Chooses the path of the copy, and changes to its directory. Examines both, and returns the
+  /// path as seen from there.
+  Result<std::string> Enter(const CopyDestination& destination, bool is_tree);
   Result<void> Examine(const std::vector<std::string>& paths);
   /// Returns where a link leads, and examines that and its folder. Other paths stay as they are,
   /// and so does a link that leads nowhere.

@@ -18,23 +18,6 @@ namespace fs = std::filesystem;
 constexpr int kNoTar = 127;
 constexpr int kPadded = 99;  ///< `pack` returns this if tar has filled a file with zeros.
 
-/// BusyBox's tar obeys -p only for root.
-///
-/// The status 1 is an error of BusyBox's tar. GNU's also has it for a folder that is in use, so the
-/// messages decide. Without the option, GNU's tar reads a backslash in a name as an escape.
-constexpr std::string_view kTarFunctions = R"sh(unpack() { umask 0; exec tar -xpof -; }
-pack() {
-  { said=$(LC_ALL= LC_MESSAGES=C TAR_OPTIONS=--no-unquote tar -cf - "$@" 2>&1 >&3); } 3>&1
-  status=$?
-  test -z "$said" || printf '%s\n' "$said" >&2
-  case $said in *'padding with zeros'* | *'Read error at byte'*) return 99 ;; esac
-  test $status = 1 || return $status
-  printf '%s\n' "$said" |
-    grep -qvE ': (file changed as we read it|File removed before we read it|socket ignored)$'
-  test $? = 1
-}
-)sh";
-
 Result<FileTree> PackFolder(const std::string& folder, const std::vector<fs::path>& digested,
                             const ByteSink& send) {
   Omissions unreadable;
@@ -57,16 +40,12 @@ Result<FileTree> PackFolder(const std::string& folder, const std::vector<fs::pat
 
 }  // namespace
 
-std::string WithTar(const std::string& script) {
-  return fmt::format("command -v tar >/dev/null || exit {}\n{}{}", kNoTar, kTarFunctions, script);
-}
-
 Result<void> CheckHasTar(int status) {
   if (status != kNoTar) return {};
   return Fail(Code::kConflict, "the guest has no program tar; install it in the image");
 }
 
-Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& enter,
+Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& script,
                             const std::vector<fs::path>& digested) {
   constexpr char kNotCopied[] = "it could not be copied";
   Pipe pipe = TRY(MakePipe());
@@ -77,8 +56,7 @@ Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const st
       return Fail(Code::kConflict, "{}", kNotCopied);
     });
   });
-  const auto unpacked =
-      ssh.Run(WithTar(enter + " && unpack"), {.input = pipe.from.get(), .output = STDERR_FILENO});
+  const auto unpacked = ssh.Run(script, {.input = pipe.from.get(), .output = STDERR_FILENO});
   pipe.from = FileDescriptor();
   auto sent = packed.get();
   if (!unpacked) return tl::unexpected(unpacked.error());
@@ -100,7 +78,7 @@ Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& 
       --left;
     return done;
   });
-  const auto packed = ssh.Run(WithTar(script), {.input = NoInput(), .output = pipe.to.get()});
+  const auto packed = ssh.Run(script, {.input = NoInput(), .output = pipe.to.get()});
   pipe.to = FileDescriptor();
   auto done = unpacked.get();
   if (!packed) return tl::unexpected(packed.error());

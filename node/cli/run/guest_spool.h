@@ -19,6 +19,7 @@ namespace sf::cli {
 /// Each stream passes a file, one numbered piece at a time. The next piece begins only when the
 /// receiver has all of the last one. So the files stay small, and every request can be repeated
 /// without harm. After a broken connection, each method logs in again and repeats its request.
+/// node/cli/scripts/spool_server.sh describes the protocol.
 ///
 /// kUnavailable: the command is lost, or cannot be reached any more.
 class GuestSpool {

@@ -11,11 +11,11 @@
 #include <system_error>
 #include <utility>
 
-#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/files/transfer.h"
 #include "node/cli/run/outage.h"
 #include "node/cli/run/spooled_run.h"
+#include "node/cli/scripts/scripts.h"
 #include "node/cli/verbs/instance_request.h"
 
 namespace sf::cli {
@@ -24,7 +24,6 @@ namespace {
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
-constexpr std::string_view kEnterWork = "mkdir -p work && cd work";
 /// After a failure or a signal, sf waits only until another node can have taken over the networks.
 constexpr auto kCopyOutPatience = 20s;
 
@@ -44,39 +43,15 @@ bool IsRoundTrip(const Job& job) {
   return Has(job.given, "in") && fs::equivalent(Text(job.given, "in"), ".", ignored);
 }
 
-/// A program has precedence over the shell's own echo or test, which read their words differently.
-std::string_view StartCommand(const std::vector<std::string>& words) {
-  constexpr std::string_view kOnlyInShells[] = {".",    ":",      "cd",     "command", "eval",
-                                                "exec", "exit",   "export", "set",     "source",
-                                                "type", "ulimit", "umask"};
-  if (words.empty()) return R"(exec "${SHELL:-sh}" -l)";
-  const bool is_program = std::ranges::count(kOnlyInShells, words.front()) == 0;
-  return is_program && !words.front().starts_with('-') ? R"(exec "$@")" : R"("$@")";
+/// `variables` is the script that exports them, or the FIFO that brings it.
+std::vector<std::string> JobArguments(const Job& job, const std::string& variables) {
+  std::vector<std::string> arguments = {std::to_string(kJobFailed), variables};
+  std::ranges::copy(All(job.given, "command"), std::back_inserter(arguments));
+  return arguments;
 }
 
-std::string SetWords(const Job& job) {
-  std::string line = "set --";
-  for (const std::string& word : All(job.given, "command")) line += " " + ShellQuoted(word);
-  return line + "\n";
-}
-
-std::string SpooledScript(const Job& job) {
-  return fmt::format("{}{} && eval {} || exit {}\n{}", SetWords(job), kEnterWork,
-                     ShellQuoted(ExportScript(job.variables)), kJobFailed,
-                     StartCommand(All(job.given, "command")));
-}
-
-/// The script `receive` sets $sf_exports, which applies only to the command. The shell stays, to
-/// report a signal as a status. It outlives the command's signals, and prints nothing about them.
-std::string CommandScript(const Job& job, const std::string& receive = "sf_exports=") {
-  const std::string wrapper =
-      fmt::format(R"sh({0} && {1} || exit {2}
-trap : HUP INT QUIT TERM
-exec 3>&2 2>/dev/null
-(exec 2>&3 3>&-; eval "$sf_exports" || exit {2}; {3})
-exit $?)sh",
-                  receive, kEnterWork, kJobFailed, StartCommand(All(job.given, "command")));
-  return SetWords(job) + AsGroupLeader(wrapper);
+std::string CommandScript(const Job& job, const std::string& fifo = "") {
+  return ScriptAsGroupLeader("job_without_spool.sh", JobArguments(job, fifo));
 }
 
 /// Offers a text of any size as the input of a program, without a file.
@@ -102,10 +77,8 @@ class PipedText {
 };
 
 /// The values pass from a second login through a FIFO, so no command line and no disk has them.
-/// Whichever login comes first makes the FIFO, and waits for the other one.
 Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Streams streams) {
   const std::string fifo = ".sf-variables-" + RandomHex(8);
-  const std::string make = fmt::format("mkfifo -m 600 {0} 2>/dev/null; test -p {0}", fifo);
   std::atomic<bool> has_ended = false;
   const auto check_runs = [&has_ended]() -> Result<void> {
     return has_ended ? Fail(Code::kConflict, "the command has ended") : Result<void>();
@@ -114,15 +87,14 @@ Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Stream
     const auto values = TRY(PipedText::Start(ExportScript(job.variables) + "true\n"));
     const SshSession::Streams own{
         .input = values->descriptor(), .output = STDERR_FILENO, .check = check_runs};
-    if (TRY(ssh.Run(fmt::format("{} && cat >{}", make, fifo), own)) == 0) return {};
+    if (TRY(ssh.Run(Script("job_variables.sh", {fifo}), own)) == 0) return {};
     return Fail(Code::kConflict, "the guest could not take the variables");
   };  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it misses destructors after TRY.
   const std::shared_future<Result<void>> sent = std::async(std::launch::async, send).share();
   streams.check = [&sent] {
     return sent.wait_for(0s) == std::future_status::ready ? sent.get() : Result<void>();
   };
-  const std::string receive = fmt::format("{0} && sf_exports=$(cat {1} && rm {1})", make, fifo);
-  auto status = ssh.Run(CommandScript(job, receive), streams);
+  auto status = ssh.Run(CommandScript(job, fifo), streams);
   has_ended = true;
   sent.wait();
   return status;
@@ -135,7 +107,8 @@ Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input) {
                                                 ::isatty(STDERR_FILENO) == 1,
                                     .gets_signals = Has(job.given, "command")};
   if (!streams.terminal) {
-    const std::optional<int> status = TRY(RunSpooled(ssh, SpooledScript(job), streams));
+    const std::string script = Script("job.sh", JobArguments(job, ExportScript(job.variables)));
+    const std::optional<int> status = TRY(RunSpooled(ssh, script, streams));
     if (status) return *status;
   }
   return job.variables.empty() ? ssh.Run(CommandScript(job), streams)
@@ -157,19 +130,17 @@ Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
   std::vector<fs::path> digested;
   if (IsRoundTrip(job)) digested = job.out;
   if (job.digests_all) digested.emplace_back(".");
-  std::string_view unlock;  // An earlier attempt may have left read-only folders.
+  int attempt = 0;
   auto sent = RepeatBrokenCopy([&] {
-    const std::string before(std::exchange(unlock, "chmod -R u+rwX work 2>/dev/null; "));
-    return SendFolder(ssh, Text(job.given, "in"), before + std::string(kEnterWork), digested);
+    const std::string script = Script("job_copy_in.sh", {std::to_string(++attempt)});
+    return SendFolder(ssh, Text(job.given, "in"), script, digested);
   });
   if (sent || sent.error().code != Code::kConflict) return sent;
   return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), sent.error().message);
 }
 
 Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree* sent) {
-  return Receive(ssh,
-                 fmt::format("cd work && if test -e {0} || test -h {0}; then pack {0}; fi",
-                             ShellQuoted("./" + path.string())),
+  return Receive(ssh, Script("job_copy_out.sh", {"./" + path.string()}),
                  {path, path, {.sent = sent}});
 }
 

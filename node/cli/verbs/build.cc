@@ -19,6 +19,7 @@
 #include "node/cli/run/fresh_machine.h"
 #include "node/cli/run/outage.h"
 #include "node/cli/run/spooled_run.h"
+#include "node/cli/scripts/scripts.h"
 #include "node/cli/verbs/stored_images.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
@@ -33,60 +34,16 @@ using nlohmann::json;
 constexpr const char* kRecipeKey = "build";
 constexpr std::chrono::minutes kShutdownPatience{5};
 
-/// Root runs this. $1 is the working folder, and the other arguments are the keys of the builder.
-/// Only cloud-init is sure to make new host keys, so other images keep those of OpenSSH.
-/// `cloud-init clean` would also delete the scripts that the build has installed for later boots.
-constexpr std::string_view kCleanScript = R"sh(set -e
-PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
-rm -rf "$1"
-shift
-if command -v cloud-init >/dev/null && test -d /run/cloud-init; then
-  test -e /run/cloud-init/result.json || cloud-init status --wait >/dev/null || true
-  scripts=/var/lib/cloud/scripts aside=/var/lib/cloud-scripts.$$
-  if test -d $scripts; then mv $scripts $aside; fi
-  cloud-init clean --logs
-  if test -d $aside; then rm -rf $scripts; mv $aside $scripts; fi
-  rm -f /etc/ssh/ssh_host_*
-fi
-for home in $(cut -d: -f6 /etc/passwd | sort -u); do
-  file=$home/.ssh/authorized_keys
-  test -f "$file" || continue
-  for key; do
-    others=$(grep -vF -e "$key" "$file" || true)
-    printf '%s\n' "$others" >"$file"
-  done
-done
-rm -f /var/lib/systemd/random-seed /var/lib/systemd/credential.secret /var/lib/dhcp/*.leases \
-  /var/lib/dhcpcd/*.lease /var/lib/dhcpcd/duid /var/lib/dhcpcd/secret /etc/dropbear/*_host_key
-test -h /var/lib/dbus/machine-id || rm -f /var/lib/dbus/machine-id
-if test -s /etc/machine-id; then
-  rm -rf "/var/log/journal/$(cat /etc/machine-id)"
-  umount /etc/machine-id 2>/dev/null || true
-  : >/etc/machine-id
-fi
-sync
-fstrim -a 2>/dev/null || true)sh";
-
-/// Removes everything that would let the builder log in, or give all instances of the image the
-/// same identity. So sf cannot connect again, and the guest also reports success on its console.
+/// sf cannot connect again after the script, so it also looks for its report on the console.
 Result<void> CleanGuest(const Settings& settings, FreshMachine& machine) {
   constexpr int kSearchedBytes = 32 << 10;
   const std::string id = RandomHex(8);
-  // sudo may log the script on the console, so the script does not spell the report out.
-  const std::string clean =
-      fmt::format("{}\nprintf 'sf build %s is clean\\n' {} 2>/dev/null >/dev/console || true",
-                  kCleanScript, id);
-  std::string keys;
+  std::vector<std::string> arguments = {ScriptText("clean_image.sh"), id};
   std::istringstream words(machine.keys() + "\n" + machine.guest().instance.ssh_key.value_or(""));
   for (std::string word; words >> word;) {
-    if (word.starts_with("AAAA")) keys += " " + ShellQuoted(word);
+    if (word.starts_with("AAAA")) arguments.push_back(word);
   }
-  const std::string script = fmt::format(R"sh(as_root=
-if test "$(id -u)" != 0; then
-  if command -v sudo >/dev/null; then as_root='sudo -n'; else as_root='doas -n'; fi
-fi
-$as_root sh -c {} sh "$PWD/work"{})sh",
-                                         ShellQuoted(clean), keys);
+  const std::string script = Script("as_root.sh", arguments);
   ApiClient client(settings);
   bool has_reported = false;
   const auto check_console = [&]() -> Result<void> {

@@ -13,6 +13,7 @@
 #include "node/cli/files/copy_to_guest.h"
 #include "node/cli/files/transfer.h"
 #include "node/cli/perform.h"
+#include "node/cli/scripts/scripts.h"
 #include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
@@ -42,19 +43,16 @@ fs::path NameOf(fs::path path) {
   return path.filename().empty() || path.filename() == ".." ? "." : path.filename();
 }
 
-/// Quotes `path` for the guest's shell, so that no program takes it for an option.
-std::string Quoted(const fs::path& path) {
-  return ShellQuoted((path.is_absolute() ? path : "." / path).string());
+/// Spells `path` so that no program takes it for an option.
+std::string AsOperand(const fs::path& path) {
+  return (path.is_absolute() ? path : "." / path).string();
 }
 
 /// With `into_folder`, `destination` is a folder, and is made if it is missing.
 Result<void> Upload(SshSession& ssh, const fs::path& source, const fs::path& destination,
                     bool into_folder) {
-  const std::string choose = fmt::format(
-      R"(to={}; {}if test -d "$to"; then to=$to/{}; fi)", Quoted(destination),
-      into_folder ? R"(mkdir -p "$to" || exit; )" : "", ShellQuoted(NameOf(source).string()));
   if (!Exists(source)) return Fail(Code::kInvalid, "it does not exist");
-  return CopyToGuest(ssh, source, choose);
+  return CopyToGuest(ssh, source, {AsOperand(destination), NameOf(source).string(), into_folder});
 }
 
 // A link in the path that the user has named is followed on both sides. Links below it are not.
@@ -72,18 +70,8 @@ Result<void> Download(SshSession& ssh, const fs::path& source, const fs::path& d
   const fs::path parent = name == "."             ? source
                           : source.has_filename() ? source.parent_path()
                                                   : source.parent_path().parent_path();
-  // Files of the kernel do not have the size that they claim, so tar gets a copy.
-  const std::string pack = fmt::format(R"sh(test -e {0} || exit 0
-cd -P {1} || exit 2
-if test -d {2}/.; then pack {2}/.; exit; fi
-real=$PWD/
-if test -h {2}; then real=$(readlink -f {2}); fi
-case $real in /proc/* | /sys/*)
-  copy=$(mktemp -d) && cat {2} >"$copy"/{2} && cd "$copy" || exit 2
-  trap 'rm -rf "$copy"' EXIT
-esac
-pack -h {2})sh",
-                                       Quoted(source), Quoted(parent), Quoted(name));
+  const std::string pack =
+      Script("download.sh", {AsOperand(source), AsOperand(parent), AsOperand(name)});
   const Arrival arrival{name, into_folder ? name : destination.filename(), {.is_from_job = false}};
   const HeldInterruption held("deleting the part that was copied");
   // A folder that is not writable may have entries that are.

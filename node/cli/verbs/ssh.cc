@@ -13,6 +13,7 @@
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/cli/run/output_relay.h"
+#include "node/cli/scripts/scripts.h"
 #include "node/types/endpoints/instances.h"
 
 namespace sf::cli {
@@ -51,25 +52,6 @@ std::string ForAnyShell(std::string_view script) {
     escaped += is_plain ? std::string(1, c) : fmt::format("\\{:03o}", byte);
   }
   return fmt::format(R"sh(exec sh -c 'eval "$(printf "{}")"')sh", escaped);
-}
-
-std::string AsGroupLeader(std::string_view script) {
-  return fmt::format(R"sh(sf_wrapper={}
-if ! kill -0 -$$ 2>/dev/null && command -v setsid >/dev/null; then
-  exec setsid sh -c "$sf_wrapper" sh "$@"
-fi
-eval "$sf_wrapper")sh",
-                     ShellQuoted(script));
-}
-
-// POSIX fixes the numbers of the signals that sf holds. A command such as timeout makes a process
-// group of its own, so all groups of the session get the signal.
-std::string SignalScript(int signal, std::string_view leader) {
-  return fmt::format(
-      "exec 2>/dev/null; others=$(cat /proc/[0-9]*/stat | "
-      R"sh(sed -n "s/.*) . [0-9]* \([0-9]*\) {1} .*/\1/p" | sort -u); kill -{0} -{1} || exit; )sh"
-      "for group in $others; do test $group = {1} || kill -{0} -$group || :; done",
-      signal, leader);
 }
 
 // ssh expands % and ${} in the name, and has no escape for the latter. So it gets links, which end
@@ -231,7 +213,9 @@ bool SshSession::PassSignal(const std::string& greeting) {
     if (std::chrono::steady_clock::now() < deadline) return {};
     return Fail(Code::kUnavailable, "the guest does not answer");
   };
-  return Try(SignalScript(HeldInterruption::Signal(), std::to_string(*leader)),
+  // POSIX fixes the numbers of the signals that sf holds.
+  const std::string number = std::to_string(HeldInterruption::Signal());
+  return Try(Script("signal.sh", {number, std::to_string(*leader)}),
              {.input = NoInput(), .output = STDERR_FILENO, .check = in_time}) == 0;
 }
 

@@ -26,12 +26,6 @@ inline constexpr int kSshFailed = 255;
 inline constexpr std::chrono::seconds kSignalLoginTime{30};
 inline constexpr std::chrono::seconds kTimeAfterSignal{10};
 
-/// Returns a script in which `script` leads a process group. Dropbear does not arrange that.
-std::string AsGroupLeader(std::string_view script);
-
-/// Returns one line that sends `signal` to such a script, whose process ID is `leader`.
-std::string SignalScript(int signal, std::string_view leader);
-
 /// Returns a command that has sh run `script`. It means the same to sh, fish and csh, one of which
 /// is the user's login shell.
 std::string ForAnyShell(std::string_view script);
