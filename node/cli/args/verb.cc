@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <set>
 #include <sstream>
 
+#include "node/base/check.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
@@ -19,6 +21,19 @@ namespace sf::cli {
 namespace {
 
 using nlohmann::json;
+
+std::set<std::string, std::less<>> DeclaredKeys() {
+  std::set<std::string, std::less<>> keys;
+  const auto add = [&keys](const Verb& verb) {
+    for (const Parameter& parameter : verb.parameters) {
+      keys.insert(parameter.Key());
+      if (parameter.type == Type::kSwitch) keys.insert(Negated(parameter.Key()));
+    }
+  };
+  std::ranges::for_each(Commands(), add);
+  for (const Noun& noun : Nouns()) std::ranges::for_each(noun.verbs, add);
+  return keys;
+}
 
 }  // namespace
 
@@ -38,7 +53,15 @@ bool Verb::TakesSeveral() const {
          view.kind == View::Kind::kNothing && run == nullptr;
 }
 
-bool Has(const Arguments& arguments, std::string_view key) { return arguments.contains(key); }
+bool IsDeclared(std::string_view key) {
+  static const auto keys = DeclaredKeys();
+  return keys.contains(key);
+}
+
+bool Has(const Arguments& arguments, std::string_view key) {
+  SF_CHECK(IsDeclared(key));
+  return arguments.contains(key);
+}
 
 Result<void> CheckLacks(const Arguments& given, std::initializer_list<const char*> flags,
                         std::string_view why) {
@@ -56,8 +79,7 @@ const std::string& Text(const Arguments& arguments, std::string_view key) {
 
 const std::vector<std::string>& All(const Arguments& arguments, std::string_view key) {
   static const std::vector<std::string> none;
-  const auto found = arguments.find(key);
-  return found == arguments.end() ? none : found->second;
+  return Has(arguments, key) ? arguments.find(key)->second : none;
 }
 
 const std::vector<Noun>& Nouns() {
@@ -206,7 +228,7 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   json body;
   for (const Parameter& parameter : verb.parameters) {
     const std::string key = parameter.Key();
-    const bool off = Has(arguments, Negated(key));
+    const bool off = parameter.type == Type::kSwitch && Has(arguments, Negated(key));
     if (parameter.field.text().empty() || !(off || Has(arguments, key))) continue;
     json& field = body[parameter.field.text()];
     switch (parameter.type) {

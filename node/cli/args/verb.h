@@ -50,6 +50,10 @@ struct Parameter {
 /// The given values, by Parameter::Key(). A switch has no values.
 using Arguments = std::map<std::string, std::vector<std::string>, std::less<>>;
 
+/// Whether any command has a parameter with this key, or a switch with its negation.
+bool IsDeclared(std::string_view key);
+
+/// These lookups abort if no command declares `key`, so that a misspelt one cannot count as absent.
 bool Has(const Arguments& arguments, std::string_view key);
 /// Returns kInvalid if one of `flags` is given. The message is the flag, followed by `why`.
 Result<void> CheckLacks(const Arguments& given, std::initializer_list<const char*> flags,

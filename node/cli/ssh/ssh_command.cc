@@ -54,9 +54,11 @@ Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& h
   const auto ssh = TRY(Program::Start(words, NoInput(), STDERR_FILENO));
   if (TRY(ssh->Wait()) != kSshFailed) return false;
   const std::string log = ReadWhole(log_file.path()).value_or("");
-  const auto has = [&log](std::string_view text) { return log.find(text) != std::string::npos; };
-  return (has("Permission denied (") || has("Too many authentication failures")) &&
-         !has("Server accepts key");
+  const auto mentions = [&log](std::string_view text) {
+    return log.find(text) != std::string::npos;
+  };
+  return (mentions("Permission denied (") || mentions("Too many authentication failures")) &&
+         !mentions("Server accepts key");
 }
 
 /// Offers a person to add their key, if ssh with these `words` is refused. It then adds the key to
