@@ -3,9 +3,9 @@
 # nor a network. host_tests need a host of tests/hosts.
 # Tests are found by name, so a new one needs no line here. Test cases are in files that end in _test.cc. The other .cc
 # files help them, for example with servers that misbehave.
-# Presets with batches compile all files of a folder as one, so their names must differ, also in unnamed namespaces.
+# Builds with batches compile all files of a folder as one, so their names must differ, also in unnamed namespaces.
 # Batches of a fixed size would shift with each new file, and make unrelated files collide.
-enable_testing()
+pkg_check_modules(CATCH2 REQUIRED IMPORTED_TARGET catch2)
 
 # Catch2's main is compiled once for all programs, because it takes longer than most of our tests.
 add_library(sf_test_main OBJECT unit_main.cc paths.cc)
@@ -73,6 +73,7 @@ target_compile_options(sim_tests PRIVATE -O2)
 add_executable(sim_seeds sim/seeds_main.cc)
 target_link_libraries(sim_seeds PRIVATE sf_sim)
 add_test(NAME sim COMMAND sim_tests)
+add_test(NAME sim_seeds COMMAND sim_seeds --short)
 
 # Files that use a database have their own batch, because rows and the kernel's objects share names such as Network.
 file(GLOB SF_HOST_SOURCES CONFIGURE_DEPENDS host/*.cc)
@@ -86,16 +87,20 @@ foreach(source IN LISTS SF_HOST_SOURCES)
 endforeach()
 sf_batches(SF_HOST_DATABASE host_database ALL ${SF_HOST_DATABASE})
 sf_batches(SF_HOST_OTHERS host_others ALL ${SF_HOST_OTHERS})
-add_executable(host_tests ${SF_HOST_DATABASE} ${SF_HOST_OTHERS})
+add_executable(host_tests EXCLUDE_FROM_ALL ${SF_HOST_DATABASE} ${SF_HOST_OTHERS})
 target_link_libraries(host_tests PRIVATE sf_test_main sf_commands)
 target_link_options(host_tests PRIVATE LINKER:--wrap=nft_run_cmd_from_buffer) # for host/nftables_calls.cc
 target_compile_options(host_tests PRIVATE -O0)
 sf_use_precompiled(host_tests sf_test_headers)
 add_dependencies(host_tests sf-services)
-add_test(NAME host COMMAND host_tests)
-set_tests_properties(host PROPERTIES LABELS "needs root and a test host: see tests/run")
 
-add_executable(read_yaml functional/support/read_yaml.cc)
+# These stages change the machine that they run on, so only tests/run starts them, on test hosts that it makes.
+foreach(stage host functional package)
+  add_test(NAME ${stage} COMMAND ${CMAKE_COMMAND} -E echo "needs a test host: run sudo tests/run --only ${stage}")
+  set_tests_properties(${stage} PROPERTIES SKIP_REGULAR_EXPRESSION "needs a test host")
+endforeach()
+
+add_executable(read_yaml EXCLUDE_FROM_ALL functional/support/read_yaml.cc)
 target_link_libraries(read_yaml PRIVATE sf_cli)
 sf_part_of_client(read_yaml)
 

@@ -208,7 +208,7 @@ stage_scripts() {
   tests/package/provision
 }
 
-package_modules=(versions run cluster database revival)
+package_modules=(versions install run cluster database revival)
 stage_package() {
   build "$preset" deb
   local name deb=(build/"$preset"/shakenfist_*.deb) packages
@@ -216,6 +216,7 @@ stage_package() {
   for name; do
     packages=("${deb[0]}")
     [ "$name" != versions ] || packages=()
+    [ "$name" != install ] || packages=("build/$preset")
     # The first release whose data and programs every later one keeps working.
     [[ $name != cluster || -z ${SF_LONG-} ]] || packages+=("$(tests/package/of 9911278)")
     module "package.$name" "tests/package/$name" "${packages[@]}"

@@ -59,7 +59,7 @@ packages() {
     case $group in
       # To build only sf.
       client) tr -s ' \n' '\n' <<'LIST'
-        g++ cmake ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
+        g++ cmake make ninja-build pkg-config libcli11-dev libcurl4-openssl-dev libexpected-dev libfmt-dev
         libacl1-dev libarchive-dev libmd-dev libsodium-dev libyaml-dev nlohmann-json3-dev
 LIST
       ;;
@@ -141,7 +141,7 @@ LIST
       systemd) packages bootstrap mariadb && printf '%s\n' systemd dbus lintian openssl wireguard-go ;;
       # tests/package/client installs these in a root of sid.
       libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
-      lint) printf '%s\n' clang-tidy cppcheck eslint flake8 shellcheck ;;
+      lint) printf '%s\n' clang-tidy cppcheck eslint flake8 mypy shellcheck ;;
       # To make the box of Vagrant, also without root.
       box) printf '%s\n' mmdebstrap uidmap fakeroot e2fsprogs fdisk grub-pc-bin grub-common qemu-utils ;;
       # In that box: a system, and all that building and running a node needs.

@@ -18,6 +18,7 @@
 #include "node/base/text.h"
 #include "node/cluster/database_hosts.h"
 #include "node/options/host_facts.h"
+#include "node/process/own_programs.h"
 
 namespace sf {
 namespace {
@@ -26,17 +27,6 @@ constexpr std::chrono::seconds kKvmProbeDeadline{2};
 constexpr std::uint64_t kMegabyte = std::uint64_t{1} << 20;
 constexpr std::int64_t kQemuMib = 128, kEmulatorMib = 256;  ///< besides the memory of a guest
 constexpr std::uint64_t kDatabaseMib = 512;  ///< what a database on this host may grow to
-
-/// Finds sf-services where a package or a build puts it.
-std::string FindServicesProgram() {
-  std::error_code error;
-  const auto here = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
-  for (const char* place : {"libexec/shakenfist/sf-services", "net/sf-services"}) {
-    const auto path = here.parent_path() / place;
-    if (std::filesystem::exists(path, error)) return path.string();
-  }
-  return {};
-}
 
 /// The capacity of this host for instances.
 Capacity OfferedRoom(const Config& config, std::uint64_t reclaimable, double ram_ratio) {
@@ -143,7 +133,7 @@ reconcile::ServicesSettings ToServicesSettings(const Config& config,
   settings.term_key = net::MakeTermKey(secrets.token_secret);
   settings.docker_socket = net::kDockerSocket;
   settings.image = config.services_image;
-  settings.program = FindServicesProgram();
+  settings.program = FindOwnProgram("sf-services").value_or("");
   settings.dnsmasq = "/usr/sbin/dnsmasq";
   settings.folder = config.storage_path / "services";
   settings.egress_nic = config.node_egress_nic;

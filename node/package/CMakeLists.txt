@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-# The files that `cmake --install` installs, and the Debian packages shakenfist and shakenfist-client:
-#   cmake --preset release && cmake --build --preset release --target deb
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Release")
-  return()
-endif()
+# The files that `cmake --install` installs. deb.cmake makes packages of them.
 include(GNUInstallDirs)
-find_program(HELP2MAN help2man REQUIRED)
+find_program(HELP2MAN help2man)
+if(NOT HELP2MAN)
+  message(STATUS "help2man is missing, so there will be no manual pages and no target deb")
+endif()
 set(SF_MADE ${CMAKE_CURRENT_BINARY_DIR}/made)
 set(CPACK_PACKAGE_CONTACT "Shaken Fist maintainers <shakenfist@localhost>")
 
 add_custom_target(package_files ALL)
-# Unlike CPack's own target, package, this one does not build the tests. It leaves no packages of other commits.
-add_custom_target(deb COMMAND find . -maxdepth 1 -name "shakenfist*.deb" -delete
-                  COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${CMAKE_BINARY_DIR}
-                  DEPENDS package_files VERBATIM)
 
 # made(FILE SOURCE COMMAND...): writes the output of COMMAND to FILE, again when SOURCE has changed.
 function(made file source)
@@ -25,17 +20,33 @@ function(compressed file)
   made(${file}.gz ${SF_MADE}/${file} gzip -9nc ${SF_MADE}/${file})
 endfunction()
 
-# Programs print their own descriptions.
-function(manual_page program section what)
-  made(${program}.${section} ${program} ${HELP2MAN} --no-info --no-discard-stderr --section ${section}
-       --name "${what} of the Shaken Fist cloud" $<TARGET_FILE:${program}>)
-  compressed(${program}.${section})
+# manual_page(PROGRAM SECTION DESCRIPTION ARGUMENT...): help2man gets the arguments, which end with the program's path.
+function(manual_page program section description)
+  if(HELP2MAN)
+    made(${program}.${section} ${program} ${HELP2MAN} --no-info --no-discard-stderr --section ${section}
+         --name "${description} of the Shaken Fist cloud" ${ARGN})
+    compressed(${program}.${section})
+  endif()
+endfunction()
+
+# install_for_systemd(FILE NAME): the file names our programs below /usr. The prefix is known only when installing.
+function(install_for_systemd file name)
+  set(path lib/systemd/system/${name})
+  cmake_path(GET path PARENT_PATH directory)
+  cmake_path(GET path FILENAME filename)
+  install(FILES ${file} DESTINATION ${directory} RENAME ${filename})
+  string(CONFIGURE [[
+    get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
+    file(READ "@file@" text)
+    string(REGEX REPLACE "/usr/(bin/sf|libexec/shakenfist)" "${prefix}/\\1" text "${text}")
+    file(WRITE "$ENV{DESTDIR}${prefix}/@path@" "${text}")]] code @ONLY)
+  install(CODE "${code}")
 endfunction()
 
 # Both packages have sf, so that one file installs or upgrades a node.
 function(install_sf package overrides)
   install(TARGETS sf RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-  install(FILES ${SF_MADE}/sf.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+  install(FILES ${SF_MADE}/sf.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 OPTIONAL)
   install(FILES ${SF_MADE}/sf DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
   install(FILES ${SF_MADE}/_sf DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
   install(FILES copyright ${SF_MADE}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package})
@@ -53,7 +64,7 @@ configure_file(changelog.in ${SF_MADE}/changelog @ONLY)
 compressed(changelog)
 made(sf sf $<TARGET_FILE:sf> completion bash)
 made(_sf sf $<TARGET_FILE:sf> completion zsh)
-manual_page(sf 1 "command line")
+manual_page(sf 1 "command line" $<TARGET_FILE:sf>)
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME client)
 install_sf(shakenfist-client lintian-overrides-client)
@@ -61,81 +72,35 @@ install_sf(shakenfist-client lintian-overrides-client)
 if(NOT SF_CLIENT_ONLY)
   set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME node)
   install_sf(shakenfist lintian-overrides)
-  manual_page(sf-node 8 daemon)
+  manual_page(sf-node 8 daemon $<TARGET_FILE:sf-node>)
   install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(PROGRAMS sf-upgrade DESTINATION ${CMAKE_INSTALL_BINDIR})
-  made(sf-upgrade.8 sf-upgrade ${HELP2MAN} --no-info --section 8 --version-string ${PROJECT_VERSION}
-       --name "upgrade a cluster of the Shaken Fist cloud" ${CMAKE_CURRENT_SOURCE_DIR}/sf-upgrade)
-  compressed(sf-upgrade.8)
-  install(TARGETS sf-services RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
+  manual_page(sf-upgrade 8 "upgrade a cluster" --version-string ${PROJECT_VERSION} ${CMAKE_CURRENT_SOURCE_DIR}/sf-upgrade)
+  # The daemon looks for these beside its own directory: see node/process/own_programs.h.
+  install(TARGETS sf-services RUNTIME DESTINATION libexec/shakenfist)
   install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts
           libexec/load-database-profile libexec/in-database-profile
-          DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/shakenfist)
-  install(FILES units/sf-node.service units/sf-database.service units/sf-guests.service units/sf-ports.service DESTINATION lib/systemd/system)
-  install(FILES units/shakenfist.slice DESTINATION lib/systemd/system)
-  install(FILES libvirtd.conf DESTINATION lib/systemd/system/libvirtd.service.d RENAME shakenfist.conf)
+          DESTINATION libexec/shakenfist)
+  file(GLOB units CONFIGURE_DEPENDS units/*)
+  foreach(unit IN LISTS units)
+    cmake_path(GET unit FILENAME name)
+    install_for_systemd(${unit} ${name})
+  endforeach()
+  install_for_systemd(${CMAKE_CURRENT_SOURCE_DIR}/libvirtd.conf libvirtd.service.d/shakenfist.conf)
   install(FILES sysctl.conf DESTINATION lib/sysctl.d RENAME 60-shakenfist.conf)
   install(FILES modules-load.conf DESTINATION lib/modules-load.d RENAME shakenfist.conf)
-  install(FILES needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME shakenfist.conf)
-  install(FILES ${SF_MADE}/sf-node.8.gz ${SF_MADE}/sf-upgrade.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+  # As in GNUInstallDirs, only the prefix /usr has its settings in /etc.
+  install(CODE [[string(REGEX REPLACE "^/usr$" "" etc_prefix "${CMAKE_INSTALL_PREFIX}")]])
+  install(CODE "file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/needrestart.conf\" TYPE FILE RENAME shakenfist.conf
+                     DESTINATION \"\${etc_prefix}/etc/needrestart/conf.d\")")
+  install(FILES ${SF_MADE}/sf-node.8.gz ${SF_MADE}/sf-upgrade.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 OPTIONAL)
   install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist)
   install(FILES monitoring/alerts.yml monitoring/grafana.json
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/shakenfist/examples)
 endif()
 
-# A node's dependencies are in the one list of packages. The first three machines carry the database, which
-# needs only the core of MariaDB, and Galera for the copies.
-execute_process(COMMAND ${CMAKE_SOURCE_DIR}/vagrant/provision.sh packages run
-                OUTPUT_VARIABLE packages COMMAND_ERROR_IS_FATAL ANY)
-string(STRIP "${packages}" packages)
-string(REPLACE "\n" ";" packages "${packages}")
-set(recommended ${packages})
-list(FILTER recommended INCLUDE REGEX "^(mariadb-.*-core|galera-4|socat|wireguard-tools|swtpm.*|pci.ids)$")
-# The web page shows consoles and screens with these. noVNC's package needs Node.js, which not every node should get.
-execute_process(COMMAND ${CMAKE_SOURCE_DIR}/vagrant/provision.sh packages page
-                OUTPUT_VARIABLE page_packages COMMAND_ERROR_IS_FATAL ANY)
-string(STRIP "${page_packages}" page_packages)
-string(REPLACE "\n" ";" page_packages "${page_packages}")
-list(REMOVE_ITEM page_packages novnc)
-list(APPEND recommended ${page_packages})
-# Earlier versions recommended the whole of MariaDB. Without this, apt would call it unused.
-set(suggested mariadb-server mariadb-client novnc)
-list(FILTER packages EXCLUDE REGEX "^(mariadb-.*|galera-4|socat|wireguard-tools|swtpm.*|pci.ids)$")
-list(TRANSFORM packages REPLACE "^docker.io$" "docker.io | docker-ce")
-list(JOIN packages ", " CPACK_DEBIAN_NODE_PACKAGE_DEPENDS)
-list(JOIN recommended ", " CPACK_DEBIAN_NODE_PACKAGE_RECOMMENDS)
-list(JOIN suggested ", " CPACK_DEBIAN_NODE_PACKAGE_SUGGESTS)
-
-set(CPACK_DEBIAN_NODE_PACKAGE_NAME shakenfist)
-# Without Conflicts, for which apt would remove a node when somebody installs the client there.
-set(CPACK_DEBIAN_NODE_PACKAGE_REPLACES shakenfist-client)
-set(CPACK_DEBIAN_NODE_PACKAGE_CONTROL_EXTRA
-    ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm
-    ${CMAKE_CURRENT_SOURCE_DIR}/postrm ${CMAKE_CURRENT_SOURCE_DIR}/conffiles)
-set(CPACK_DEBIAN_NODE_DESCRIPTION
-"One daemon, sf-node, turns Linux machines into a place to run virtual
-machines, through a small HTTP API: libvirt for the machines, VXLAN for their
-networks, MySQL for what lasts. All nodes are alike, and find each other. The
-package also has sf, the command line.")
-
-set(CPACK_DEBIAN_CLIENT_PACKAGE_RECOMMENDS "ca-certificates, openssh-client")
-set(CPACK_DEBIAN_CLIENT_DESCRIPTION
-"This package has only sf, the command line, for machines that use a cluster
-and are no nodes of it. The package shakenfist makes a machine a node.")
-
-set(CPACK_GENERATOR DEB)
-set(CPACK_DEB_COMPONENT_INSTALL ON)
-get_cmake_property(CPACK_COMPONENTS_ALL COMPONENTS) # Otherwise a single one would get the name of the whole.
-set(CPACK_PACKAGE_NAME shakenfist)
-set(CPACK_PACKAGE_VERSION ${SF_PACKAGE_VERSION})
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "minimal cloud of virtual machines")
-set(CPACK_DEBIAN_CLIENT_PACKAGE_SOURCE shakenfist)
-set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-set(CPACK_DEBIAN_PACKAGE_SECTION admin)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_COMPRESSION_TYPE xz CACHE STRING "How packages are compressed")
-set(CPACK_STRIP_FILES ON)
-set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-include(CPack)
+find_program(DPKG dpkg)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND DPKG AND HELP2MAN)
+  include(deb.cmake)
+endif()

@@ -55,6 +55,8 @@ DONE = {
     "sf artifact show golden": ("tests/functional/command_line/test_sf_files.py", '"artifact", "show", "gold"'),
     "sf label set": ("tests/functional/command_line/test_sf_files.py", '"label", "set"'),
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
+    "cmake -B build": ("tests/package/install", '"ctest"'),
+    "cmake --install": ("tests/package/install", '"--install"'),
     "cmake --preset dev": ("tests/stages.sh", "build \"$preset\" unit_tests"),
     "vagrant/provision.sh install": ("tests/run", "vagrant/provision.sh install"),
     "sf-node rotate-secrets": ("tests/package/rotation", "sf-node rotate-secrets --authority"),

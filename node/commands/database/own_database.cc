@@ -14,6 +14,7 @@
 #include "node/daemon/settings.h"
 #include "node/http/authority.h"
 #include "node/process/child_process.h"
+#include "node/process/own_programs.h"
 #include "node/store/nodes/shared_secrets.h"
 
 namespace sf {
@@ -24,8 +25,6 @@ namespace fs = std::filesystem;
 constexpr const char* kService = "sf-database";  // Its user has this name, too.
 constexpr const char* kName = "shakenfist";
 constexpr const char* kGalera = "/usr/lib/galera/libgalera_smm.so";
-constexpr const char* kLoadProfile = "/usr/libexec/shakenfist/load-database-profile";
-constexpr const char* kInProfile = "/usr/libexec/shakenfist/in-database-profile";
 constexpr std::string_view kIdentitySetting = "database_identity";
 constexpr std::size_t kPasswordBytes = 24;
 /// A database reserves much more address space than it uses.
@@ -107,11 +106,13 @@ Result<void> Install(const Config& config) {
   fs::remove_all(partial, ignored);
   fs::create_directory(partial, ignored);
   TRY(GiveToService(partial));
-  TRY(RunChild({kLoadProfile}, {}));
+  const std::string load_profile = TRY(FindOwnProgram("load-database-profile"));
+  const std::string in_profile = TRY(FindOwnProgram("in-database-profile"));
+  TRY(RunChild({load_profile}, {}));
   TRY(WriteWhole(statements, FirstStatements(config.sql), Readable::kByOwner,
                  Durability::kOrdinary));
   const auto installed = RunChild(
-      {kInProfile, "mariadb-install-db", "--no-defaults", fmt::format("--user={}", kService),
+      {in_profile, "mariadb-install-db", "--no-defaults", fmt::format("--user={}", kService),
        "--datadir=" + partial.string(), "--extra-file=" + statements.string(), "--skip-test-db",
        "--auth-root-authentication-method=socket"},
       kInstallLimits);
