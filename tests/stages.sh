@@ -132,6 +132,7 @@ stage_tidy() {
 
 stage_lint() {
   configure dev
+  /usr/bin/python3 -m mypy --strict --allow-any-generics --no-warn-return-any --cache-dir build/mypy images/agent
   tests/tidy/lint_test.py
   tests/tidy/lint.py build/dev
 }

@@ -17,6 +17,10 @@ import sys
 import threading
 import time
 
+TYPE_CHECKING = False  # Only mypy loads typing, which would slow the boot of an emulated guest.
+if TYPE_CHECKING:
+    from typing import Callable, Optional
+
 MARKER = b"*SFv001*"
 HEAD_BYTES = len(MARKER) + len("[00000000]")
 MOST_PACKET_BYTES = 8 << 20
@@ -37,7 +41,7 @@ INSTALLED_AGENTS = ("/etc/systemd/system/*.wants/sf-agent*.service", "/etc/runle
 COMMAND_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 # The result of cloud-init and the login user, once the boot has ended. A full disk cannot keep them.
-settled = {}
+settled: dict = {}
 
 
 def read_text(path: str) -> str:
@@ -126,7 +130,7 @@ def report() -> dict:
     be those of the instance that the disk was copied from."""
     result = boot_result()
     message = "starting" if not result else "degraded" if result.get("errors") else "running"
-    facts = {"config_drive_agent": True, "result": message == "running", "message": message}
+    facts: dict = {"config_drive_agent": True, "result": message == "running", "message": message}
     if result or (read_cloud_init("status.json").get("init") or {}).get("finished"):
         facts["login_user"] = login_user()
         facts["host_keys"] = "\n".join(read_text(path).strip() for path in sorted(glob.glob(HOST_KEYS)))
@@ -178,8 +182,8 @@ class Agent:
         self.port = port
         self.sending = threading.Lock()
         self.received = b""
-        self.reported = {}
-        self.upload = None
+        self.reported: dict = {}
+        self.upload: "Optional[Upload]" = None
 
     def send(self, command: str, request: dict, **fields: object) -> None:
         body = json.dumps({"command": command, "unique": request.get("unique"), **fields},
@@ -241,7 +245,7 @@ class Agent:
         elif command != "pong":
             self.send("unknown-command", request, message=f"{command} is unknown")
 
-    def attempt(self, handler, request: dict) -> None:
+    def attempt(self, handler: "Callable[[dict], None]", request: dict) -> None:
         try:
             handler(request)
         except OSError as error:
@@ -267,6 +271,7 @@ class Agent:
         with subprocess.Popen(["/bin/sh", "-c", request["command-line"].encode()], cwd="/", env=environment,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               start_new_session=True) as shell:
+            assert shell.stdout and shell.stderr
             pipes = {shell.stdout.fileno(): bytearray(), shell.stderr.fileno(): bytearray()}
             output, errors = pipes.values()
             while pipes and shell.poll() is None:
@@ -315,7 +320,7 @@ class Agent:
         self.answer(request, path=request["path"])
 
 
-def read_pipes(pipes: dict, seconds) -> None:
+def read_pipes(pipes: dict, seconds: "Optional[float]") -> None:
     """Adds what has arrived to each pipe's buffer, up to the size of a packet. Removes the pipes that have ended."""
     for pipe in select.select(list(pipes), [], [], seconds)[0]:
         data = os.read(pipe, 1 << 20)
