@@ -231,15 +231,19 @@ stage_upgrade() {
     tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)"
   done
   tests/guests/tiny
-  tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of 5172b2d)" build/5172b2d/templates
+  for release in 5172b2d 11500d1; do
+    tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)" build/$release/templates
+  done
   tests/package/line build/"$preset"/shakenfist_*.deb
   tests/package/line build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)"
   build "$preset" functional_programs
   rm -rf build/released && dpkg-deb -x "$(tests/package/of 11c2b25)" build/released
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run -k older_sf test_lab_histories
-  rm -rf build/released && dpkg-deb -x "$(tests/package/of 5172b2d)" build/released
-  SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
+  for release in 11500d1 5172b2d; do
+    rm -rf build/released && dpkg-deb -x "$(tests/package/of $release)" build/released
+    SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
+  done
   SF_OLDER_NODE=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset tests/functional/run -k OlderNode test_restore
   if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi
 }

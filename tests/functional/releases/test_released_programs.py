@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the sf of a release with today's node, and today's sf with the node of that release. SF_RELEASED names a folder
-into which the package of 11c2b25 or 5172b2d was unpacked; the stage `upgrade` sets it."""
+into which the package of 11c2b25 or a later release was unpacked; the stage `upgrade` sets it."""
 
 import json
 import os
