@@ -49,8 +49,9 @@ struct Capacity {
 using sf::Tenure;
 
 struct Role {
-  Tenure highest = {};  ///< that the sender knows of
-  bool ready = false;   ///< whether the sender could serve, and may claim the row
+  Tenure highest = {};            ///< that the sender knows of
+  bool ready = false;             ///< whether the sender could serve, and may claim the row
+  std::uint64_t failed_term = 0;  ///< in which all its services failed; 0: none, or forgotten
   bool operator==(const Role&) const = default;
 };
 

@@ -99,12 +99,6 @@ bool GetFirst(std::span<const msgpack::object> fields, Wanted&... wanted) {
   return (Get(fields[i++], wanted) && ...);
 }
 
-/// Reads the first fields. Further ones come from a newer node and are ignored.
-template <class... Wanted>
-bool GetArray(std::string_view payload, Wanted&... wanted) {
-  return Fields(payload, [&](const auto& fields) { return GetFirst(fields, wanted...); });
-}
-
 /// Moves `read` to `out` only if everything could be read.
 template <class T>
 bool Accept(bool good, T& read, T& out) {
@@ -128,7 +122,7 @@ std::string EncodeItem(const Capacity& c) {
 }
 
 std::string EncodeItem(const Role& role) {
-  return Array(role.highest.term, role.highest.holder.value, role.ready);
+  return Array(role.highest.term, role.highest.holder.value, role.ready, role.failed_term);
 }
 
 std::string EncodeItem(const MarkItem& marks) {
@@ -162,7 +156,10 @@ bool DecodeItem(std::string_view payload, Capacity& out) {
 
 bool DecodeItem(std::string_view payload, Role& out) {
   Role role;
-  const bool good = GetArray(payload, role.highest.term, role.highest.holder.value, role.ready);
+  const bool good = Fields(payload, [&role](std::span<const msgpack::object> fields) {
+    return GetFirst(fields, role.highest.term, role.highest.holder.value, role.ready) &&
+           (fields.size() == 3 || Get(fields[3], role.failed_term));  // Older nodes do not send it.
+  });
   // Other nodes must be able to claim a higher term.
   return Accept(good && role.highest.term <= kMaxTerm, role, out);
 }

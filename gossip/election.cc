@@ -55,6 +55,12 @@ Wishes Election::SetCapable(bool capable, Time now) {
   return Finish(now);
 }
 
+Wishes Election::SetFailed(bool failed, Time now) {
+  Wake(now);
+  if (Serving()) failed_term_ = failed ? known_.term : 0;
+  return Finish(now);
+}
+
 Wishes Election::SetDrained(std::set<NodeId> drained, Time now) {
   Wake(now);
   drained_ = std::move(drained);
@@ -145,6 +151,7 @@ Wishes Election::Finish(Time now) {
   Learn(directory_.highest(), now);
   if (asked_ && now >= *asked_ + config_.row_patience) row_state_ = Row::kAway;
   ConfirmByContact(now);
+  if (!HolderHasFailed() && now >= known_since_ + config_.forget_failure_after) failed_term_ = 0;
   Wishes wishes;
   if (!asked_) wishes.row = NextRequest(now);
   if (wishes.row) asked_ = now;
@@ -190,6 +197,9 @@ Time Election::ClaimDue() const {
   // holder claims the row again to raise its term.
   if (Holds()) return row_.term < known_.term ? next_claim_ : Time::max();
   const Time since = HolderGoneSince();
+  // The holder may be too sick to hand over. The database refuses this claim if it is not.
+  if (since == Time::max() && HolderHasFailed() && failed_term_ == 0 && !drained_.contains(self_))
+    return next_claim_;
   if (since == Time::max() || known_.holder.empty()) return std::max(since, next_claim_);
   const Duration delay =
       members_.Find(known_.holder) != nullptr ? config_.claim_delay : config_.unknown_delay;
@@ -200,6 +210,7 @@ Time Election::HandOverDue() const {
   if (!Serving() || row_ != known_ || row_state_ != Row::kAnswers) return Time::max();
   if (leaving_ && Successor()) return next_claim_;
   if (drained_.contains(self_) && FirstOther(drained_)) return next_claim_;
+  if (HolderHasFailed() && FirstOther(DrainedOrFailed())) return next_claim_;
   if (capable_ || !capable_since_ || !Successor()) return Time::max();
   return std::max(*capable_since_ + config_.incapable_after, next_claim_);
 }
@@ -212,6 +223,12 @@ Time Election::HolderGoneSince() const {
   return IsGone(*holder) ? holder->since : Time::max();
 }
 
+bool Election::HolderHasFailed() const {
+  if (Holds()) return failed_term_ == known_.term;
+  const Advert* const advert = directory_.Find(known_.holder);
+  return advert != nullptr && advert->role.failed_term == known_.term;
+}
+
 // ---- the others -----------------------------------------------------------------------------
 
 bool Election::CouldServe(const Member& member) const {
@@ -220,13 +237,25 @@ bool Election::CouldServe(const Member& member) const {
   return advert != nullptr && advert->role.ready;
 }
 
+std::set<NodeId> Election::DrainedOrFailed() const {
+  std::set<NodeId> nodes = drained_;
+  for (const Member& member : members_) {
+    const Advert* const advert = directory_.Find(member.said.name);
+    if (advert != nullptr && advert->role.failed_term != 0) nodes.insert(member.said.name);
+  }
+  return nodes;
+}
+
 // Drains do not count here. Nodes learn of them at different times, and would wait for each other.
 bool Election::FirstInRank() const {
+  // The first in rank may be of a release that does not replace a failed holder.
+  if (HolderHasFailed() && HolderGoneSince() == Time::max()) return true;
   const std::optional<NodeId> first = Holds() ? std::nullopt : FirstOther({});
   return !first || RankOf(self_) <= RankOf(*first);
 }
 
 std::optional<NodeId> Election::Successor() const {
+  if (auto best = FirstOther(DrainedOrFailed())) return best;
   const std::optional<NodeId> undrained = FirstOther(drained_);
   return undrained ? undrained : FirstOther({});
 }

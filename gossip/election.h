@@ -46,6 +46,9 @@ struct ElectionConfig {
   Duration row_patience = std::chrono::seconds(2);
   /// A holder whose host cannot serve hands over the row after this time. The range is 2 s to 60 s.
   Duration incapable_after = std::chrono::seconds(5);
+  /// A node forgets that its services have failed when those of another holder have worked for this
+  /// long. This must be longer than a holder takes to report a failure. The range is 1 to 60 min.
+  Duration forget_failure_after = std::chrono::minutes(2);
   /// A serving node contacts other possible holders at this interval. This limits how long two
   /// nodes serve after a partition has healed. The range is 200 ms to 1 s.
   Duration greet_every = std::chrono::milliseconds(500);
@@ -75,6 +78,9 @@ struct Wishes {
 /// and if it ranks first among the living nodes that could serve. A holder continues while the
 /// database is away, because nobody can replace it then. It stops when it hears of a higher term.
 ///
+/// If the holder's services fail, the role goes to a node where they have not failed. So a cause
+/// that all nodes share moves the role to each of them at most once.
+///
 /// Pure, like Gossip. It reads the given members and directory, so call Tick() when these have
 /// changed, too. After each call: carry out the wishes, put role() into this node's advert, and
 /// start or stop the services to match Serving().
@@ -92,6 +98,8 @@ class Election {
   /// Whether this host could serve: Docker answers, and the mesh NIC is up. Before the first
   /// call, this node neither claims the row nor hands it over for that reason.
   [[nodiscard]] Wishes SetCapable(bool capable, Time now);
+  /// Whether all services have failed for a while, or work. It counts only while this node serves.
+  [[nodiscard]] Wishes SetFailed(bool failed, Time now);
   /// A drained holder hands over the row if a node that is not drained could serve.
   [[nodiscard]] Wishes SetDrained(std::set<NodeId> drained, Time now);
   [[nodiscard]] Wishes OnRow(const Tenure& row, Time now);
@@ -116,7 +124,7 @@ class Election {
   /// The highest tenure that this node knows of.
   const Tenure& known() const { return known_; }
   /// For this node's advert.
-  Role role() const { return {known_, Ready()}; }
+  Role role() const { return {known_, Ready(), failed_term_}; }
 
  private:
   enum class Row : std::uint8_t { kUnknown, kAnswers, kAway };
@@ -134,6 +142,8 @@ class Election {
   Time ClaimDue() const;
   Time HandOverDue() const;
   Time HolderGoneSince() const;
+  bool HolderHasFailed() const;
+  std::set<NodeId> DrainedOrFailed() const;
   bool FirstInRank() const;
   std::optional<NodeId> Successor() const;
   std::optional<NodeId> FirstOther(const std::set<NodeId>& except) const;
@@ -152,6 +162,7 @@ class Election {
   NodeId previous_holder_;
   bool capable_ = false;
   std::optional<Time> capable_since_;  // since when capable_ has its value; none before a report
+  std::uint64_t failed_term_ = 0;
   bool leaving_ = false;
   std::set<NodeId> drained_;
 

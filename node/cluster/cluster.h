@@ -80,6 +80,7 @@ class Cluster {
   const RoleKeeper& role() const { return *role_; }
   void WakeRole() { role_->Wake(); }
   void SetCapable(bool capable) { role_->SetCapable(capable); }
+  void SetServicesFailed(bool failed) { role_->SetFailed(failed); }
   void KeepRole(std::chrono::seconds time, const std::function<void(bool)>& done) {
     role_->Keep(time, done);
   }

@@ -32,6 +32,7 @@ class RoleKeeper {
   /// The members or their announcements have changed.
   void Wake() { Carry(election_.Tick(Now())); }
   void SetCapable(bool capable) { Carry(election_.SetCapable(capable, Now())); }
+  void SetFailed(bool failed) { Carry(election_.SetFailed(failed, Now())); }
   /// Call every second. Tells the election which nodes are drained.
   void Tick();
   void NoteContact() { election_.NoteContact(Now()); }

@@ -119,6 +119,12 @@ TEST_CASE("Advert items: a node can build unless it announces otherwise") {
   CHECK(read.can_build);
 }
 
+TEST_CASE("Advert items: the services of an older node have not failed") {
+  Role role = {.failed_term = 1};
+  REQUIRE(DecodeItem("\x93\x07\xa1n\xc3", role));
+  CHECK(role == Role{{7, NodeId("n")}, true, 0});
+}
+
 TEST_CASE("Advert items: malformed ones are refused and change nothing") {
   Role role = {.highest = {.term = 3, .holder = NodeId("a")}, .ready = true};
   const Role before = role;

@@ -333,6 +333,48 @@ TEST_CASE("Election: a holder whose host cannot serve hands over if another node
   CHECK(alone.election->Serving());
 }
 
+TEST_CASE(
+    "Election: failed services move the role once, and not to a node where they have failed") {
+  Bench bench(0, {4, Ranked()[0]});
+  bench.Say(bench.names[1], {.ready = true, .failed_term = 3});
+  bench.Carry(bench.election->SetDrained({bench.names[2]}, bench.now));
+  bench.Carry(bench.election->SetFailed(true, bench.now));
+  const Tenure next = {5, bench.names[3]};
+  CHECK(bench.row == next);
+  CHECK(bench.election->role() == Role{next, true, 4});
+
+  SECTION("they work on the next node") {
+    bench.Run(seconds(600));
+    CHECK(bench.election->role() == Role{next, true, 0});
+  }
+  SECTION("they fail there, too") {
+    bench.Say(next.holder, {next, true, 5});
+    bench.Run(seconds(600));
+    CHECK(bench.election->role() == Role{next, true, 4});
+    bench.Turn(next.holder, MemberState::kDead);
+    bench.Run(seconds(3));
+    CHECK(bench.election->Serving());
+  }
+}
+
+TEST_CASE("Election: the last node on which the services fail keeps the role") {
+  Bench bench(0, {4, Ranked()[0]});
+  for (std::size_t i = 1; i < 4; ++i) bench.Say(bench.names[i], {.ready = true, .failed_term = i});
+  bench.Carry(bench.election->SetFailed(true, bench.now));
+  bench.Run(seconds(600));
+  CHECK(bench.row == Tenure{4, bench.self});
+}
+
+TEST_CASE("Election: a failed holder that cannot hand over is replaced although it lives") {
+  Bench bench(2, {4, Ranked()[0]});
+  bench.Say(bench.names[0], {bench.row, false, /*failed_term=*/2});
+  bench.Run(seconds(60));
+  CHECK(bench.Claims() == 0);
+  bench.Say(bench.names[0], {bench.row, false, /*failed_term=*/4});
+  bench.Tick();
+  CHECK(bench.row == Tenure{5, bench.self});
+}
+
 TEST_CASE("Election: a holder that restarts keeps the row while it still examines its host") {
   Bench bench(0);
   bench.election.emplace(ElectionConfig{}, bench.self, bench.members, bench.directory,
