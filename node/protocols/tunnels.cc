@@ -15,7 +15,7 @@ using std::chrono::steady_clock;
 constexpr std::uint64_t kWakeKey = 0;
 /// So many pieces are copied for a pair before the others have their turn.
 constexpr int kTurn = 16;
-/// A client may take this long to close its side after the target has ended.
+/// One end may take this long to finish after the other is gone.
 constexpr std::chrono::seconds kFarewell{10};
 constexpr int kSweepMs = 1000;
 
@@ -140,7 +140,12 @@ bool Tunnels::Work(Key key, Pair& pair) {
       pair.target.reset();
     }
   }
-  if (pair.target && !(pair.down.told_end && HasHungUp(*pair.target))) return true;
+  // A target may keep its end open for ever. Reading does not show that the client is gone if it
+  // had ended before, or if the target takes no more bytes.
+  const bool client_left = pair.target && !pair.down.told_end &&
+                           (pair.up.read_end || !pair.up.bytes.empty()) && HasHungUp(*pair.client);
+  if (client_left && pair.up.told_end) return false;
+  if (pair.target && !client_left && !(pair.down.told_end && HasHungUp(*pair.target))) return true;
   if (pair.until == Time::max()) pair.until = steady_clock::now() + kFarewell;
   ending_.insert(key);
   return steady_clock::now() < pair.until && (pair.target || Discard(pair));

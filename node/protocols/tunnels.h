@@ -22,7 +22,7 @@ namespace sf {
 /// open for ever, and uses little memory. If a reader is slow, its writer has to wait.
 ///
 /// If the target fails, the client gets the reason. A pair ends when both directions have ended, or
-/// soon after the target has hung up. Clients get a ping after `ping_period` without data.
+/// soon after either end has hung up. Clients get a ping after `ping_period` without data.
 ///
 /// Thread: any.
 class Tunnels {
@@ -63,7 +63,7 @@ class Tunnels {
     std::shared_ptr<void> held;
     Way up = {};  ///< This way begins at the client.
     Way down = {};
-    Time until = Time::max();  ///< After the target's end, the client has this long.
+    Time until = Time::max();  ///< After one end is gone, the other has this long.
   };
 
   void Run();

@@ -104,6 +104,15 @@ TEST_CASE("Tunnels: a direction that ends leaves the other open") {
   CHECK(tunnels.open() == 0);
 }
 
+TEST_CASE("Tunnels: a pair ends with its client, although the target stays open") {
+  Tunnels tunnels(EachWatcher());
+  Ends ends(tunnels);
+  Send(ends.client, "last words");
+  ends.client = FileDescriptor();
+  CHECK(Receive(ends.target, 100) == "last words");
+  CHECK(test::Eventually([&] { return tunnels.open() == 0; }));
+}
+
 TEST_CASE("Tunnels: the client learns why the target has failed") {
   class Client : public SocketStream {
    public:
