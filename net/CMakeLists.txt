@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 sf_library(sf_net
-  services/dhcp_release.cc
+  services/dnsmasq_client.cc
   checksums.cc
   docker.cc
   docker_chain.cc
@@ -33,7 +33,9 @@ sf_library(sf_net
   host_ipv6.cc
   ipv6_forwarding.cc
   services/ipv6_gateway.cc
-  sysctl.cc)
+  sysctl.cc
+  services/dnsmasq_check.cc
+  services/leases.cc)
 target_link_libraries(sf_net
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM
   PRIVATE sf_templates PkgConfig::NETLINK PkgConfig::NFTABLES PkgConfig::ARCHIVE)

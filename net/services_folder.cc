@@ -148,6 +148,10 @@ fs::path ServicesFolder::ConfFile(const NetworkId& network) const {
   return FileOf(path_, network, "conf");
 }
 
+fs::path ServicesFolder::LeaseFile(const NetworkId& network) const {
+  return FileOf(path_, network, "leases");
+}
+
 fs::path ServicesFolder::LocalNamesFile(const NetworkId& network) const {
   return FileOf(path_, network, kLocalNames);
 }

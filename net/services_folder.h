@@ -58,6 +58,7 @@ class ServicesFolder {
   Result<void> WriteStatus(const ServicesStatus& status);
 
   std::filesystem::path ConfFile(const NetworkId& network) const;
+  std::filesystem::path LeaseFile(const NetworkId& network) const;
   std::filesystem::path LocalNamesFile(const NetworkId& network) const;
 
  private:

@@ -3,10 +3,12 @@
 // pid 1 of a container, so everything that it created ends with it.
 // sf-services ping FOLDER NETWORK ADDRESS: pings from inside one of these networks.
 #include <poll.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -15,6 +17,7 @@
 #include "net/services/network_namespace.h"
 #include "net/services/served_network.h"
 #include "net/services/services.h"
+#include "node/base/descriptor_flags.h"
 #include "node/base/log.h"
 
 namespace {
@@ -28,6 +31,15 @@ int OpenSignals() {
   for (const int number : {SIGTERM, SIGINT, SIGCHLD}) sigaddset(&signals, number);
   ::sigprocmask(SIG_BLOCK, &signals, nullptr);
   return ::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
+/// Docker may allow only 1,024 open files, and each stream needs two.
+void RaiseFileLimit() {
+  constexpr rlim_t kEnough = 65536;
+  rlimit limit = {};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = std::clamp(kEnough, limit.rlim_cur, limit.rlim_max);
+  ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 /// Returns whether to continue.
@@ -87,6 +99,9 @@ int main(int count, char** arguments) {
     return 2;
   }
   sf::log::SetUp(sf::log::Level::kInfo);
+  RaiseFileLimit();
+  // If Docker or its disk hangs, this process and each dnsmasq drop log lines instead of waiting.
+  if (::getpid() == 1) sf::NonBlocking(STDERR_FILENO);
   auto services =
       sf::net::Services::Open(arguments[1], count == 3 ? arguments[2] : "/usr/sbin/dnsmasq");
   if (!services) {

@@ -11,10 +11,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <regex>
 #include <set>
 #include <system_error>
-#include <tuple>
 
 #include "net/checksums.h"
 #include "net/egress.h"
@@ -22,7 +22,6 @@
 #include "net/mesh.h"
 #include "net/nat_rules.h"
 #include "net/nftables.h"
-#include "net/services/dhcp_release.h"
 #include "net/services/ipv6_gateway.h"
 #include "net/services/network_namespace.h"
 #include "node/base/file.h"
@@ -45,8 +44,6 @@ constexpr std::size_t kMostRefused = 100;
 constexpr BootTime kFirstPause = std::chrono::milliseconds(100);
 constexpr BootTime kLongestPause = std::chrono::seconds(5);
 constexpr BootTime kLivedWell = std::chrono::seconds(10);
-// Releases are not acknowledged, and more of them might not fit into dnsmasq's socket buffer.
-constexpr std::size_t kMostReleases = 100;
 
 std::string LegName(std::uint32_t vni) { return fmt::format("sf-leg-{:06x}", vni); }
 
@@ -145,6 +142,7 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
   std::vector<std::string> words = {
       program, "--keep-in-foreground",
       fmt::format("--conf-file={}", folder.ConfFile(network.uuid).string()),
+      fmt::format("--dhcp-leasefile={}", folder.LeaseFile(network.uuid).string()),
       // Otherwise it stops at 1000 guests.
       fmt::format("--dhcp-lease-max={}", network.netblock.size() * (network.netblock6 ? 2 : 1)),
       // Otherwise it asks other servers for a guest's IPv6 address. Without such servers it
@@ -177,17 +175,6 @@ std::optional<std::string> FullSetIn(std::string_view line) {
       std::min(line.find(": nftset ip guard name_"), line.find(": nftset ip6 guard name_"));
   if (set == line.npos || line.find("Error") == line.npos) return std::nullopt;
   return std::string(line.substr(line.find("name_", set), SetOfName("").size()));
-}
-
-/// The hosts of `before` that have another address or instance in `after`, or none.
-std::vector<DhcpHost> GoneHosts(const WantedNetwork& before, const WantedNetwork& after) {
-  std::set<std::tuple<std::string, IpAddress, InstanceId>> there;
-  for (const DhcpHost& host : after.hosts) there.emplace(host.mac, host.address, host.instance);
-  std::vector<DhcpHost> gone;
-  std::ranges::copy_if(before.hosts, std::back_inserter(gone), [&](const DhcpHost& host) {
-    return !there.contains({host.mac, host.address, host.instance});
-  });
-  return gone;
 }
 
 }  // namespace
@@ -281,33 +268,19 @@ bool ServedNetwork::CanChange(const WantedNetwork& network) const {
          is.netblock6 == network.netblock6 && is.floating_gateway == network.floating_gateway;
 }
 
-void ServedNetwork::Update(const Host& host, const ServicesFolder::Network& network) {
+void ServedNetwork::Update(const ServicesFolder::Network& network) {
   const ServicesFolder::Network old = std::exchange(network_, network);
   const bool same_hosts = old.hosts == network.hosts && old.names == network.names &&
                           old.local_names == network.local_names;
   const bool same_conf =
       old.conf == network.conf && old.wanted.restricted == network.wanted.restricted;
-  // Only its holder can release a lease of DHCPv6, but a new dnsmasq has none.
-  const bool can_stay =
-      same_conf && (!wanted().netblock6 || GoneHosts(old.wanted, wanted()).empty());
-  if (dnsmasq_ == 0 || (can_stay && same_hosts)) return;
-  if (can_stay) {
-    ::kill(dnsmasq_, SIGHUP);
-    // Only now, because dnsmasq no longer knows these guests, and they cannot renew their leases.
-    if (Release(host, GoneHosts(old.wanted, network.wanted))) return;
+  if (dnsmasq_ == 0) return;
+  if (!same_conf) {
+    renewing_ = true;
+    return KillDnsmasq();
   }
-  renewing_ = true;
-  ::kill(dnsmasq_, SIGKILL);
-}
-
-/// Otherwise dnsmasq would refuse the address to its new owner for an hour. If this fails, dnsmasq
-/// must be restarted, and then has no leases.
-Result<void> ServedNetwork::Release(const Host& host, const std::vector<DhcpHost>& gone) {
-  if (gone.empty() || !wanted().dhcp) return {};
-  if (gone.size() > kMostReleases) return Fail(Code::kTooLarge, "too many leases to release");
-  Home home(host.name_space);
-  TRY(home.Enter(name_space_));
-  return ReleaseLeases(kInside, wanted().gateway, gone);
+  if (!same_hosts) ::kill(dnsmasq_, SIGHUP);
+  if (old.wanted.hosts != wanted().hosts) check_.SetGuests(wanted().hosts);
 }
 
 std::set<IpAddress> ServedNetwork::outside() const {
@@ -320,7 +293,9 @@ Result<void> ServedNetwork::Keep(const Host& host, BootTime now) {
   // Guests should get their addresses even if the way out fails.
   const auto open = KeepGateway(host);
   ReadLog(now);
+  log::IfFailed("checking dnsmasq", CheckDnsmasq(host, now));
   TRY(KeepDnsmasq(host, now));
+  if (failures_ > 1) return Fail(Code::kInternal, "its dnsmasq keeps ending or hanging");
   return open;
 }
 
@@ -426,7 +401,7 @@ void ServedNetwork::ReadLog(BootTime now) {
     if (const auto set = FullSetIn(text)) note(full_, *set);
     const std::size_t begin = text.find(": config "), end = text.rfind(" is NXDOMAIN");
     if (text.find("dnsmasq-dhcp") != text.npos || now - started_ < std::chrono::seconds(1))
-      fmt::print(stderr, "{}", text);
+      std::fwrite(text.data(), 1, text.size(), stderr);
     if (begin == text.npos || end == text.npos || refused_.size() == kMostRefused) continue;
     const std::string name = CanonicalHostName(text.substr(begin + 9, end - begin - 9));
     if (!IsHostName(name) || name.find('.') == name.npos || name.ends_with(wanted().domain) ||
@@ -436,10 +411,32 @@ void ServedNetwork::ReadLog(BootTime now) {
   }
 }
 
+Result<void> ServedNetwork::CheckDnsmasq(const Host& host, BootTime now) {
+  if (dnsmasq_ == 0 || !check_.IsDue(now)) return {};
+  Home home(host.name_space);
+  TRY(home.Enter(name_space_));
+  using Verdict = DnsmasqCheck::Verdict;
+  const Verdict verdict = TRY(check_.Step(wanted(), host.folder.LeaseFile(wanted().uuid), now));
+  if (verdict == Verdict::kWorks) failures_ = 0;
+  if (verdict == Verdict::kWorks || verdict == Verdict::kNone) return {};
+  renewing_ = verdict == Verdict::kKeepsStaleLease;
+  log::Warn("dnsmasq {}, and is restarted network={}", renewing_ ? "keeps a stale lease" : "hangs",
+            wanted().uuid);
+  KillDnsmasq();
+  return {};
+}
+
 Result<void> ServedNetwork::KeepDnsmasq(const Host& host, BootTime now) {
   const bool wants = wanted().dhcp || wanted().dns;
-  if (!wants) KillDnsmasq();
+  if (!wants) {
+    KillDnsmasq();
+    failures_ = 0;
+  }
   if (!wants || dnsmasq_ != 0 || now < not_before_) return {};
+  TRY(WriteWhole(host.folder.LeaseFile(wanted().uuid), EmptyLeaseFile(), Readable::kByOwner,
+                 Durability::kOrdinary));
+  check_ = {};
+  check_.SetGuests(wanted().hosts);
   std::vector<std::string> words = DnsmasqArguments(host.folder, host.dnsmasq, wanted());
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
@@ -464,6 +461,7 @@ bool ServedNetwork::Died(pid_t pid, BootTime now) {
   if (pid != dnsmasq_) return false;
   dnsmasq_ = 0;
   if (renewing_) return true;
+  ++failures_;
   // Restart at once if it ran long enough. Otherwise, wait longer each time.
   if (now - started_ > kLivedWell) pause_ = {};
   not_before_ = now + pause_;

@@ -12,6 +12,7 @@
 
 #include "net/guest_door.h"
 #include "net/netlink.h"
+#include "net/services/dnsmasq_check.h"
 #include "net/services_folder.h"
 #include "node/base/file_descriptor.h"
 #include "node/base/result.h"
@@ -73,12 +74,11 @@ class ServedNetwork {
 
   /// Whether Update() can apply `network`. Otherwise it needs a new leg or namespace.
   bool CanChange(const WantedNetwork& network) const;
-  /// Passes the current guests and names to dnsmasq, and releases the leases of deleted guests.
-  /// Only another configuration restarts dnsmasq, or a deleted guest that had IPv6.
-  void Update(const Host& host, const ServicesFolder::Network& network);
+  /// Passes the current guests and names to dnsmasq. Only another configuration restarts it.
+  void Update(const ServicesFolder::Network& network);
 
-  /// Loads changed rules, and starts dnsmasq if it should run. Each time it fails, the next start
-  /// is delayed longer.
+  /// Loads changed rules, and starts and checks dnsmasq if it should run. Each time it fails, the
+  /// next start is delayed longer.
   Result<void> Keep(const Host& host, BootTime now);
   /// Lets the host forward this network's packets. Call it when the host's rules are loaded: a flow
   /// that began earlier would stay untranslated.
@@ -92,6 +92,8 @@ class ServedNetwork {
   int log() const { return log_.get(); }
   void ReadLog(BootTime now);
 
+  /// Lets Keep() check dnsmasq, unless it has just done so.
+  void RepeatCheck(BootTime now) { check_.Repeat(now); }
   /// For status().
   Result<void> ReadCounters(const Host& host);
 
@@ -111,7 +113,7 @@ class ServedNetwork {
   Result<void> KeepGateway(const Host& host);
   Result<void> RouteIntoMesh();
   Result<void> KeepDnsmasq(const Host& host, BootTime now);
-  Result<void> Release(const Host& host, const std::vector<DhcpHost>& gone);
+  Result<void> CheckDnsmasq(const Host& host, BootTime now);
 
   ServicesFolder::Network network_;
   FileDescriptor name_space_;
@@ -132,6 +134,8 @@ class ServedNetwork {
   BootTime refused_until_ = {};
   pid_t dnsmasq_ = 0;
   bool renewing_ = false;  ///< it was killed for a restart, which does not count as a failure
+  DnsmasqCheck check_ = {};
+  int failures_ = 0;  ///< how often it has ended or hung since it last worked
   int starts_ = 0;
   BootTime started_ = {};
   BootTime not_before_ = {};

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/services/services.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -40,6 +42,7 @@ milliseconds Services::Step(BootTime now) {
     return kPeriod;
   }
   Reload();
+  if (wanted_.services.cluster_id.empty()) return kPeriod;  // The daemon has not written it yet.
   StopDisconnected(now);
   const bool done = StartMissing(now);
   Keep(now);
@@ -77,6 +80,7 @@ void Services::TellTerm(BootTime now) {
   if (next == served_.end()) next = served_.begin();
   told_ = next->first;
   terms_.Tell(next->second.bridge(), term_, wanted_.services.term_key);
+  next->second.RepeatCheck(now);
   log::IfFailed("reading counters", next->second.ReadCounters(Host()));
 }
 
@@ -104,7 +108,7 @@ void Services::Reload() {
     const auto wanted = wanted_.networks.find(served.wanted().uuid);
     return wanted == wanted_.networks.end() || !served.CanChange(wanted->second.wanted);
   });
-  for (auto& [uuid, served] : served_) served.Update(Host(), wanted_.networks.at(uuid));
+  for (auto& [uuid, served] : served_) served.Update(wanted_.networks.at(uuid));
 }
 
 void Services::StopAll() {
@@ -120,6 +124,11 @@ void Services::AnswerDoor() {
   const auto served = served_.find(request->network);
   if (served == served_.end()) {
     (void)request->daemon->End("its network is not served at this moment");
+    return;
+  }
+  // A new descriptor has the lowest free number. So streams leave a quarter to the networks.
+  if (!request->probe && request->daemon->descriptor() > ::sysconf(_SC_OPEN_MAX) / 4 * 3) {
+    (void)request->daemon->End("the network node has too many open streams");
     return;
   }
   served->second.Connect(Host(), *std::move(request));
@@ -204,6 +213,7 @@ bool Services::StartMissing(BootTime now) {
 
 void Services::Keep(BootTime now) {
   for (auto& [uuid, served] : served_) {
+    errors_.erase(uuid);
     if (const auto kept = served.Keep(Host(), now); !kept) errors_[uuid] = kept.error();
   }
 }
@@ -224,8 +234,11 @@ void Services::KeepEgress(BootTime now) {
   std::string error = kept ? "" : kept.error().message;
   if (error != egress_error_ && !kept) log::Warn("guests have no way out: {}", error);
   egress_error_ = std::move(error);
-  if (!egress_.has_rules()) return;
   for (auto& [uuid, served] : served_) {
+    if (!egress_.has_rules()) {
+      if (!kept && served.wanted().floating_gateway) errors_[uuid] = kept.error();
+      continue;
+    }
     if (const auto begun = served.BeginForwarding(Host()); !begun) errors_[uuid] = begun.error();
     if (served.TakeNotice(now)) terms_.TellNewGateway(served.bridge());
   }
