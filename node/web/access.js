@@ -9,18 +9,27 @@ import { session } from "./session.js";
 
 const STEPS = ["Getting the image", "Starting the machine", "Booting", "Ready"];
 
+export const isBooting = ({ status, login, has_agent: hasAgent }) =>
+  status === "starting" || (status === "running" && hasAgent && login?.boot !== "complete");
+
+/** A cause begins with its nodes: "n1, n2: it is overloaded". */
+const isSlowNode = (node, notices) => notices.some(({ name, causes }) =>
+  ["Overloaded", "DiskSlow"].includes(name) && causes.some((cause) => cause.split(": ")[0].split(", ").includes(node)));
+
 /** `fetched` are the artifacts that the instance waits for. Nothing is shown once the boot is complete. */
-export function bootOf(instance, fetched) {
+export function bootOf(instance, fetched, notices) {
   const boot = instance.login?.boot ?? "unknown";
   const isStarting = instance.status === "starting";
   if (instance.status === "running" && boot === "stopping") return h("p", { class: "card", key: "stop" }, "The guest is shutting down.");
-  if (!isStarting && (instance.status !== "running" || boot === "complete" || !instance.has_agent)) return null;
+  if (!isBooting(instance)) return null;
+  const isSlow = isSlowNode(instance.node, notices);
   const present = isStarting ? Number(fetched.length === 0) : 2;
   return h("section", { class: "card", key: "boot", "aria-label": "Progress of the boot" },
     h("ol", { class: "steps" }, STEPS.map((step, index) =>
       h("li", { class: index < present && "done", "aria-current": index === present && "step" }, step))),
     fetched.map(progressOf),
-    !isStarting && h("p", { class: "none" }, boot === "configuring" ? "cloud-init is setting up the user and the network."
+    isSlow && h("p", { class: "notice" }, `Node ${instance.node} is overloaded, so the boot may take many minutes.`),
+    !isStarting && !isSlow && h("p", { class: "none" }, boot === "configuring" ? "cloud-init is setting up the user and the network."
       : "The guest has not reported yet. An image without cloud-init never does, but its console shows what happens."));
 }
 

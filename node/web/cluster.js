@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The status: problems and the latest events. For administrators also the nodes.
+// The status: problems, notices and the latest events. For administrators also the nodes.
 
 import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
@@ -38,11 +38,14 @@ function deviceList(devices) {
 /** Shows text in backquotes as code. */
 const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? h("code", null, part) : part));
 
-function verdict({ problems, instances, limits, used }) {
+function verdict({ problems, notices = [], instances, limits, used }) {
+  const boxes = (list, kind, mark) => list.map(({ name, causes, remedy }) => h("div", { key: name, class: kind },
+    causes.map((cause) => h("strong", { class: "line" }, `${mark}${cause}`)), withCode(remedy)));
+  const well = notices.length > 0 ? "All else is well." : "All is well.";
   return [
-    problems.length === 0 && h("p", { class: "well" }, `All is well. ${plural(instances, "instance")}.`),
-    problems.map(({ name, causes, remedy }) => h("div", { key: name, class: "problem" },
-      causes.map((cause) => h("strong", { class: "line" }, cause)), withCode(remedy))),
+    boxes(problems, "problem", ""),
+    boxes(notices, "notice", "Notice: "),
+    problems.length === 0 && h("p", { class: "well" }, `${well} ${plural(instances, "instance")}.`),
     limitsOf({ limits, used }) && h("section", { class: "card", key: "quota" }, h("h2", null, "Quota"), limitsOf({ limits, used })),
   ];
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One instance: its state and its actions, and a tab for each of its parts.
 
-import { accessTo, bootOf } from "./access.js";
+import { accessTo, bootOf, isBooting } from "./access.js";
 import { get, path } from "./api.js";
 import { menu } from "./controls.js";
 import { badge, copyable, facts, h, link, memory, morph, table, time } from "./dom.js";
@@ -18,10 +18,13 @@ import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
 import { usageOf } from "./usage.js";
 
+const NOTICES_PERIOD = 10000;
+
 // `now` is drawn at each change of the instance. `once` is added when it is built, and keeps itself up to date.
 const TABS = {
   overview: { title: "Overview",
-    now: ({ instance, fetched, ports }, tools) => [bootOf(instance, fetched), accessTo(instance, tools), details(instance, ports)],
+    now: ({ instance, fetched, notices, ports }, tools) =>
+      [bootOf(instance, fetched, notices), accessTo(instance, tools), details(instance, ports)],
     once: ({ live }, instance) =>
       [consoleOf(live, instance.uuid), usageOf(live, instance), session.mayChange && screenOf(instance.uuid, instance.name)] },
   network: { title: "Network",
@@ -41,6 +44,7 @@ export function showInstance(place, tools, ref, part) {
   morph(place, problem, h("nav", { class: "tabs", "aria-label": "Parts of the instance" }, Object.entries(TABS).map(([name, one]) =>
     h("a", { href: `#${path("instances", ref, name)}`, "aria-current": one === tab && "page" }, one.title))),
   h("div", { class: tab === TABS.overview && "columns" }, now, once), tab === TABS.events && eventsOf(live, "instances", ref));
+  let [notices, noticesDue] = [[], 0];
   return live.watch(look, show, (error) => morph(place, h("p", { class: "problem" }, error.message)));
 
   async function look() {
@@ -55,7 +59,12 @@ export function showInstance(place, tools, ref, part) {
     const fetched = artifacts.filter((one) => one.state === "initial" && urls.includes(one.source_url.split("#")[0]));
     const showsPorts = tab === TABS.overview && instance.interfaces.some((nic) => nic.published.length > 0);
     const ports = showsPorts ? await get(path("instances", ref, "ports")) : [];
-    return { instance, fetched, ports, networks: tab === TABS.network ? await get("/networks") : [],
+    if (tab === TABS.overview && isBooting(instance) && Date.now() >= noticesDue) {
+      noticesDue = Date.now() + NOTICES_PERIOD;
+      const status = await get(`/status?namespace=${encodeURIComponent(instance.namespace)}`).catch(() => null);
+      notices = status?.notices ?? [];
+    }
+    return { instance, fetched, notices, ports, networks: tab === TABS.network ? await get("/networks") : [],
       password: session.passwords.get(instance.uuid) };
   }
 

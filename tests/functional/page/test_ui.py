@@ -56,6 +56,23 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("Or paste your invitation")
         self.assertNotIn("token", browser.js("JSON.stringify([{...sessionStorage}, {...localStorage}])"))
 
+    @slow
+    def test_an_overloaded_node_is_a_notice_and_explains_a_slow_boot(self):
+        box = self.client.wait(self.client.create("slow", side_channels=["sf-agent"])["uuid"], "created")["uuid"]
+        self.log_in(self.client.namespace, "secret")
+        self.browser.js("""{
+          const real = window.fetch;
+          const notices = [{ name: "Overloaded", causes: ["h0, h1: it is overloaded"], remedy: "Wait." }];
+          window.fetch = async (url, options) => (String(url).includes("/status")
+            ? Response.json({ problems: [], notices, instances: 1 }) : real(url, options));
+        }""")
+        self.view("instances", box)
+        self.browser.wait_text("Node h1 is overloaded")
+        self.assertNotIn("An image without cloud-init", self.browser.text())
+        self.browser.click("Status")
+        self.browser.wait_text("Notice: h0, h1: it is overloaded")
+        self.browser.wait_text("All else is well")
+
     def test_a_token_that_has_ended_leads_to_the_form_and_then_back(self):
         browser, keys = self.browser, f"/auth/namespaces/{self.client.namespace}/keys"
         self.admin.call("POST", keys, {"key_name": "page", "key": "first"})
