@@ -3,7 +3,7 @@
 
 import subprocess
 
-from support.cluster import SYSTEM_KEY, wait_for
+from support.cluster import SYSTEM_KEY, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 
@@ -68,3 +68,21 @@ class Rotation(ThreeNodes):
                          {name for name in after if after[name] != before.get(name)})
         for node in self.nodes:
             self.assertIn(after["token_secret"], self.bed.run(node.host, "cat", f"/srv/{node.name}/secrets.json"))
+
+    @slow
+    def test_the_status_names_a_node_that_has_missed_the_last_step(self) -> None:
+        first, second = self.nodes
+
+        def write_step(step: str) -> None:
+            self.bed.sql(self.database, f"REPLACE INTO cluster (name, value) VALUES ('rotation', '{step}')")
+
+        write_step("second")
+        wait_for(lambda: not self.bed.sql(self.database, "SELECT name FROM nodes WHERE rotation <> 'second'"), 30,
+                 "both nodes have taken the step")
+        second.stop()
+        write_step("last")  # Like the real one, it leaves no spare secret in the database.
+        first.wait_problem(f"{second.name}: .*the old ones still work")
+        wait_for(lambda: first.figure("rotation_unfinished") == 1, 60, "the alert agrees")
+        second.start()
+        wait_for(lambda: "still work" not in first.status()[1] and first.figure("rotation_unfinished") == 0, 60,
+                 "the node has caught up")

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A fault of the host passes, and leaves no instance in error."""
 
+import contextlib
 import os
+import resource
 import signal
 
 from support.cluster import slow, wait_for
@@ -99,3 +101,34 @@ class HostFaults(ThreeNodes):
         finally:
             os.kill(qemu, signal.SIGCONT)
         wait_for(lambda: "snapshot taken" in self.client.history(self.uuid), 30, "it is taken", self.node.tail)
+
+
+@slow
+class StalledJobs(ThreeNodes):
+    """The status and the metrics name a node that runs but cannot work, until the fault ends."""
+
+    prefix, port = "stalled", 17340
+
+    def test_faults_are_named_with_their_errors_and_heal(self) -> None:
+        frozen, unwritable, exhausted = self.nodes
+        self.wait_well()
+        with contextlib.ExitStack() as faults:
+            for daemon in ("libvirtd", "dockerd"):
+                self.bed.hosts("freeze", frozen.host, daemon)
+                faults.callback(self.bed.hosts, "thaw", frozen.host, daemon)
+            self.bed.run(unwritable.host, "chattr", "+i", unwritable.options["STORAGE_PATH"])
+            faults.callback(self.bed.run, unwritable.host, "chattr", "-i", unwritable.options["STORAGE_PATH"])
+            limits = resource.prlimit(exhausted.pid, resource.RLIMIT_NOFILE)
+            resource.prlimit(exhausted.pid, resource.RLIMIT_NOFILE, (8, limits[1]))
+            faults.callback(resource.prlimit, exhausted.pid, resource.RLIMIT_NOFILE, limits)
+
+            frozen.wait_problem(f"{frozen.name}: it neither makes .*last error: .*libvirt", 120)
+            frozen.wait_problem(f"{frozen.name}.*: it cannot serve the networks")
+            frozen.wait_problem(f"{unwritable.name}: .*test write.*last error: .*not permitted")
+            # It can accept a request whenever one of its first descriptors is free.
+            frozen.wait_problem(f"{exhausted.name}: its (API does not answer|daemon is at its limit of 8 open files)")
+            wait_for(lambda: unwritable.figure('condition{name="DiskUnwritable"}') == 1, 5, "the alert agrees")
+            public = unwritable.client().bare("GET", "/healthz", headers={"Authorization": "Node wrong"}).text
+            self.assertIn("DiskUnwritable", public)
+            self.assertNotIn("last error", public)
+        wait_for(lambda: frozen.status()[0] == 0, 120, "all has healed", lambda: frozen.status()[1])

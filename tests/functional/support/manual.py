@@ -84,6 +84,10 @@ def misfits(shown, printed, figures=True):
     Each line that is shown needs a printed line of its own, in any order, because nodes and events have no fixed one.
     LEFT_OUT stands for any text, and on a line of its own for any further lines. Without `figures`, all numbers may
     differ: that is for output that describes the machine."""
+    # The machine that runs the tests may really be overloaded.
+    printed = re.sub(r"(?m)(^Notice: .*(it is overloaded|a small write).*\n)+  .*\n", "", printed)
+    if "Notice: " not in printed:
+        printed = printed.replace("All else is well", "All is well")
     wanted, left = comparable(shown, figures), comparable(printed, figures)
     found = []
     # Whole lines choose first, so that a line with a gap does not take the only match of another one.

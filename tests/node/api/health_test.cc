@@ -125,6 +125,59 @@ TEST_CASE("Health: finds problems in how values change, and forgets them") {
   CHECK(node.ProblemsAfter(1000s).empty());
 }
 
+TEST_CASE("CountCalls: a guest that is not ready, or hangs, is no fault of the node") {
+  ByLabels<Count> answers;
+  ByLabels<Durations> took;
+  for (const char* route : {"/groups/{ref}/take", "/streams/{ticket}", "/instances/{ref}/pause"}) {
+    answers[{{"route", route}, {"status", "503"}}] = 10;
+    answers[{{"route", route}, {"status", "500"}}] = 1;
+    took[{{"route", route}}].Observe(15s);
+  }
+  CHECK(CountCalls(answers, took).failed == 3);
+  CHECK(CountCalls(answers, took).slow == 0);
+}
+
+TEST_CASE("Health: failures stop being a problem a minute after the last one") {
+  WatchedNode node;
+  node.values.networks.dnsmasq_restarts = 9;
+  node.values.calls = {.all = 99, .failed = 99, .timed = 99, .slow = 99};
+  CHECK(node.ProblemsAfter(20s) == Names{"ApiErrors", "ApiSlow", "DnsmasqRestarts"});
+  ++node.values.passes;
+  CHECK(node.ProblemsAfter(60s).empty());
+}
+
+TEST_CASE("Health: lasting slowness is a notice, and no problem") {
+  WatchedNode node;
+  const auto notices_after = [&](std::chrono::seconds time) {
+    ++node.values.passes;
+    CHECK(node.ProblemsAfter(time).empty());
+    CHECK(node.health.Report(node.now).notices.empty());
+    return node.health.FullReport(node.now).notices;
+  };
+  HealthValues::Host& host = node.values.host;
+  host = {.cpus = 2, .load = 43, .runnable_threads = 43, .cpu_wait = 1s, .write_latency = 3s};
+  CHECK(notices_after(60s).empty());
+  node.values.calls = {.all = 99, .timed = 99, .slow = 99};
+  auto notices = notices_after(60s);
+  CHECK(notices["Overloaded"] == "it is overloaded, with a load of 43 on 2 CPUs");
+  CHECK(notices["DiskSlow"] == "a small write to its disk takes 3.0 s");
+  host.runnable_threads = 1;
+  host.write_latency = 5ms;
+  CHECK(notices_after(60s).empty());
+  host.cpu_wait += 30s;
+  CHECK_THAT(notices_after(60s)["Overloaded"], Contains("waits for a CPU 50 % of the time"));
+  CHECK(notices_after(60s).empty());
+}
+
+TEST_CASE("Health: only the full report has details, and a cause hides its symptoms") {
+  WatchedNode node;
+  node.values.findings = {{"JobStalled", "a job fails", "ann/box"}};
+  CHECK(node.health.Report(node.now).problems["JobStalled"] == "a job fails");
+  CHECK(node.health.FullReport(node.now).problems["JobStalled"] == "a job fails; ann/box");
+  node.values.host = {.open_files = 1020, .max_files = 1024};
+  CHECK(node.ProblemsAfter(1s) == Names{"OutOfDescriptors"});
+}
+
 TEST_CASE("Health: a long round trip is a problem only if it lasts") {
   WatchedNode node;
   node.values.database.round_trip = 80ms;
