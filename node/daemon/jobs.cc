@@ -202,9 +202,9 @@ Result<void> Daemon::Maintain() {
   TRY(core_.rows.Fresh());
   const auto view = core_.view();
   const MemberView* const housekeeper = Housekeeper(*view);
-  if (housekeeper != nullptr && housekeeper->self)
-    store::Reap(*core_.store, core_.config.event_days);
-  return JoinErrors({freed, files_.disposal.Age(kMaintenancePeriod), BringBooksUpToDate()});
+  const bool reaps = housekeeper != nullptr && housekeeper->self;
+  const auto reaped = reaps ? store::Reap(*core_.store, core_.config.event_days) : Result<void>();
+  return JoinErrors({freed, reaped, files_.disposal.Age(kMaintenancePeriod), BringBooksUpToDate()});
 }
 
 Result<void> Daemon::BackUpDaily() {

@@ -67,8 +67,11 @@ Result<void> Daemon::TakeAuthority(const store::SharedSecret& authority) {
 
 // Only the network node reads the heartbeats of the others regularly.
 bool Daemon::IsRotationUnfinished() const {
-  return accepts_old_secrets_ ||
-         (serving_term_ != 0 && !api::NodesWithOldSecrets(*core_.rows.Last()).empty());
+  const auto rows = core_.rows.Last();
+  const bool is_behind =
+      !rows->cluster.rotation.empty() && rows->cluster.rotation != *rotation_.Read();
+  return accepts_old_secrets_ || is_behind ||
+         (serving_term_ != 0 && !api::NodesWithOldSecrets(*rows).empty());
 }
 
 PeriodicJob::Finish Daemon::FollowSecrets() {

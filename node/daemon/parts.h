@@ -47,7 +47,9 @@ struct Core : Ground {
   Metrics metrics;
   store::CurrentPicture rows{*store, self, cluster_id, store::RecallPicture(config.storage_path)};
   const reconcile::JobLimits limits{.builds = config.builds_in_flight};
-  WorkerPool workers{limits.threads(), /*waiting jobs*/ 10'000};
+  /// Periodic jobs that hang on a sick disk must leave a thread for the heartbeat.
+  static constexpr std::size_t kPeriodicThreads = 12;
+  WorkerPool workers{limits.threads() + kPeriodicThreads, /*waiting jobs*/ 10'000};
   JobScheduler jobs{loop, workers, metrics};
   DiskProbe disk_probe{config.storage_path};
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/reap.h"
 
-#include "node/base/log.h"
 #include "node/store/tombstones.h"
 
 namespace sf::store {
@@ -18,19 +17,24 @@ constexpr int kBatch = 500;
 
 }  // namespace
 
-void Reap(Store& store, int event_days) {
-  log::IfFailed("reaping snapshots", store.snapshots.Reap(kDeletedAge));
-  log::IfFailed("reaping agent operations", store.agent_operations.Reap(kBatch));
-  log::IfFailed("ending undos", store.undos.WithdrawExpired());
-  log::IfFailed("reaping instances", store.instances.Reap(kDeletedAge, kBatch));
-  log::IfFailed("reaping groups", store.groups.Reap());
-  log::IfFailed("reaping networks", store.networks.Reap(kDeletedAge, kBatch));
-  log::IfFailed("reaping artifacts", store.artifacts.Reap(kDeletedAge, kBatch));
-  log::IfFailed("reaping sources", store.image_sources.Reap(kBatch));
-  log::IfFailed("reaping namespaces", store.namespaces.Reap(kDeletedNamespaceAge));
-  log::IfFailed("reaping tombstones", PruneTombstones(store.database, kTombstoneAge, kBatch));
-  log::IfFailed("reaping events", store.events.Prune(event_days * kDay, 10 * kBatch));
-  log::IfFailed("trimming events", store.events.Trim(kEventsOfNamespace));
+Result<void> Reap(Store& store, int event_days) {
+  Result<void> all;
+  const auto note = [&all](std::string_view what, const auto& done) {
+    if (all && !done) all = Fail(done.error().code, "{}: {}", what, done.error().message);
+  };
+  note("reaping snapshots", store.snapshots.Reap(kDeletedAge));
+  note("reaping agent operations", store.agent_operations.Reap(kBatch));
+  note("ending undos", store.undos.WithdrawExpired());
+  note("reaping instances", store.instances.Reap(kDeletedAge, kBatch));
+  note("reaping groups", store.groups.Reap());
+  note("reaping networks", store.networks.Reap(kDeletedAge, kBatch));
+  note("reaping artifacts", store.artifacts.Reap(kDeletedAge, kBatch));
+  note("reaping sources", store.image_sources.Reap(kBatch));
+  note("reaping namespaces", store.namespaces.Reap(kDeletedNamespaceAge));
+  note("reaping tombstones", PruneTombstones(store.database, kTombstoneAge, kBatch));
+  note("reaping events", store.events.Prune(event_days * kDay, 10 * kBatch));
+  note("trimming events", store.events.Trim(kEventsOfNamespace));
+  return all;
 }
 
 }  // namespace sf::store

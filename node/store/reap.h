@@ -6,10 +6,10 @@
 namespace sf::store {
 
 /// Removes the rows of objects that were deleted long enough ago, and old events. Removes a limited
-/// number of each kind, so that other statements do not have to wait. Failures are logged, and the
-/// next call tries again.
+/// number of each kind, so that other statements do not have to wait. It tries all kinds, and
+/// returns the first error.
 ///
 /// Thread: worker (blocks).
-void Reap(Store& store, int event_days);
+Result<void> Reap(Store& store, int event_days);
 
 }  // namespace sf::store

@@ -116,7 +116,9 @@ groups:
           row: "guests fill the kernel's table of connections"
 
       - alert: ShakenFistCannotServeNetworks
-        expr: shakenfist_network_services_capable == 0
+        expr: |
+          shakenfist_network_services_capable == 0
+          or on (instance) shakenfist_condition{name="CannotServeNetworks"} == 1
         for: 15m
         labels: {severity: ticket}
         annotations:
