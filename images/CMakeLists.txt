@@ -19,7 +19,9 @@ sf_library(sf_images
   ssh_keys.cc
   transfer.cc
   upload_files.cc
-  user_data.cc)
+  user_data.cc
+  integrity.cc
+  scrub.cc)
 target_link_libraries(sf_images
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM OpenSSL::Crypto
   PRIVATE sf_templates PkgConfig::ARCHIVE)

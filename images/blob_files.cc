@@ -8,19 +8,13 @@
 #include <vector>
 
 #include "images/digest.h"
+#include "images/integrity.h"
 #include "node/base/file.h"
 
 namespace sf::images {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::size_t kDigestDigits = 64;
-
-bool IsDigest(std::string_view name) {
-  return name.size() == kDigestDigits &&
-         name.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
 
 /// Removes the file at the end of the scope.
 class Part {
@@ -81,7 +75,8 @@ Result<BlobFile> BlobFiles::KeepBytes(std::string_view bytes) {
 std::optional<fs::path> BlobFiles::Find(const std::string& sha256) const {
   std::error_code error;
   fs::path path = root_ / sha256;
-  return fs::is_regular_file(path, error) ? std::optional(std::move(path)) : std::nullopt;
+  if (!fs::is_regular_file(path, error) || IsDamaged(path)) return std::nullopt;
+  return path;
 }
 
 Result<std::map<std::string, std::int64_t>> BlobFiles::Files() const {
@@ -92,8 +87,8 @@ Result<std::map<std::string, std::int64_t>> BlobFiles::Files() const {
        entry.increment(error)) {
     const std::string name = entry->path().filename();
     std::error_code gone;
-    const std::uintmax_t bytes = IsDigest(name) ? entry->file_size(gone) : 0;
-    if (IsDigest(name) && !gone) files[name] = static_cast<std::int64_t>(bytes);
+    const std::uintmax_t bytes = IsSha256(name) ? entry->file_size(gone) : 0;
+    if (IsSha256(name) && !gone) files[name] = static_cast<std::int64_t>(bytes);
   }
   if (error) {
     return Fail(Code::kInternal, "cannot list {}: {}", root_.string(), error.message());

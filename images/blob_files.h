@@ -53,8 +53,9 @@ class BlobFiles {
                         const std::optional<std::string>& expected = {});
   Result<BlobFile> KeepBytes(std::string_view bytes);
 
+  /// Nothing if the file is marked as damaged. Keep() replaces such a file.
   std::optional<std::filesystem::path> Find(const std::string& sha256) const;
-  /// The size of every file, by sha256.
+  /// The size of every file, damaged or not, by sha256.
   Result<std::map<std::string, std::int64_t>> Files() const;
 
   /// Removes a file that was last stored longer ago than `age`, if this frees its space and

@@ -37,4 +37,9 @@ std::string Sha256(std::string_view bytes) {
   return ToHex({digest.data(), size});
 }
 
+bool IsSha256(std::string_view text) {
+  constexpr std::size_t kDigits = 64;
+  return text.size() == kDigits && text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
 }  // namespace sf::images

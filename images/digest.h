@@ -53,6 +53,8 @@ class RunningDigest {
 };
 
 std::string Sha256(std::string_view bytes);
+/// Whether `text` has the form of a result of Sha256().
+bool IsSha256(std::string_view text);
 
 /// Adds the whole `file` to a Digest or a RunningDigest. kUnavailable if it was stopped.
 template <class AnyDigest>

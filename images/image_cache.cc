@@ -7,6 +7,7 @@
 #include "images/archive.h"
 #include "images/blob_files.h"
 #include "images/digest.h"
+#include "images/integrity.h"
 #include "images/qcow2.h"
 #include "images/qemu_img.h"
 #include "node/base/file.h"
@@ -88,10 +89,9 @@ Result<CachedImage> ImageCache::Fetch(const ImageUrl& image, const Progress& pro
   const std::string key = FlightKey(image);
   Lock lock(mutex_);
   while (!stop.stop_requested()) {
-    if (FreshEnoughLocked(image)) {
-      const CachedImage found = *FindLocked(image);
-      index_.Touch(found.sha256, UnixNow());
-      return found;
+    if (const auto found = FindLocked(image); found && FreshEnoughLocked(image)) {
+      index_.Touch(found->sha256, UnixNow());
+      return *found;
     }
     const auto flight = flights_.find(key);
     if (flight == flights_.end()) return Lead(lock, key, image, progress, stop);
@@ -288,10 +288,19 @@ Result<CachedImage> ImageCache::KeepAsFile(const Transferred& body, const fs::pa
 
 Result<void> ImageCache::Keep(const ImageRecord& record, const fs::path& file) {
   const fs::path place = index_.ImagePath(record.sha256);
+  const bool replaces = Exists(place);
+  // The unpacked copy may have been made from damaged bytes. Domains name it, so the good image
+  // takes its place until it is unpacked again.
+  if (const fs::path plain = index_.PlainPath(record.sha256); Exists(plain)) {
+    const fs::path link = file.parent_path() / "plain";
+    TRY(LinkOrCopy(file, link));
+    TRY(PublishFile(link, plain));
+  }
   TRY(PublishFile(file, place));
   const std::lock_guard lock(mutex_);
+  examined_.erase(record.sha256);
   Result<void> recorded = index_.PutImage(record);
-  if (!recorded) {
+  if (!recorded && !replaces) {
     std::error_code ignored;
     fs::remove(place, ignored);
   }
@@ -300,9 +309,10 @@ Result<void> ImageCache::Keep(const ImageRecord& record, const fs::path& file) {
 
 fs::path ImageCache::QuickestBase(const fs::path& image) {
   const std::lock_guard lock(mutex_);
+  fs::path plain = index_.PlainPath(image.stem());
+  if (std::error_code error; Exists(plain) && !fs::equivalent(plain, image, error)) return plain;
   const auto cached = FindDigestLocked(image.stem());
   if (!cached) return image;
-  if (fs::path plain = index_.PlainPath(cached->sha256); Exists(plain)) return plain;
   if (examined_.insert(cached->sha256).second) {
     unpacking_.Add([this, cached](const std::stop_token& stop) {
       const auto unpacked = Unpack(*cached, stop);
@@ -446,6 +456,11 @@ Result<std::uint64_t> ImageCache::Evict(std::uint64_t bytes_wanted,
     freed += space;
   }
   return freed;
+}
+
+Result<void> ImageCache::RemoveDamaged(const std::string& sha256) {
+  const std::lock_guard lock(mutex_);
+  return IsDamaged(index_.ImagePath(sha256)) ? index_.RemoveImage(sha256) : Result<void>();
 }
 
 std::uint64_t ImageCache::Evictable(const std::set<std::string>& in_use) const {

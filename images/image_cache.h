@@ -54,6 +54,9 @@ struct CachedImage {
 /// fails, the copy stays usable. Files that are not accepted disk images are not cached but stored
 /// as blobs. An error leaves nothing behind.
 ///
+/// An image that is marked as damaged counts as absent, so the next fetch replaces it. Until then,
+/// its file stays for the disks that are based on it.
+///
 /// Thread: any; Fetch() and Evict() block. Invariant: each <sha256>.qcow2 is complete and refers to
 /// no other file.
 class ImageCache {
@@ -100,7 +103,7 @@ class ImageCache {
 
   /// The names of cached images, most recently used first: URLs, and "#sha256=" with a digest.
   std::vector<std::string> Names() const;
-  std::vector<ImageRecord> Held() const;  ///< least recently used first
+  std::vector<ImageRecord> Held() const;  ///< least recently used first, damaged or not
   /// Whether Fetch() would return at once: the image is cached, and was checked within the interval
   /// or is named by its digest. `at`: whether that was so at this time, or became so since.
   bool FreshEnough(const ImageUrl& image, UnixTime at = UnixNow()) const;
@@ -112,6 +115,8 @@ class ImageCache {
   /// Removes images, least recently used first, until `bytes_wanted` are free or no more can be
   /// removed, and returns the bytes freed. Keeps those in use, being fetched, or just returned.
   Result<std::uint64_t> Evict(std::uint64_t bytes_wanted, const std::set<std::string>& in_use);
+  /// Removes the image if it is damaged. No disk may use it.
+  Result<void> RemoveDamaged(const std::string& sha256);
   /// The bytes that Evict() could free when nothing is being fetched.
   std::uint64_t Evictable(const std::set<std::string>& in_use) const;
 

@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "images/digest.h"
+#include "images/integrity.h"
 #include "node/base/fields.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -108,21 +109,27 @@ fs::path ImageIndex::UrlPath(const std::string& url) const {
   return root_ / "urls" / (Sha256(url) + ".json");
 }
 
+std::string ImageIndex::ReadFileDigest(const std::string& sha256) const {
+  const auto record = ReadSidecar<ImageRecord>(SidecarPath(sha256));
+  return record ? record->file_sha256 : "";
+}
+
 std::optional<ImageRecord> ImageIndex::FindImage(const std::string& sha256) const {
   const auto found = images_.find(sha256);
-  return found == images_.end() ? std::nullopt : std::optional(found->second);
+  if (found == images_.end() || IsDamaged(ImagePath(sha256))) return std::nullopt;
+  return found->second;
 }
 
 std::optional<ImageRecord> ImageIndex::FindSha512(const std::string& sha512) const {
   for (const auto& [sha256, image] : images_) {
-    if (image.sha512 == sha512) return image;
+    if (image.sha512 == sha512) return FindImage(sha256);
   }
   return std::nullopt;
 }
 
 std::optional<UrlRecord> ImageIndex::FindUrl(const std::string& url) const {
   const auto found = urls_.find(url);
-  if (found == urls_.end() || !images_.contains(found->second.sha256)) return std::nullopt;
+  if (found == urls_.end() || !FindImage(found->second.sha256)) return std::nullopt;
   return found->second;
 }
 
@@ -193,6 +200,7 @@ std::vector<std::string> ImageIndex::NamesByLastUse() const {
   std::vector<std::string> names;
   const std::vector<ImageRecord> records = ByLastUse();
   for (auto record = records.rbegin(); record != records.rend(); ++record) {
+    if (IsDamaged(ImagePath(record->sha256))) continue;
     names.push_back("#sha256=" + record->sha256);
     const auto [first, last] = urls.equal_range(record->sha256);
     for (auto url = first; url != last; ++url) names.emplace_back(url->second);
@@ -204,12 +212,13 @@ void ImageIndex::LoadImages() {
   for (const fs::path& path : ListFolder(root_)) {
     if (path.extension() != ".json") continue;
     auto record = ReadSidecar<ImageRecord>(path);
-    std::error_code error;
-    // Compare the size, because after a power failure a name may exist without its data.
-    if (!record || SidecarPath(record->sha256) != path ||
-        fs::file_size(ImagePath(record->sha256), error) != record->file_bytes || error) {
-      continue;
-    }
+    if (!record || SidecarPath(record->sha256) != path) continue;
+    const fs::path image = ImagePath(record->sha256);
+    const auto file = File::OpenForReading(image);
+    if (!file && file.error().code == Code::kNotFound) continue;
+    // A truncated file stays, because it may be a backing file or the last replica.
+    if (file && file->Size() != record->file_bytes)
+      log::IfFailed("marking a truncated image", MarkDamaged(*file, image));
     record->last_used = ModificationTime(path);
     images_.emplace(record->sha256, *record);
   }

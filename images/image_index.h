@@ -48,13 +48,17 @@ class ImageIndex {
  public:
   explicit ImageIndex(std::filesystem::path root) : root_(std::move(root)) {}
 
-  /// Creates the directories, reads the sidecars, and removes every file that is not a complete
-  /// image with its sidecar: a crash left it.
+  /// Creates the directories, reads the sidecars, and removes every file that is not an image
+  /// with its sidecar: a crash left it. Marks an image of the wrong size as damaged.
   Result<void> Load();
 
   std::filesystem::path ImagePath(const std::string& sha256) const;
   std::filesystem::path PlainPath(const std::string& sha256) const;  ///< without compression
 
+  /// The file_sha256 in the sidecar of an image, or an empty text. It needs no Load().
+  std::string ReadFileDigest(const std::string& sha256) const;
+
+  /// Images that are marked as damaged are not found, and have no names.
   std::optional<ImageRecord> FindImage(const std::string& sha256) const;
   std::optional<ImageRecord> FindSha512(const std::string& sha512) const;
   /// Nothing if its image is gone.
@@ -71,7 +75,7 @@ class ImageIndex {
   /// Also removes its file, and the URLs that led to it.
   Result<void> RemoveImage(const std::string& sha256);
 
-  /// Least recently used first.
+  /// Least recently used first, damaged or not.
   std::vector<ImageRecord> ByLastUse() const;
   /// The names of the images that are here, most recently used first: "#sha256=" with the digest,
   /// and each of the URLs.

@@ -423,6 +423,9 @@ TEST_CASE("ImageCache: a restart keeps complete images in order of use, and remo
   CHECK(!cache.Find(scene.At("/1")));
   CHECK(!cache.Find(scene.At("/2")));
   CHECK(cache.Find(scene.At("/3")));
+  CHECK(std::filesystem::exists(images[2].path));  // Disks may be based on it.
+  REQUIRE(cache.RemoveDamaged(images[2].sha256));
+  REQUIRE(cache.RemoveDamaged(images[3].sha256));
   CHECK(scene.Files().size() == 6);  // two images, each with its sidecar and that of its URL
   CHECK(*cache.Evict(1, {}) == images[3].file_bytes);
   CHECK(cache.Find(scene.At("/0")));
