@@ -7,8 +7,18 @@
 
 #include "node/store/instances/instance_store.h"
 #include "node/store/records.h"
+#include "node/store/tombstones.h"
 
 namespace sf::store {
+
+Result<bool> IsOnSilentNode(Session& session, const InstanceId& old) {
+  constexpr double kThreeHeartbeats = 30;
+  const auto rows =
+      TRY(session.Query("SELECT 1 FROM instances i JOIN nodes n ON n.name = i.node WHERE i.uuid = ?"
+                        " AND (n.state = 'stopped' OR n.heartbeat < UNIX_TIMESTAMP(NOW(6)) - ?)",
+                        old, kThreeHeartbeats));
+  return !rows.empty();
+}
 
 Result<bool> OfferUndo(Session& session, const InstanceId& old, const InstanceId& successor,
                        std::int64_t seconds) {
@@ -49,6 +59,7 @@ Result<Instance> UndoStore::FindReplaced(const InstanceId& old) const {
 
 Result<void> UndoStore::Withdraw(const InstanceId& old, const std::string& reason) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    if (TRY(IsOnSilentNode(session, old))) TRY(RemoveTombstone(session, old.value));
     for (const Row& row :
          TRY(session.Query("SELECT uuid FROM instances WHERE undo_uuid = ?"
                            " AND state NOT IN ('delete-wait', 'deleted') FOR UPDATE",

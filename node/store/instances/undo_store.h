@@ -38,6 +38,10 @@ class UndoStore {
   EventStore& events_;
 };
 
+/// Whether the node of the replaced instance `old` has missed its heartbeats. The owner cannot undo
+/// the rebuild meanwhile, so the old disks get no tombstone, and go to lost-found.
+Result<bool> IsOnSilentNode(Session& session, const InstanceId& old);
+
 /// Offers `old` to `successor` for this many seconds from now. Returns false unless
 /// UndoStore::Offer() has recorded `old`.
 Result<bool> OfferUndo(Session& session, const InstanceId& old, const InstanceId& successor,
