@@ -48,12 +48,13 @@ struct BlobCopies {
   bool is_used = true;           ///< false: its loss would concern nobody
 };
 
-/// A file in use that a node has, and that no other undrained node has.
+/// A file in use that a node has, and that no other undrained node has and has verified.
 struct StrandedFile {
   BlobId blob;
   std::int64_t bytes = 0;
   std::string name;           ///< the URL of an artifact that has it, or its own
   bool is_last_copy = false;  ///< No other drained node has it, either.
+  bool is_verifying = false;  ///< Another node has yet to verify its replica.
 };
 
 }  // namespace sf

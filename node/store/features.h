@@ -41,5 +41,7 @@ inline constexpr int kRestartSchema = 39;
 inline constexpr int kRotationSchema = 39;
 /// Networks with IPv6, and IPv6 netblocks in the lists of what networks reach.
 inline constexpr int kIpv6Schema = 39;
+/// Nodes verify their replicas on request. Those of older nodes count without that.
+inline constexpr int kVerifySchema = 40;
 
 }  // namespace sf::store

@@ -15,12 +15,13 @@ struct StrandedFileView {
   static constexpr std::string_view kSchema = "StrandedFile";
   static constexpr std::string_view kExample =
       R"({"blob_uuid": "55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03", "name": "sf://label/team1/ci",
-          "size": 2097664, "last_copy": true})";
+          "size": 2097664, "last_copy": true, "verifying": false})";
 
   std::string blob_uuid = {};
   std::string name = {};
   std::int64_t size = 0;
   bool last_copy = false;
+  bool verifying = false;
 };
 
 void ListApiFields(StrandedFileView& view, auto field) {
@@ -28,6 +29,7 @@ void ListApiFields(StrandedFileView& view, auto field) {
   field("name", view.name, {.about = "The URL of an artifact that has it, or its own"});
   field("size", view.size, {.about = "Bytes"});
   field("last_copy", view.last_copy, {.about = "False if another drained node has it"});
+  field("verifying", view.verifying, {.about = "Another node has yet to verify its replica"});
 }
 
 struct NodeContentsView {
@@ -40,7 +42,7 @@ struct NodeContentsView {
 
 void ListApiFields(NodeContentsView& view, auto field) {
   field("instances", view.instances, {});
-  field("files", view.files, {.about = "Those in use that no other undrained node has"});
+  field("files", view.files, {.about = "Those in use that no other undrained node has verified"});
 }
 
 struct NodeDeletion {

@@ -85,7 +85,8 @@ Result<NodeContentsView> ShowContents(Context& api, const Call& call) {
   NodeContentsView contents;
   contents.instances = ViewAll(TRY(api.store.instances.List({.node = node})));
   for (const StrandedFile& file : TRY(api.store.blob_copies.StrandedOn(node)))
-    contents.files.push_back({file.blob.value, file.name, file.bytes, file.is_last_copy});
+    contents.files.push_back(
+        {file.blob.value, file.name, file.bytes, file.is_last_copy, file.is_verifying});
   return contents;
 }
 

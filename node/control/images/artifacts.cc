@@ -42,6 +42,10 @@ Result<void> DeleteArtifact(Context& context, const ArtifactId& id) {
   return context.store.artifacts.Delete(id);
 }
 
+Result<void> RecordBadDownload(Context& context, const BlobId& blob) {
+  return context.store.blob_copies.RecordBadDownload(blob);
+}
+
 Result<Label> ParseLabel(const Caller& caller, const std::string& path) {
   const std::size_t slash = path.find('/');
   Label label;

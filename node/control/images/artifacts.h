@@ -29,6 +29,9 @@ Result<void> DeleteArtifactVersion(Context& context, const ArtifactId& id, std::
 
 Result<void> DeleteArtifact(Context& context, const ArtifactId& id);
 
+/// Records that a client has got bytes of a damaged replica, so that it cannot resume.
+Result<void> RecordBadDownload(Context& context, const BlobId& blob);
+
 /// Reads NAME or NAMESPACE/NAME.
 Result<Label> ParseLabel(const Caller& caller, const std::string& path);
 

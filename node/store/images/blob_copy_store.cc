@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "node/store/features.h"
 #include "node/store/records.h"
 #include "node/types/error.h"
 
@@ -23,32 +24,57 @@ constexpr const char* kBlobIsUsed =
     " WHERE d.blob_uuid = b.uuid AND i.state <> 'deleted')"
     " OR EXISTS (SELECT 1 FROM agent_operation_blobs o WHERE o.blob_uuid = b.uuid))";
 
+constexpr const char* kNowUs = "CAST(UNIX_TIMESTAMP(NOW(6)) * 1000000 AS SIGNED)";
+
+/// This SQL condition is true if the node `n` has yet to verify its replica `l`, and can do so.
+std::string ReplicaIsUnverified() {
+  return fmt::format(
+      "(l.verify_asked_us <> l.verify_done_us AND n.state = 'created' AND n.knows_schema >= {})",
+      kVerifySchema);
+}
+
+std::int64_t Microseconds(std::chrono::microseconds time) { return time.count(); }
+
 Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId& node) {
   const std::string sql = fmt::format(
       "SELECT b.uuid, b.size, COALESCE((SELECT MIN(a.source_url) FROM artifact_versions v"
       " JOIN artifacts a ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = b.uuid AND a.live = 1"
-      " AND a.source_url LIKE 'sf://%'), CONCAT('sf://blob/', b.uuid)), COUNT(n.name)"
+      " AND a.source_url LIKE 'sf://%'), CONCAT('sf://blob/', b.uuid)),"
+      " COUNT(IF({2}, NULL, n.name)), COUNT(IF({2}, n.name, NULL))"
       " FROM blob_locations here JOIN blobs b ON b.uuid = here.blob_uuid"
       " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid AND l.node <> here.node"
+      " AND (NOT b.stored OR l.bytes = b.size)"
       " LEFT JOIN nodes n ON n.name = l.node AND n.state <> 'deleted'"
       " AND (n.state = 'stopped' OR n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?)"
-      " WHERE here.node = ? AND {} AND {}"
-      " GROUP BY b.uuid, b.size HAVING COALESCE(MIN(n.drained OR n.state = 'stopped'), TRUE) ORDER "
-      "BY 3, 1",
-      kBlobIsKept, kBlobIsUsed);
+      " WHERE here.node = ? AND {0} AND {1} GROUP BY b.uuid, b.size"
+      " HAVING COALESCE(MIN(n.drained OR n.state = 'stopped' OR {2}), TRUE) ORDER BY 3, 1",
+      kBlobIsKept, kBlobIsUsed, ReplicaIsUnverified());
   std::vector<StrandedFile> files;
   for (const Row& row : TRY(session.Query(sql, kMaxSilence, node)))
-    files.push_back({BlobId(row.Text(0)), row.Integer(1), row.Text(2), row.Integer(3) == 0});
+    files.push_back({BlobId(row.Text(0)), row.Integer(1), row.Text(2), row.Integer(3) == 0,
+                     row.Integer(4) > 0});
   return files;
 }
 
 }  // namespace
 
+Result<void> AskToVerifyFilesOf(Session& session, const NodeId& node, std::chrono::seconds recent) {
+  TRY(session.Execute(
+      fmt::format("UPDATE blob_locations l JOIN blobs b ON b.uuid = l.blob_uuid"
+                  " JOIN blob_locations here ON here.blob_uuid = b.uuid AND here.node <> l.node"
+                  " SET l.verify_asked_us = {0}"
+                  " WHERE here.node = ? AND l.verify_asked_us < {0} - ? AND {1} AND {2}",
+                  kNowUs, kBlobIsKept, kBlobIsUsed),
+      node, Microseconds(recent)));
+  return {};
+}
+
 Result<void> CheckHasNoLastCopy(Session& session, const NodeId& node) {
   constexpr std::size_t kMostNamed = 3;
   std::vector<std::string> names;
   for (const StrandedFile& file : TRY(SelectStranded(session, node))) {
-    if (file.is_last_copy) names.push_back(file.name);
+    if (file.is_last_copy)
+      names.push_back(file.name + (file.is_verifying ? " (another one is not verified yet)" : ""));
   }
   if (names.empty()) return {};
   if (names.size() > kMostNamed) {
@@ -118,12 +144,13 @@ Result<bool> BlobCopyStore::GiveUp(const BlobId& blob, const NodeId& node, std::
     // left.
     const auto known = TRY(session.Query("SELECT uuid FROM blobs WHERE uuid = ? FOR UPDATE", blob));
     if (known.empty()) return false;
-    const auto others =
-        TRY(session.Query("SELECT l.node FROM blob_locations l JOIN nodes n ON n.name = l.node"
-                          " WHERE l.blob_uuid = ? AND l.node <> ? AND n.state = 'created'"
-                          " AND NOT n.drained"
-                          " AND n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? LOCK IN SHARE MODE",
-                          blob, node, kMaxSilence));
+    const auto others = TRY(session.Query(
+        fmt::format("SELECT l.node FROM blob_locations l JOIN nodes n ON n.name = l.node"
+                    " WHERE l.blob_uuid = ? AND l.node <> ? AND n.state = 'created'"
+                    " AND NOT n.drained AND NOT {}"
+                    " AND n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? LOCK IN SHARE MODE",
+                    ReplicaIsUnverified()),
+        blob, node, kMaxSilence));
     if (others.size() < copies) return false;
     const auto used = TRY(
         session.Query("SELECT 1 FROM instance_disks d JOIN instances i ON i.uuid = d.instance_uuid"
@@ -135,6 +162,57 @@ Result<bool> BlobCopyStore::GiveUp(const BlobId& blob, const NodeId& node, std::
         session.Execute("DELETE FROM blob_locations WHERE blob_uuid = ? AND node = ?", blob, node));
     return gone > 0;
   });
+}
+
+Result<bool> BlobCopyStore::AskToVerify(const BlobId& blob, const NodeId& node) {
+  const std::string sql = fmt::format(
+      "UPDATE blob_locations SET verify_asked_us = {0}"
+      " WHERE blob_uuid = ? AND node <> ? AND verify_asked_us < {0} - ?",
+      kNowUs);
+  return TRY(database_.Execute(sql, blob, node, Microseconds(kVerificationLasts))) > 0;
+}
+
+Result<std::vector<NodeId>> BlobCopyStore::Verifying(const BlobId& blob) const {
+  const std::string sql =
+      "SELECT l.node FROM blob_locations l JOIN nodes n ON n.name = l.node"
+      " WHERE l.blob_uuid = ? AND n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ? AND " +
+      ReplicaIsUnverified();
+  std::vector<NodeId> nodes;
+  for (const Row& row : TRY(database_.Query(sql, blob, kMaxSilence)))
+    nodes.emplace_back(row.Text(0));
+  return nodes;
+}
+
+Result<std::map<BlobId, std::int64_t>> BlobCopyStore::ToVerify(const NodeId& node) const {
+  std::map<BlobId, std::int64_t> asked;
+  for (const Row& row : TRY(database_.Query("SELECT blob_uuid, verify_asked_us FROM blob_locations"
+                                            " WHERE node = ? AND verify_asked_us <> verify_done_us",
+                                            node))) {
+    asked[BlobId(row.Text(0))] = row.Integer(1);
+  }
+  return asked;
+}
+
+Result<void> BlobCopyStore::RecordVerified(const BlobId& blob, const NodeId& node,
+                                           std::int64_t asked_us) {
+  TRY(
+      database_.Execute("UPDATE blob_locations SET verify_done_us = verify_asked_us"
+                        " WHERE blob_uuid = ? AND node = ? AND verify_asked_us = ?",
+                        blob, node, asked_us));
+  return {};
+}
+
+Result<void> BlobCopyStore::RecordBadDownload(const BlobId& blob) {
+  TRY(database_.Execute("UPDATE blobs SET bad_download_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ?",
+                        blob));
+  return {};
+}
+
+Result<bool> BlobCopyStore::HadBadDownload(const BlobId& blob) const {
+  const auto rows = TRY(database_.Query(
+      "SELECT 1 FROM blobs WHERE uuid = ? AND bad_download_at > UNIX_TIMESTAMP(NOW(6)) - 86400",
+      blob));
+  return !rows.empty();
 }
 
 }  // namespace sf::store

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <vector>
 
 #include "node/model/blob.h"
@@ -9,8 +12,11 @@
 
 namespace sf::store {
 
+/// A verification that is younger than this is not repeated before a replica is removed.
+inline constexpr std::chrono::hours kVerificationLasts{1};
+
 /// The copies of stored blobs and named images: which nodes have one, are making one, or may delete
-/// theirs.
+/// theirs. While a running node is asked to verify a replica, no removal relies on that one.
 ///
 /// Thread: worker (blocks).
 class BlobCopyStore {
@@ -32,9 +38,28 @@ class BlobCopyStore {
   /// remain even if many nodes ask at once.
   Result<bool> GiveUp(const BlobId& blob, const NodeId& node, std::size_t copies);
 
+  /// Asks the holders of the blob other than `node` to verify their replicas, unless they were
+  /// asked recently. Returns whether that is news to one of them.
+  Result<bool> AskToVerify(const BlobId& blob, const NodeId& node);
+  /// The running nodes that have yet to verify their replica of the blob.
+  Result<std::vector<NodeId>> Verifying(const BlobId& blob) const;
+  /// The blobs that `node` should verify, each with the time of the request.
+  Result<std::map<BlobId, std::int64_t>> ToVerify(const NodeId& node) const;
+  /// A later request than that of `asked_us` stays open.
+  Result<void> RecordVerified(const BlobId& blob, const NodeId& node, std::int64_t asked_us);
+
+  /// A client has got bytes of a damaged replica.
+  Result<void> RecordBadDownload(const BlobId& blob);
+  /// Whether that has happened within the last day.
+  Result<bool> HadBadDownload(const BlobId& blob) const;
+
  private:
   Database& database_;
 };
+
+/// Asks the other holders of the files that `node` has to verify their replicas, unless they were
+/// asked within `recent`.
+Result<void> AskToVerifyFilesOf(Session& session, const NodeId& node, std::chrono::seconds recent);
 
 /// kConflict, in the field "force", names the files in use that would be lost with `node`.
 Result<void> CheckHasNoLastCopy(Session& session, const NodeId& node);

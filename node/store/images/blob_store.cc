@@ -272,8 +272,9 @@ Result<void> BlobStore::RecordHeld(const NodeId& node,
         TRY(session.Execute(
             "INSERT INTO blob_locations (blob_uuid, node, bytes, file_sha256)"
             " SELECT uuid, ?, ?, ? FROM blobs WHERE sha256 = ? AND `stored` = ?"
+            " AND (NOT `stored` OR size = ?)"
             " ON DUPLICATE KEY UPDATE bytes = VALUES(bytes), file_sha256 = VALUES(file_sha256)",
-            node, file.bytes, file.sha256, sha256, stored));
+            node, file.bytes, file.sha256, sha256, stored, file.bytes));
       }
     }
     return {};
