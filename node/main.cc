@@ -32,6 +32,7 @@
 #include "node/commands/restart_check.h"
 #include "node/commands/rotate_secrets.h"
 #include "node/commands/setup.h"
+#include "node/commands/verify.h"
 #include "node/control/access/keys.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
@@ -153,6 +154,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kLostFound:
     case Command::kExportLost:
     case Command::kDeleteLost: return UseLostFound(invocation);
+    case Command::kVerify: return VerifyStoredFiles(invocation.config.storage_path);
     case Command::kOpenPorts: return OpenPorts(invocation.config);
     case Command::kClearHost:
       return invocation.all ? LeaveCluster(invocation) : Clear(invocation.config);

@@ -26,5 +26,6 @@ sf_library(sf_commands
   backup/revive.cc
   backup/save.cc
   rotate_secrets.cc
-  restart_check.cc)
+  restart_check.cc
+  verify.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

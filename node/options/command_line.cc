@@ -79,6 +79,7 @@ const std::map<std::string, Command> kCommands = {
     {"lost-found", Command::kLostFound},
     {"export", Command::kExportLost},
     {"delete", Command::kDeleteLost},
+    {"verify", Command::kVerify},
     {"open-ports", Command::kOpenPorts},
     {"probe-kvm", Command::kProbeKvm},
     {"note-serials", Command::kNoteSerials},
@@ -229,6 +230,8 @@ void AddCommands(CLI::App& app, CommandLine& line) {
   AddBackupCommands(app, line);
   AddDatabaseCommands(app, line);
   AddLostFoundCommands(app, line);
+  app.add_subcommand(
+      "verify", "Reread the images, uploads and snapshots on this host, and repair damaged ones.");
   app.add_subcommand("check",
                      "Check whether this host has all that a node needs, and print what to do.");
   CLI::App* const clear = app.add_subcommand(

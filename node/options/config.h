@@ -135,6 +135,7 @@ enum class Command {
   kLostFound,
   kExportLost,
   kDeleteLost,
+  kVerify,
   kOpenPorts,
   kClearHost,
   kNoteSerials,
