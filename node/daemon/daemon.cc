@@ -108,7 +108,8 @@ void Daemon::AddMetrics() {
   core_.store->database.AddMetrics(core_.metrics);
   core_.rows.AddMetrics(core_.metrics);
   core_.metrics.Gauge("shakenfist_database_writable",
-                      "Whether the last heartbeat could be written.", core_.database_writable);
+                      "Whether the last heartbeat was written, and no change met a full disk.",
+                      core_.database_writable);
   core_.metrics.Gauge("shakenfist_rotation_unfinished",
                       "Whether this node accepts old secrets, or knows that another one does.",
                       [this] { return IsRotationUnfinished(); });

@@ -3,11 +3,14 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "node/cluster/database_hosts.h"
 #include "node/daemon/host_metrics.h"
+#include "node/types/replicas.h"
 
 namespace sf {
 namespace {
@@ -27,6 +30,25 @@ void AddStalledJobs(const std::vector<StalledJob>& jobs, std::vector<api::Findin
                                     fmt::join(list, ", "), one ? "makes" : "make"),
                         errors[condition]});
   }
+}
+
+void AddReplicaFindings(const store::Database& database, const store::Picture& rows,
+                        std::vector<api::Finding>& findings) {
+  const std::string shortage =
+      DescribeReplicaShortage(CountDatabaseHosts(rows.cluster.database_hosts), rows.nodes.size());
+  if (!shortage.empty()) findings.push_back({"TooFewReplicas", shortage});
+  const std::uint64_t connected = database.replicas();
+  if (connected == 0 || connected >= database.host_count()) return;
+  std::vector<std::string> missing = database.MissingHosts();
+  for (std::string& host : missing) {
+    const auto node = std::ranges::find(rows.nodes, host, &NodeRecord::ip);
+    if (node != rows.nodes.end()) host = node->name.value;
+  }
+  findings.push_back(
+      {"DatabaseCopyMissing",
+       fmt::format("{} of {} copies of the database are connected", connected,
+                   database.host_count()),
+       missing.empty() ? "" : fmt::format("it is missing on {}", fmt::join(missing, " and "))});
 }
 
 }  // namespace
@@ -60,6 +82,9 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
   }
   values.host.write_latency = core.disk_probe.latency();
   AddStalledJobs(core.jobs.stalled(), values.findings);
+  // Without the database, the numbers are out of date.
+  if (values.database.up)
+    AddReplicaFindings(core.store->database, *core.rows.Last(), values.findings);
   return values;
 }
 

@@ -75,7 +75,8 @@ Result<void> Daemon::Heartbeat() {
     done = core_.store->nodes.Register(node);
     log::IfFailed("recording which files are here", files_.shelf.RecordHeld());
   }
-  core_.database_writable = done ? 1 : 0;
+  // A heartbeat needs no new space, so it also succeeds on a full disk.
+  core_.database_writable = done && !core_.store->database.WasFullLately() ? 1 : 0;
   core_.loop.Post([this, limit = ToAmounts(node.limit)] { core_.cluster->SetLimit(limit); });
   // An idle node makes only this read. Other nodes announce changes that concern it, but a hint can
   // be lost. The jobs that need the rows log a failure.

@@ -365,6 +365,22 @@ tests:
           - {labels: '{alertname="ShakenFistNothingReconciled"}', value: 1}
       - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 16m, exp_samples: []}
 
+  - name: replicas are missing, and a node without the database has an old count
+    interval: 30s
+    input_series:
+      - {series: 'shakenfist_condition{instance="n2", name="TooFewReplicas"}', values: '1x10'}
+      - {series: 'shakenfist_database_up{instance="n1"}', values: '0x10'}
+      - {series: 'shakenfist_database_replicas{instance="n1"}', values: '2x10'}
+      - {series: 'shakenfist_database_replicas{instance="n2"}', values: '1x10'}
+      - {series: 'shakenfist_database_hosts{instance="n2"}', values: '2x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistDatabaseAway"}', value: 1}
+          - {labels: '{alertname="ShakenFistDatabaseCopyMissing"}', value: 1}
+          - {labels: '{alertname="ShakenFistTooFewReplicas"}', value: 1}
+
   - name: a job waits for a member of a group
     interval: 30s
     input_series:

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "node/types/replicas.h"
+
 namespace sf::api {
 namespace {
 
@@ -23,8 +25,14 @@ constexpr Condition kConditions[] = {
                "database` shows its copies.",
      .user_remedy = kTellAdministrator},
     {.name = "DatabaseCopyMissing",
-     .remedy = "`sudo sf-node database` names the machine. Start it, or run `sudo sf-node database "
-               "add` on another one."},
+     .remedy = "Start that machine, or see `journalctl -u sf-database` there. If it hangs: `sudo "
+               "systemctl restart sf-database`. If it is gone for good, run `sudo sf-node database "
+               "add` on another one.",
+     .is_cluster_wide = true},
+    {.name = "TooFewReplicas",
+     .remedy = kHowToAddReplica,
+     .is_notice = true,
+     .is_cluster_wide = true},
     {.name = "DatabaseFar",
      .remedy = "The cause is the distance between the machines, unless they are overloaded. Keep "
                "them within 50 ms of each other and of the database."},

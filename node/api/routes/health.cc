@@ -50,10 +50,6 @@ std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
   } else if (!is.database.writable) {
     problems["DatabaseAway"] = "the database takes no changes";
   }
-  if (is.database.replicas > 0 && is.database.replicas < is.database.hosts) {
-    problems["DatabaseCopyMissing"] = fmt::format("{} of {} copies of the database are connected",
-                                                  is.database.replicas, is.database.hosts);
-  }
   if (is.networks.failed > 0) {
     problems["NetworksNotServed"] =
         fmt::format("networks without DHCP, DNS or NAT: {}", is.networks.failed);

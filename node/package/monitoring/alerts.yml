@@ -242,7 +242,7 @@ groups:
           row: "an instance of a group cannot be made"
 
       - alert: ShakenFistDatabaseCopyMissing
-        expr: 0 < max(shakenfist_database_replicas) < max(shakenfist_database_hosts)
+        expr: 0 < max(shakenfist_database_replicas unless shakenfist_database_up == 0) < max(shakenfist_database_hosts)
         for: 2m
         labels: {severity: ticket}
         annotations:
@@ -250,6 +250,16 @@ groups:
           description: "The loss of another one may stop all changes. `sf-node database` names the
             machine: start it, or run `sudo sf-node database add` on another one."
           row: "a host of a replicated database dies"
+
+      - alert: ShakenFistTooFewReplicas
+        expr: max(shakenfist_condition{name="TooFewReplicas"}) == 1
+        for: 1m
+        labels: {severity: notice}
+        annotations:
+          summary: "too few nodes have a replica of the database"
+          description: "The loss of one machine may stop all changes. Run `sudo sf-node database add` on a
+            node without a replica."
+          row: "a node with a replica has left"
 
       - alert: ShakenFistDatabaseFar
         expr: shakenfist_database_round_trip_seconds > 0.05
