@@ -8,6 +8,7 @@
 
 #include "node/base/json_text.h"
 #include "node/cli/output/progress.h"
+#include "node/cli/verbs/instance_waits.h"
 #include "node/types/endpoints/groups.h"
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
@@ -41,10 +42,11 @@ Result<std::vector<std::string>> UnderWay(const LabObjects& present, const Uuids
   }
   for (const GroupView& group : present.groups) {
     if (!uuids.contains(group.uuid) || group.complete) continue;
-    if (group.problem) return Fail(Code::kConflict, "{}: {}", group.name, *group.problem);
+    if (HasFailed(group)) return Fail(Code::kConflict, "{}: {}", group.name, *group.problem);
     // Each member that becomes ready is progress.
     const std::int64_t missing = std::max<std::int64_t>(1, group.keep - group.members_ready);
-    names.insert(names.end(), static_cast<std::size_t>(missing), group.name);
+    names.insert(names.end(), static_cast<std::size_t>(missing),
+                 group.problem ? fmt::format("{} ({})", group.name, *group.problem) : group.name);
   }
   return names;
 }

@@ -131,7 +131,7 @@ std::string ReadinessOf(const GroupView& group) {
   return state;
 }
 
-/// Waits until all members are as they should be. Fails at the first problem, although the cluster
+/// Waits until all members are as they should be. Stops at the first failure, although the cluster
 /// tries again.
 Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
                                const std::string& answer) {
@@ -140,7 +140,7 @@ Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
   return Watch(
       client, endpoints::kGetGroup, {group.uuid}, group, [&](Elapsed waited) -> Result<bool> {
         if (group.complete || client.patience().count() == 0) return true;
-        if (group.problem) {
+        if (HasFailed(group)) {
           return Fail(Code::kConflict, "{0}: {1}; the cluster tries again, see sf group show {0}",
                       group.name, *group.problem);
         }

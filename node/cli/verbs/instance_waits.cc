@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/instance_waits.h"
 
+#include <algorithm>
+
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/endpoints/instances.h"
@@ -61,6 +63,16 @@ Result<void> AwaitDeletionOf(ApiClient& client, const std::vector<std::string>& 
 
 Result<void> AwaitDeletions(ApiClient& client, std::string& answer) {
   return AwaitDeletionOf(client, TRY(ParseAnswer<std::vector<std::string>>(answer)));
+}
+
+bool HasFailed(const GroupView& group) {
+  using enum GroupMemberState;
+  const auto count = [&group](GroupMemberState state) {
+    return std::ranges::count(group.members, state, &GroupMemberView::state);
+  };
+  const bool is_starting =
+      count(kStarting) > 0 && count(kStarting) + count(kReady) + count(kOutdated) >= group.keep;
+  return group.problem && !is_starting;
 }
 
 }  // namespace sf::cli

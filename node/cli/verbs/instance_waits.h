@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "node/cli/client.h"
+#include "node/types/group.h"
 
 namespace sf::cli {
 
@@ -19,5 +20,9 @@ Result<void> AwaitDeletionOf(ApiClient& client, const std::vector<std::string>& 
 
 /// Does the same for an `answer` that lists UUIDs.
 Result<void> AwaitDeletions(ApiClient& client, std::string& answer);
+
+/// Whether the problem of `group` ends a wait. It does not while all members exist and run, and one
+/// is still starting: that member is slow, or replaces the one that has failed.
+bool HasFailed(const GroupView& group);
 
 }  // namespace sf::cli
