@@ -55,7 +55,7 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
   if (!instance.member.group.empty() && (shuts_down || power.wanted == 1)) {
     TRY(store_.instances.RecordShutdownRequest(instance.uuid, shuts_down));
   }
-  return OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
+  auto done = OnWorker<void>(instance.uuid, [this, id = instance.uuid, &power]() -> Result<void> {
     // Stored first. Otherwise, the reconciler could restart an instance that was just switched off.
     if (power.wanted >= 0) TRY(store_.instances.WantPower(id, power.wanted == 1));
     if (power.wanted == 1) TRY(prepare_(id));
@@ -75,6 +75,14 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
     return store_.events.Add(
         {.object_type = "instance", .object = id.value, .message = power.name});
   });
+  if (done || power.wanted < 0) return done;
+  // The reconciler follows a wish that was stored, and a job that is late still stores it.
+  if (Error& error = done.error();
+      error.code == Code::kUnavailable || error.code == Code::kTimeout) {
+    error.message += fmt::format("; instance {} may still {}", instance.spec.name,
+                                 power.wanted == 1 ? "start" : "be switched off");
+  }
+  return done;
 }
 
 Result<std::string> LocalInstances::ReadConsole(const Instance& instance, std::int64_t length) {

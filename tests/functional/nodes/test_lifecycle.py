@@ -118,6 +118,7 @@ class StopAndStart(NodeTest):
                 error = self.client.refused(503, "POST", f"/instances/{uuid}/poweroff")
             self.assertIn("libvirt", error)
             self.assertIn(cause, error)
+            self.assertIn("instance stuck may still be switched off", error)
         self.assertEqual("created", self.client.show(uuid)["state"])
         network = self.client.call("POST", "/networks", {
             "name": "meanwhile", "netblock": "10.0.1.0/24", "provide_nat": False})
