@@ -13,8 +13,14 @@ namespace sf::client {
 namespace {
 
 Result<void> AwaitVerdict(ApiClient& client, ArtifactView artifact, bool is_packed) {
-  TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact,
-            [&](Elapsed) { return NewestVersionOf(artifact).inspection != Inspection::kPending; }));
+  // The inspection stays pending if its node has died.
+  const auto has_verdict = [&](Elapsed waited) -> Result<bool> {
+    if (NewestVersionOf(artifact).inspection != Inspection::kPending) return true;
+    if (waited < std::chrono::hours(1)) return false;
+    return Fail(Code::kNotReady, "no node has inspected the file within an hour; see sf status");
+  };
+  TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact, has_verdict,
+            /*text=*/nullptr, kMaxRestart));
   const VersionView version = NewestVersionOf(artifact);
   if (version.virtual_size > 0) return {};
   if (!version.inspection && is_packed) {

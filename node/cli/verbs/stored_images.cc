@@ -57,16 +57,17 @@ Result<void> CheckNewImageName(ApiClient& client, const std::string& name) {
 Result<ArtifactView> FetchImage(ApiClient& client, const std::string& url) {
   ArtifactView artifact = TRY(client.Call(endpoints::kCacheArtifact, {}, {.url = url}));
   Progress progress;
-  TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact, [&](Elapsed) {
+  const auto is_fetched = [&](Elapsed) {
     progress.Show(WithoutQueries(url), "fetching", artifact.progress);
     return !artifact.fetching;
-  }));
+  };
+  TRY(Watch(client, endpoints::kGetArtifact, {artifact.uuid}, artifact, is_fetched,
+            /*text=*/nullptr, client::kMaxRestart));
   return artifact;
 }
 
 Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAdd& request,
                        bool is_packed) {
-  constexpr std::chrono::minutes kLongestRestart{1};
   const client::CallOptions waiting_here{.caller_waits = [](const Error&) { return true; }};
   Elapsed answered{};
   bool is_first = true;
@@ -84,7 +85,7 @@ Result<void> NameImage(ApiClient& client, const std::string& name, const ImageAd
     const bool is_retried = std::exchange(is_first, false) && error.reason == Reason::kInError;
     if (error.code == Code::kNotReady || is_retried) {
       answered = waited;
-    } else if (error.code != Code::kUnavailable || waited - answered > kLongestRestart) {
+    } else if (error.code != Code::kUnavailable || waited - answered > client::kMaxRestart) {
       return tl::unexpected(error);
     }
     progress.Show(name, "being inspected");
