@@ -22,7 +22,7 @@ namespace sf::control {
 /// Hints to the reconciler of the node that its rows have changed. It does not wait.
 using Wake = std::function<void(const NodeId&)>;
 
-/// Has this node fetch the image at a URL for a namespace, or inspect the blob of a BlobSource().
+/// Has a node fetch the image at a URL for a namespace, or inspect the blob of a BlobSource().
 using FetchImage = std::function<Result<void>(const NamespaceId&, const std::string& url)>;
 
 /// Holds all that the functions of this folder use.

@@ -51,6 +51,17 @@ void AddReplicaFindings(const store::Database& database, const store::Picture& r
        missing.empty() ? "" : fmt::format("it is missing on {}", fmt::join(missing, " and "))});
 }
 
+void AddInstanceProblems(const GuestParts& guests, std::vector<api::Finding>& findings) {
+  if (const std::string why = guests.build_check.problem(); !why.empty())
+    findings.push_back({"CannotBuild", "it cannot build instances", why});
+  if (const auto stalls = guests.reconciler.Stalls(); !stalls.empty()) {
+    const auto& [object, error] = *stalls.begin();
+    findings.push_back({"NoProgress",
+                        fmt::format("instances or images that make no progress: {}", stalls.size()),
+                        fmt::format("{}: {}", object, error)});
+  }
+}
+
 }  // namespace
 
 api::HealthValues ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
@@ -81,6 +92,7 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
     values.expiring_certificate = first.of;
   }
   values.host.write_latency = core.disk_probe.latency();
+  AddInstanceProblems(guests, values.findings);
   AddStalledJobs(core.jobs.stalled(), values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)

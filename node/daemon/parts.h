@@ -103,6 +103,7 @@ struct GuestParts {
   reconcile::InstanceBuilder builder;
   reconcile::SnapshotTaker snapshot_taker;
   reconcile::Agents agents;
+  reconcile::BuildCheck build_check;
   reconcile::Reconciler reconciler;
   api::LocalInstances local;
 };

@@ -32,6 +32,8 @@ JobScheduler::Work WithoutResult(std::function<void()> work) {
 void Daemon::AddKeepers() {
   jobs_.Add(guests_.reconciler,
             {.name = "instances", .condition = "NothingReconciled", .follows_rows = true});
+  jobs_.Add(guests_.build_check,
+            {.name = "build check", .condition = "DiskUnwritable", .needs_database = false});
   jobs_.Add(guests_.agents, {.name = "agents", .follows_rows = true});
   jobs_.Add(networks_.meshes, {.name = "meshes", .follows_rows = true});
   jobs_.Add(networks_.connections, {.name = "connections"});
@@ -63,6 +65,17 @@ void Daemon::AddDatabaseJobs() {
               }));
   jobs_.Every(1s, {.name = "database move", .when = [this] { return core_.rows.away(); }},
               WithoutResult([this] { FollowDatabase(); }));
+  jobs_.Every(5s,
+              {.name = "stalled instances",
+               .when = [this] { return guests_.reconciler.HasStallsToRecord(); }},
+              [this] { return guests_.reconciler.RecordStalls(); });
+  jobs_.Every(10s,
+              {.name = "abandoned downloads",
+               .when = [this] { return registered_ && files_.fetcher.NeedsRecovery(); }},
+              [this]() -> Result<void> {
+                if (TRY(files_.fetcher.RecoverFetches())) WakeNode(core_.self);
+                return {};
+              });
   jobs_.Every(10s, {.name = "saving the rows"}, [this] { return RememberRows(); });
   jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = "BackupMissing"},
               [this] { return BackUpDaily(); });

@@ -34,6 +34,8 @@ sf_library(sf_reconcile
   reconciler.cc
   networks/connection_keeper.cc
   networks/ipv6_keeper.cc
-  images/repair_report.cc)
+  images/repair_report.cc
+  build_check.cc
+  stalled_steps.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

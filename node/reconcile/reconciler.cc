@@ -103,6 +103,7 @@ Reconciler::Reconciler(Options options)
       disposal_(options.disposal),
       fetcher_(options.fetcher),
       snapshot_taker_(options.snapshot_taker),
+      build_check_(options.build_check),
       settings_(std::move(options.settings)),
       report_(std::move(options.report)),
       gathering_(options.loop, options.workers, "reconcile", kPeriodTicks,
@@ -181,7 +182,9 @@ Reconciler::Comparison Reconciler::Compare(const store::Picture& rows, const Act
 // rows are enough for all other actions, because each of them compares its rows again.
 Result<Reconciler::Comparison> Reconciler::Gather() {
   const Stopwatch watch(passes_took_);
-  const Actual actual = TRY(Look());
+  auto listing = Look();
+  build_check_.NoteListing(listing ? "" : listing.error().message);
+  const Actual actual = TRY(std::move(listing));
   TestPoint("reconcile", "look");
   const auto known = rows_.Known();
   if (!known) return WithoutDatabase(actual, known.error());
@@ -215,7 +218,8 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   if (error_.Changes(found ? "" : found.error().message)) {
     log::Warn("nothing is reconciled for now error={}", found.error().message);
   }
-  if (!found) return gathering_.BeginIn(1);
+  if (!found) return OnNoPlan(found.error());
+  rows_show_stall_ = std::ranges::any_of(found->desired.instances, &Instance::makes_no_progress);
   report_(found->desired, found->actual);
   if (found->waits) gathering_.BeginIn(1);
   StopOverdueSnapshots(found->desired);
@@ -223,8 +227,31 @@ void Reconciler::OnGathered(const Result<Comparison>& found) {
   std::set<std::string> keys;
   for (const Action& action : found->actions) keys.insert(jobs.emplace_back(JobFor(action)).key);
   for (JobPlaces* const kind : {&builds_, &removals_, &fetches_, &snapshots_}) kind->KeepOnly(keys);
+  steps_.KeepOnly(keys);
   std::ranges::stable_sort(jobs, {}, [](const Job& job) { return job.kind->Rank(job.key); });
   for (const Job& job : jobs) Submit(job);
+}
+
+void Reconciler::OnNoPlan(const Error& error) {
+  const auto rows = rows_.Last();
+  const auto now = std::chrono::steady_clock::now();
+  for (const Instance* const instance : rows->List({.node = settings_.self})) {
+    if (IsUnderConstruction(instance->state) || instance->state == InstanceState::kDeleteWait ||
+        rows->tasks.snapshots.contains(instance->uuid))
+      steps_.End(instance->uuid.value, tl::unexpected(error), now);
+  }
+  gathering_.BeginIn(1);
+}
+
+Result<void> Reconciler::RecordStalls() {
+  const auto rows = TRY(rows_.Known());
+  const auto stalls = Stalls();
+  for (const Instance* const instance : rows->List({.node = settings_.self})) {
+    const std::string message = MessageFor(*instance, stalls);
+    if (message != instance->error_message)
+      TRY(store_.instances.ReplaceMessage(*instance, message));
+  }
+  return {};
 }
 
 void Reconciler::StopOverdueSnapshots(const Desired& desired) {
@@ -239,7 +266,7 @@ void Reconciler::StopOverdueSnapshots(const Desired& desired) {
 
 Reconciler::Job Reconciler::SnapshotJob(const TakeSnapshots& take) {
   // An instance that is off must stay off while it is copied. One that runs may change its state.
-  return Job{"snapshot", &snapshots_, "snapshot " + take.id.value,
+  return Job{"snapshot", &snapshots_, SnapshotKey(take.id),
              [this, take, stop = snapshot_stops_[take.id].get_token()] {
                return snapshot_taker_.Take(take.id, take.running, stop);
              },
@@ -249,7 +276,7 @@ Reconciler::Job Reconciler::SnapshotJob(const TakeSnapshots& take) {
 Reconciler::Job Reconciler::JobFor(const Action& action) {
   const Overloaded job_for{
       [this](const FetchImage& fetch) {
-        return Job{"fetch", &fetches_, "image " + fetch.url,
+        return Job{"fetch", &fetches_, FetchKey(fetch.url),
                    [this, url = fetch.url] { return FetchIfNeeded(url); }};
       },
       [this](const BuildInstance& build) {
@@ -329,6 +356,8 @@ void Reconciler::Submit(const Job& job) {
   });
   if (taken) {
     job.kind->Begin(job.key);
+    // If this job meets a new fault of the storage, the next instance already goes elsewhere.
+    if (job.kind == &builds_ || job.kind == &fetches_) build_check_.job().Begin();
   } else {
     gathering_.BeginIn(1);
   }
@@ -337,7 +366,10 @@ void Reconciler::Submit(const Job& job) {
 Result<void> Reconciler::Do(const Job& job) {
   const Stopwatch watch(actions_took_[{{"action", job.name}}]);
   const ActorScope acting({"reconciler"});
+  const bool is_copy = job.kind == &fetches_ || job.kind == &snapshots_;
+  steps_.Begin(job.key, is_copy, std::chrono::steady_clock::now());
   Result<void> done = job.work();
+  steps_.End(job.key, done, std::chrono::steady_clock::now());
   const bool early = !done && done.error().code == Code::kNotReady;
   ++actions_[{{"action", job.name}, {"result", done ? "done" : early ? "early" : "failed"}}];
   return done;

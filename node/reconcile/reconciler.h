@@ -15,11 +15,13 @@
 #include "node/base/metrics.h"
 #include "node/base/periodic_job.h"
 #include "node/base/worker_pool.h"
+#include "node/reconcile/build_check.h"
 #include "node/reconcile/images/image_fetcher.h"
 #include "node/reconcile/images/snapshot_taker.h"
 #include "node/reconcile/instances/instance_builder.h"
 #include "node/reconcile/job_places.h"
 #include "node/reconcile/plan.h"
+#include "node/reconcile/stalled_steps.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
 
@@ -63,6 +65,7 @@ class Reconciler {
     Disposal& disposal;
     ImageFetcher& fetcher;
     SnapshotTaker& snapshot_taker;
+    BuildCheck& build_check;
     HostSettings settings;
     JobLimits limits;
     Metrics& metrics;
@@ -78,10 +81,19 @@ class Reconciler {
   /// pass.
   void Tick() {
     just_failed_.clear();
+    if (rows_.away()) steps_.KeepOnly({});  // The outage explains every failure.
     gathering_.Tick();
   }
   /// Begins no new jobs, and ends downloads. The pool's Stop() waits for running jobs.
   void Stop();
+
+  /// The last errors of the steps that make no progress, by object. Thread: any.
+  std::map<std::string, std::string> Stalls() const {
+    return steps_.List(std::chrono::steady_clock::now());
+  }
+  /// Tells the owners of instances about Stalls(), and clears outdated messages. Thread: worker.
+  Result<void> RecordStalls();
+  bool HasStallsToRecord() const { return rows_show_stall_ || !Stalls().empty(); }
 
   /// The passes since the start that made a plan.
   std::uint64_t passes() const { return passes_; }  // any
@@ -108,6 +120,7 @@ class Reconciler {
   Result<Comparison> Gather();                                                         // worker
   Result<Comparison> WithoutDatabase(const Actual& actual, const Error& error) const;  // worker
   void OnGathered(const Result<Comparison>& found);
+  void OnNoPlan(const Error& error);
   /// Ends the copies that the cluster has given up, because they hold an ending back for too long.
   void StopOverdueSnapshots(const Desired& desired);
   Job JobFor(const Action& action);
@@ -129,6 +142,7 @@ class Reconciler {
   Disposal& disposal_;
   ImageFetcher& fetcher_;
   SnapshotTaker& snapshot_taker_;
+  BuildCheck& build_check_;
   const HostSettings settings_;
   const Report report_;
 
@@ -138,6 +152,8 @@ class Reconciler {
   /// before
   /// it fails would wake its own retry.
   std::set<std::pair<std::string, std::string>> just_failed_;
+  StalledSteps steps_;
+  bool rows_show_stall_ = false;
   std::stop_source stop_;
   std::map<InstanceId, std::stop_source> snapshot_stops_;
 

@@ -349,6 +349,8 @@ tests:
       - {series: 'shakenfist_condition{instance="n1", name="DiskUnwritable"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="OutOfDescriptors"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="JobStalled"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="CannotBuild"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="NoProgress"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="Overloaded"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="DiskSlow"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="NothingReconciled"}', values: '0x20 1x9 0x9'}
@@ -360,6 +362,8 @@ tests:
           - {labels: '{alertname="ShakenFistDiskUnwritable"}', value: 1}
           - {labels: '{alertname="ShakenFistOutOfDescriptors"}', value: 1}
           - {labels: '{alertname="ShakenFistJobStalled"}', value: 1}
+          - {labels: '{alertname="ShakenFistCannotBuild"}', value: 1}
+          - {labels: '{alertname="ShakenFistNoProgress"}', value: 1}
           - {labels: '{alertname="ShakenFistOverloaded"}', value: 1}
           - {labels: '{alertname="ShakenFistDiskSlow"}', value: 1}
           - {labels: '{alertname="ShakenFistNothingReconciled"}', value: 1}

@@ -32,8 +32,8 @@ Result<std::vector<ArtifactView>> List(Context& api, const Call& call, const Art
 }
 
 Result<ArtifactView> Cache(Context& api, const Call& call, const CacheRequest& request) {
-  const Artifact artifact =
-      TRY(control::CacheArtifact(api.control, call.caller, request, api.self));
+  const Artifact artifact = TRY(control::CacheArtifact(api.control, call.caller, request,
+                                                       NodeForImages(*api.cluster(), api.self)));
   return Describe(api, call, artifact.uuid);
 }
 

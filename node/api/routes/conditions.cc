@@ -70,6 +70,15 @@ constexpr Condition kConditions[] = {
     {.name = "NothingReconciled",
      .remedy =
          "Start or restart libvirtd there; `journalctl -u sf-node` says what does not answer."},
+    {.name = "CannotBuild",
+     .remedy =
+         "Other nodes get new instances first. Free or repair the disk there, or run `sudo "
+         "systemctl restart libvirtd` if the error names libvirt. The node returns by itself.",
+     .user_remedy = kTellAdministrator},
+    {.name = "NoProgress",
+     .remedy = "The node keeps trying. If the error names libvirt, run `sudo systemctl restart "
+               "libvirtd` there; guests keep running. Otherwise see `journalctl -u sf-node`.",
+     .user_remedy = kTellAdministrator},
     {.name = "InstancesInError",
      .remedy = "Instances of a lost node return with it. Start, rebuild or delete the others.",
      .has_metric = false},

@@ -176,9 +176,15 @@ void AddObjectProblems(const store::Picture& rows, const ClusterView& cluster,
   for (const Instance* const instance : rows.List(store::InstanceFilter{.name_space = only})) {
     const std::string name = called(instance->spec.name_space, instance->spec.name);
     const MemberView* const host = cluster.Find(instance->node);
-    if (instance->state == InstanceState::kDeleteWait) continue;
+    const bool is_deleted = instance->state == InstanceState::kDeleteWait;
+    // Such a node may be unable to write a message into the row.
+    if (only && (is_deleted || IsUnderConstruction(instance->state)) &&
+        !CanBuild(cluster, instance->node))
+      problems.Add("CannotBuild", fmt::format("node {} cannot work on it now", instance->node),
+                   name);
+    if (is_deleted && !instance->makes_no_progress()) continue;
     if (!instance->error_message.empty()) {
-      problems.Add("InstancesInError",
+      problems.Add(instance->makes_no_progress() ? "NoProgress" : "InstancesInError",
                    fmt::format("instance {}: {}", name, instance->error_message));
     } else if (only && (host == nullptr || host->state >= gossip::MemberState::kUnreachable)) {
       problems.Add("NodeSilent", fmt::format("node {} does not answer", instance->node), name);

@@ -23,12 +23,15 @@ namespace {
 /// Well below MAX_BODY, the limit for bodies from other nodes.
 constexpr std::size_t kPassedOnBytes = 256 * 1024;
 
-Result<UploadView> Create(Context& api, const Call& call, const UploadCreate& request) {
+Answer Create(Context& api, const Call& call, const UploadCreate& request) {
+  const NodeId node = NodeForImages(*api.cluster(), api.self);
+  if (node != api.self && call.caller.via.empty()) return api.forward.To(node, call);
   const auto make_file = [&](const UploadId& id) {
     return api.uploads.Begin(id.value, static_cast<std::uint64_t>(request.size));
   };
-  return View(
-      TRY(control::BeginUpload(api.control, call.ToRequest(), request, api.self, make_file)));
+  return Respond<UploadView>(
+      call,
+      View(TRY(control::BeginUpload(api.control, call.ToRequest(), request, api.self, make_file))));
 }
 
 Result<std::vector<UploadView>> List(Context& api, const Call& call) {

@@ -322,6 +322,22 @@ groups:
           description: "The disk of STORAGE_PATH is full, read-only or hung. `sf status` has the error."
           row: "a node's disk is full, read-only or hung"
 
+      - alert: ShakenFistCannotBuild
+        expr: shakenfist_condition{name="CannotBuild"} == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot build instances"
+          description: "Other nodes get new instances first. `sf status` has the error."
+          row: "a node cannot build instances"
+
+      - alert: ShakenFistNoProgress
+        expr: shakenfist_condition{name="NoProgress"} == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "an instance or an image on {{ $labels.instance }} makes no progress"
+          description: "The node keeps trying. `sf status` names the object and its last error."
+          row: "work on an instance makes no progress"
+
       - alert: ShakenFistOutOfDescriptors
         expr: shakenfist_condition{name="OutOfDescriptors"} == 1
         labels: {severity: page}

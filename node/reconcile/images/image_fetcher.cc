@@ -28,35 +28,40 @@ Blob ToBlob(const images::CachedImage& image) {
   return blob;
 }
 
+}  // namespace
+
 /// The right to ask a source. Only one node at a time has it.
-class Claim {
+class ImageFetcher::Claim {
  public:
-  /// kNotReady: another node that is alive has it.
-  static Result<Claim> Take(store::ImageSourceStore& sources, const BlobCopier& copier,
-                            const NodeId& self, const std::string& url) {
-    NodeId asker = TRY(sources.Claim(url, self));
-    if (asker != self && !copier.CanReach(asker)) asker = TRY(sources.Claim(url, self, asker));
-    if (asker == self) return Claim(sources, self, url);
-    return Fail(Code::kNotReady, "node {} is fetching {}", asker, url);
+  /// kNotReady: another node has it, which is alive and can build.
+  static Result<Claim> Take(ImageFetcher& fetcher, const std::string& url) {
+    store::ImageSourceStore& sources = fetcher.store_.image_sources;
+    const NodeId& self = fetcher.self_;
+    auto asker = sources.Claim(url, self);
+    if (asker && *asker != self &&
+        (!fetcher.copier_.CanReach(*asker) || !CanBuild(*fetcher.cluster_(), *asker)))
+      asker = sources.Claim(url, self, *asker);
+    if (!asker) {
+      fetcher.has_stale_claim_ = true;  // It may have been written.
+      return tl::unexpected(asker.error());
+    }
+    if (*asker == self) return Claim(fetcher, url);
+    return Fail(Code::kNotReady, "node {} is fetching {}", *asker, url);
   }
   Claim(Claim&& other) noexcept
-      : sources_(std::exchange(other.sources_, nullptr)), self_(other.self_), url_(other.url_) {}
+      : fetcher_(std::exchange(other.fetcher_, nullptr)), url_(other.url_) {}
   Claim& operator=(Claim&&) = delete;
   ~Claim() {
-    // If this fails, ForgetClaims() releases it later.
-    if (sources_ != nullptr) (void)sources_->Release(url_, self_);
+    if (fetcher_ != nullptr && !fetcher_->store_.image_sources.Release(url_, fetcher_->self_))
+      fetcher_->has_stale_claim_ = true;
   }
 
  private:
-  Claim(store::ImageSourceStore& sources, NodeId self, std::string url)
-      : sources_(&sources), self_(std::move(self)), url_(std::move(url)) {}
+  Claim(ImageFetcher& fetcher, std::string url) : fetcher_(&fetcher), url_(std::move(url)) {}
 
-  store::ImageSourceStore* sources_;
-  const NodeId self_;
+  ImageFetcher* fetcher_;
   const std::string url_;
 };
-
-}  // namespace
 
 /// Writes the progress of one fetch to the database, but only once a period.
 class ImageFetcher::ProgressReport {
@@ -88,7 +93,8 @@ ImageFetcher::ImageFetcher(Options options)
       store_(options.store),
       cache_(options.cache),
       shelf_(options.shelf),
-      copier_(options.copier) {
+      copier_(options.copier),
+      cluster_(std::move(options.cluster)) {
   options.metrics.Counter(
       "shakenfist_image_requests_total",
       "What asking the source of an image came to; stale: it was away, and the copy "
@@ -118,7 +124,7 @@ Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_as
   if (!must_ask && cache_.FreshEnough(*source)) {
     return Record(url, TRY(cache_.Fetch(*source, {}, stop)), report, refresh_asked_us);
   }
-  const Claim claim = TRY(Claim::Take(store_.image_sources, copier_, self_, source->url));
+  const Claim claim = TRY(Claim::Take(*this, source->url));
   // The node that asked the source before has recorded the answer.
   if (worth_asking) TRY(AskPeers(*source, report, stop));
   if (must_ask) cache_.Expire(source->url);
@@ -236,7 +242,27 @@ Result<void> ImageFetcher::CopyImage(const Blob& blob, const std::stop_token& st
 }
 
 Result<void> ImageFetcher::ForgetClaims() {
-  return store_.image_sources.KeepClaims(self_, cache_.Fetching());
+  has_stale_claim_ = false;
+  auto released = store_.image_sources.KeepClaims(self_, cache_.Fetching());
+  if (!released) has_stale_claim_ = true;
+  return released;
+}
+
+std::vector<NodeId> ImageFetcher::NodesToRelieve() const {
+  const auto view = cluster_();
+  const MemberView* const builder = FirstBuilder(*view);
+  std::vector<NodeId> nodes;
+  if (builder == nullptr || !builder->self) return nodes;
+  for (const MemberView& member : view->members) {
+    if (member.state >= gossip::MemberState::kDead || !CanBuild(*view, member.name))
+      nodes.push_back(member.name);
+  }
+  return nodes;
+}
+
+Result<bool> ImageFetcher::RecoverFetches() {
+  if (has_stale_claim_) TRY(ForgetClaims());
+  return store_.artifacts.MoveRequests(NodesToRelieve(), self_);
 }
 
 // A blob exists already, so a failure affects only the instances that wait for it. Making an image

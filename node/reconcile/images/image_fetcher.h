@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <atomic>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -30,6 +31,7 @@ class ImageFetcher {
     images::ImageCache& cache;
     BlobShelf& shelf;
     BlobCopier& copier;
+    ReadCluster cluster;
     Metrics& metrics;
   };
 
@@ -47,11 +49,21 @@ class ImageFetcher {
   /// Releases claims of sources that this node no longer asks.
   Result<void> ForgetClaims();
 
+  /// Takes over the requested fetches of nodes that cannot make them, and repeats failed releases
+  /// of claims. Returns whether this node has new fetches to make.
+  Result<bool> RecoverFetches();
+  /// Whether RecoverFetches() may have anything to do. Thread: any.
+  bool NeedsRecovery() const { return has_stale_claim_ || !NodesToRelieve().empty(); }
+
   /// The names of images that are on this node, to announce them to others.
   Result<std::vector<std::string>> Names() const { return shelf_.Names(); }
 
  private:
+  class Claim;
   class ProgressReport;
+
+  /// The nodes that are dead, stopped or cannot build, if this node is to fetch in their place.
+  std::vector<NodeId> NodesToRelieve() const;
 
   Result<void> FetchBlob(const std::string& source, const images::ImageUrl& image,
                          const std::stop_token& stop);
@@ -77,6 +89,8 @@ class ImageFetcher {
   images::ImageCache& cache_;
   BlobShelf& shelf_;
   BlobCopier& copier_;
+  const ReadCluster cluster_;
+  std::atomic<bool> has_stale_claim_ = false;  ///< A release has failed.
 
   // Results of requests to sources.
   Count fetched_ = 0;

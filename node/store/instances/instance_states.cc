@@ -24,6 +24,13 @@ struct TransitionRule {
 
 const TransitionRule& RuleOf(Transition transition) {
   using enum InstanceState;
+  // A member with a number above `keep` has no successor, so it leaves its group.
+  static const std::string at_end = fmt::format(
+      "error_message = IF(error_message LIKE '{}%', '', error_message),"
+      " power_state = 'off', waits_for_node = '', group_uuid = IF(group_uuid <> ''"
+      " AND CAST(SUBSTRING_INDEX(name, '-', -1) AS SIGNED) <= (SELECT g.keep FROM"
+      " instance_groups g WHERE g.uuid = group_uuid), group_uuid, '')",
+      Instance::kNoProgress);
   static const std::map<Transition, TransitionRule> rules = {
       {Transition::kClaim, {{kInitial, kCreating}, kCreating}},
       {Transition::kBuilt,
@@ -52,13 +59,7 @@ const TransitionRule& RuleOf(Transition transition) {
         "lost_from = '', lease = 0, request_id = ?, delete_at = IF(EXISTS (SELECT 1 FROM"
         " instance_groups g WHERE g.uuid = group_uuid AND g.published <> '')"
         " AND power_state = 'on', UNIX_TIMESTAMP(NOW(6)) + 5, 0)"}},
-      // A member with a number above `keep` has no successor, so it leaves its group.
-      {Transition::kEnd,
-       {{kDeleteWait},
-        kDeleted,
-        "power_state = 'off', waits_for_node = '', group_uuid = IF(group_uuid <> ''"
-        " AND CAST(SUBSTRING_INDEX(name, '-', -1) AS SIGNED) <= (SELECT g.keep FROM"
-        " instance_groups g WHERE g.uuid = group_uuid), group_uuid, '')"}}};
+      {Transition::kEnd, {{kDeleteWait}, kDeleted, at_end}}};
   return rules.at(transition);
 }
 

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/reconcile/build_check.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "compute/capacity.h"
+#include "node/base/file.h"
+#include "node/base/log.h"
+
+namespace sf::reconcile {
+namespace {
+
+constexpr int kCheckTicks = 10;
+constexpr int kRecheckTicks = 2;
+
+// The file has no name, so no listing sees it, and a crash leaves nothing behind.
+Result<void> TestDirectory(const std::filesystem::path& directory) {
+  constexpr std::uint64_t kMinFreeBytes = 16 << 20;
+  const std::string block(4096, 'x');
+  const FileDescriptor file(::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  // Some file systems, such as NFS, have no unnamed files.
+  const bool is_writable = file.get() >= 0
+                               ? ::write(file.get(), block.data(), block.size()) > 0
+                               : errno == EOPNOTSUPP && ::access(directory.c_str(), W_OK) == 0;
+  if (!is_writable) return FailErrno("write to", directory);
+  if (TRY(compute::ReadDiskSpace(directory)).free_bytes >= kMinFreeBytes) return {};
+  return Fail(Code::kNoCapacity, "the disk of {} is full", directory.string());
+}
+
+Result<void> TestStorage(const std::filesystem::path& storage) {
+  constexpr std::size_t kDescriptorsOfBuild = 8;
+  std::vector<FileDescriptor> spare;
+  while (spare.size() < kDescriptorsOfBuild) {
+    const int descriptor = ::open(storage.c_str(), O_PATH | O_CLOEXEC);
+    if (descriptor < 0) return FailErrno("open", storage);
+    spare.emplace_back(descriptor);
+  }
+  spare.clear();
+  for (const char* const name : {"instances", "images", "blobs"})
+    TRY(TestDirectory(storage / name));
+  return {};
+}
+
+}  // namespace
+
+BuildCheck::BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesystem::path& storage,
+                       std::function<void(bool)> on_change)
+    : on_change_(std::move(on_change)),
+      job_(loop, workers, "build check", kCheckTicks, [this, storage] {
+        return [this, result = TestStorage(storage)] { OnStorageTested(result); };
+      }) {}
+
+void BuildCheck::Tick() {
+  ticks_without_list_ = list_error_.Read()->empty() ? 0 : ticks_without_list_ + 1;
+  if (job_.state().phase == PeriodicJob::State::Phase::kRunning &&
+      ++ticks_of_write_ == kMaxTicksOfWrite)
+    storage_error_ = "a write to STORAGE_PATH does not return";
+  Publish();
+  job_.Tick();
+}
+
+void BuildCheck::OnStorageTested(const Result<void>& result) {
+  ticks_of_write_ = 0;
+  storage_error_ = result ? "" : result.error().message;
+  if (!result) job_.BeginIn(kRecheckTicks);
+  Publish();
+}
+
+void BuildCheck::Publish() {
+  std::string found = storage_error_;
+  if (found.empty() && ticks_without_list_ >= kMaxTicksWithoutList) found = *list_error_.Read();
+  const std::string before = problem();
+  if (found == before) return;
+  problem_.Write(found);
+  if (found.empty() == before.empty()) return;
+  if (found.empty()) {
+    log::Info("this node can build instances again");
+  } else {
+    log::Warn("this node cannot build instances error={}", found);
+  }
+  on_change_(found.empty());
+}
+
+}  // namespace sf::reconcile
