@@ -10,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <csignal>
 #include <sstream>
 #include <string>
 #include <system_error>
@@ -146,17 +147,17 @@ class PortProbe {
   void Listen() {
     const auto arrival = door_->Read(heard_);
     if (arrival && *arrival != ByteStream::Arrival::kEnd) return;
-    if (heard_ == kOpen || heard_ == kClosed) answer_ = heard_ == kOpen;
+    if (heard_ == kOpen) answer_ = PortState::kOpen;
+    if (heard_ == kClosed) answer_ = PortState::kRefused;
     door_.reset();
   }
 
-  /// A guest that is silent accepts no connections.
-  std::optional<bool> answer() const { return door_ ? false : answer_; }
+  PortState answer() const { return door_ ? PortState::kTimedOut : answer_; }
 
  private:
   std::unique_ptr<ByteStream> door_;
   std::string heard_;
-  std::optional<bool> answer_;
+  PortState answer_ = PortState::kUnknown;
 };
 
 }  // namespace
@@ -208,18 +209,33 @@ Result<std::unique_ptr<ByteStream>> ConnectToGuest(const std::filesystem::path& 
   return std::make_unique<GuestStream>(std::move(services), name);
 }
 
-bool HasDoor(const std::filesystem::path& folder) {
-  const auto found = AddressIn(folder);
-  if (!found) return false;
-  const auto& [opened, door] = *found;
-  const FileDescriptor knock(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  return ::connect(knock.get(), reinterpret_cast<const sockaddr*>(&door), sizeof door) == 0 ||
-         errno == EAGAIN;
+Result<ServicesProbe> ServicesProbe::Send(const std::filesystem::path& folder) {
+  const auto [opened, door] = TRY(AddressIn(folder));
+  FileDescriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (socket.get() < 0 ||
+      ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&door), sizeof door) != 0) {
+    return Fail(Code::kUnavailable, "cannot connect to sf-services: {}", Reason());
+  }
+  ::shutdown(socket.get(), SHUT_WR);
+  return ServicesProbe(std::move(socket));
 }
 
-std::vector<std::optional<bool>> AreOpen(const std::filesystem::path& folder,
-                                         const std::vector<GuestPort>& ports) {
-  std::vector<std::optional<bool>> answers;
+bool ServicesProbe::IsPending() const {
+  char byte = 0;
+  return ::recv(socket_.get(), &byte, 1, 0) < 0 && errno == EAGAIN;
+}
+
+// The process lives while the probe is pending, so its pid belongs to no other.
+void ServicesProbe::Kill() const {
+  ucred peer = {};
+  socklen_t size = sizeof peer;
+  ::getsockopt(socket_.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size);
+  if (peer.pid > 0 && IsPending()) ::kill(peer.pid, SIGKILL);
+}
+
+std::vector<PortState> AreOpen(const std::filesystem::path& folder,
+                               const std::vector<GuestPort>& ports) {
+  std::vector<PortState> answers;
   while (answers.size() < ports.size()) {
     std::vector<PortProbe> probes;
     const std::size_t end = std::min(answers.size() + kAtOnce, ports.size());

@@ -60,8 +60,23 @@ Result<std::unique_ptr<ByteStream>> ConnectToGuest(const std::filesystem::path& 
                                                    std::uint16_t port, const std::string& name,
                                                    const std::string& purpose = {});
 
-/// Whether sf-services runs. This costs much less than a call of Docker.
-bool HasDoor(const std::filesystem::path& folder);
+/// An empty request, which sf-services answers by closing the connection. This costs much less than
+/// a call of Docker. No call blocks.
+class ServicesProbe {
+ public:
+  /// Fails if sf-services does not run, or has too many waiting requests.
+  static Result<ServicesProbe> Send(const std::filesystem::path& folder);
+
+  /// Whether sf-services still runs, and has not answered.
+  bool IsPending() const;
+  /// Kills sf-services if the probe is pending. That needs no Docker.
+  void Kill() const;
+
+ private:
+  explicit ServicesProbe(FileDescriptor socket) : socket_(std::move(socket)) {}
+
+  FileDescriptor socket_;
+};
 
 /// A port of a guest.
 struct GuestPort {
@@ -70,12 +85,18 @@ struct GuestPort {
   std::uint16_t port = 0;
 };
 
-/// Whether each of these ports accepts connections within a second. Nothing for those of networks
-/// that are not served on this host. `folder`: that of the services.
+enum class PortState : std::uint8_t {
+  kUnknown,  ///< its network is not served on this host
+  kOpen,
+  kRefused,
+  kTimedOut,
+};
+
+/// Whether each of these ports accepts connections within a second. `folder`: that of the services.
 ///
 /// Thread: any (blocks, a second for every 50 ports at most).
-std::vector<std::optional<bool>> AreOpen(const std::filesystem::path& folder,
-                                         const std::vector<GuestPort>& ports);
+std::vector<PortState> AreOpen(const std::filesystem::path& folder,
+                               const std::vector<GuestPort>& ports);
 
 /// The part of sf-services: a stream that says how the attempt of `socket` to connect has ended.
 std::unique_ptr<ByteStream> AnswerProbe(FileDescriptor socket);

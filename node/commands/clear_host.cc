@@ -14,6 +14,7 @@
 #include "net/public_ports.h"
 #include "net/vxlan_mesh.h"
 #include "net/wireguard.h"
+#include "node/base/file.h"
 #include "node/base/text.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
@@ -159,6 +160,8 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
     net::Docker docker(settings.docker_socket, secrets->cluster_id);
     TRY(StopServices(docker, done));
   }
+  TRY(RemoveAll(settings.folder));
+  TRY(RemoveAll(settings.old_folder));
   TRY(reconcile::ClearEgress(settings));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));
   return done;

@@ -319,6 +319,7 @@ void Daemon::Schedule() {
     // The role keeper notices if this process has been stopped for a while.
     core_.cluster->WakeRole();
     networks_.services.Prolong();
+    core_.cluster->SetServicesFailed(networks_.services.HaveFailed());
   });
   std::uint64_t watchdog_us = 0;
   if (sd_watchdog_enabled(0, &watchdog_us) > 0) {

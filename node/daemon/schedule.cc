@@ -42,6 +42,8 @@ void Daemon::AddKeepers() {
   jobs_.Add(networks_.database, {.name = "database firewall"});
   jobs_.Add(files_.copies, {.name = "file replicas"});
   jobs_.Add(secrets_job_, {.name = "secrets", .condition = "RotationUnfinished"});
+  jobs_.Add(networks_.services.container_job(),
+            {.name = "services container", .condition = "CannotServeNetworks"});
   // TellServices() ticks these two, because they follow the network role.
   jobs_.Add(networks_.services, {.name = "network services", .condition = "CannotServeNetworks"});
   jobs_.Add(

@@ -52,8 +52,7 @@ Capacity OfferedRoom(const Config& config, std::uint64_t reclaimable, double ram
 }  // namespace
 
 Result<void> MakeFolders(const std::filesystem::path& storage) {
-  for (const auto& folder :
-       {storage, storage / "instances", storage / "images", storage / "services"}) {
+  for (const auto& folder : {storage, storage / "instances", storage / "images"}) {
     TRY(MakeFolder(folder, Readable::kByAll));
   }
   return {};
@@ -135,7 +134,9 @@ reconcile::ServicesSettings ToServicesSettings(const Config& config,
   settings.image = config.services_image;
   settings.program = FindOwnProgram("sf-services").value_or("");
   settings.dnsmasq = "/usr/sbin/dnsmasq";
-  settings.folder = config.storage_path / "services";
+  // This is no RuntimeDirectory of the unit, because the container outlives the daemon.
+  settings.folder = fmt::format("/run/sf-services/{:.8}-{}", secrets.cluster_id, config.node_name);
+  settings.old_folder = config.storage_path / "services";
   settings.egress_nic = config.node_egress_nic;
   settings.floating_network = config.floating_network;
   settings.publish_address = config.publish_address;

@@ -36,6 +36,8 @@ sf_library(sf_reconcile
   networks/ipv6_keeper.cc
   images/repair_report.cc
   build_check.cc
-  stalled_steps.cc)
+  stalled_steps.cc
+  groups/port_health.cc
+  networks/services_heartbeat.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

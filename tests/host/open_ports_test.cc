@@ -44,8 +44,9 @@ TEST_CASE("AreOpen: tells open ports from closed ones, and both from networks no
                                           {network.uuid, guest, 81},
                                           {network.uuid, network.netblock.At(99), 80},
                                           {Network(6).uuid, guest, 80}};
-    using Answers = std::vector<std::optional<bool>>;
-    const Answers expected = {true, false, false, std::nullopt};
+    using Answers = std::vector<PortState>;
+    using enum PortState;
+    const Answers expected = {kOpen, kRefused, kTimedOut, kUnknown};
     const auto answers = WithGuest(network, "busybox nc -ll -p 80 -e true &", [&] {
       Answers last;
       Eventually([&] { return (last = AreOpen(folder, ports)) == expected; });
@@ -53,6 +54,6 @@ TEST_CASE("AreOpen: tells open ports from closed ones, and both from networks no
     });
     CHECK(answers == expected);
     served.End();
-    CHECK(AreOpen(folder, ports) == Answers(4, std::nullopt));
+    CHECK(AreOpen(folder, ports) == Answers(4, kUnknown));
   });
 }

@@ -84,9 +84,9 @@ bool GroupKeeper::Pass() {
     std::erase_if(pauses_, [&](const auto& one) {
       return std::ranges::count(picture.groups, one.first, &Group::uuid) == 0;
     });
-    const OpenPorts open = Probe(picture);
+    ports_.Record(Probe(picture));
     for (const Group& group : picture.groups) {
-      ++(Keep(group, picture, open, *tenure) ? complete : incomplete);
+      ++(Keep(group, picture, *tenure) ? complete : incomplete);
       PeriodicJob::NoteProgress();
     }
   }
@@ -95,7 +95,7 @@ bool GroupKeeper::Pass() {
   return incomplete > 0 && Clock::now() < changed_ + kWatched;
 }
 
-GroupKeeper::OpenPorts GroupKeeper::Probe(const store::Picture& rows) const {
+std::map<InstanceId, net::PortState> GroupKeeper::Probe(const store::Picture& rows) const {
   std::vector<InstanceId> members;
   std::vector<net::GuestPort> ports;
   for (const Group& group : rows.groups) {
@@ -109,16 +109,15 @@ GroupKeeper::OpenPorts GroupKeeper::Probe(const store::Picture& rows) const {
     }
   }
   const auto answers = steps_.are_open(ports);
-  OpenPorts open;
+  std::map<InstanceId, net::PortState> open;
   for (std::size_t i = 0; i < members.size(); ++i) open[members[i]] = answers[i];
   return open;
 }
 
-bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const OpenPorts& open,
-                       const Tenure& tenure) {
+bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const Tenure& tenure) {
   std::vector<Instance> members =
       store::Records(rows.List(store::InstanceFilter{.group = group.uuid}));
-  Test(group, open, members);
+  Test(group, members);
   std::set<NodeId> drained;
   for (const NodeRecord& node : rows.nodes) {
     if (node.drained) drained.insert(node.name);
@@ -155,10 +154,9 @@ bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const Ope
   return false;
 }
 
-void GroupKeeper::Test(const Group& group, const OpenPorts& open, std::vector<Instance>& members) {
+void GroupKeeper::Test(const Group& group, std::vector<Instance>& members) {
   for (Instance& member : members) {
-    const auto port = open.find(member.uuid);
-    const bool ready = PassesTest(group, member, port == open.end() ? std::nullopt : port->second);
+    const bool ready = PassesTest(group, member, ports_.IsOpen(member, members));
     if (ready == member.member.ready || !store_.groups.SetReady(member.uuid, ready)) continue;
     member.member.ready = ready;
     steps_.redirect();
@@ -194,8 +192,9 @@ Result<void> GroupKeeper::AdoptPort(const Group& group, const std::vector<Instan
         ports.push_back(*port);
     }
     const auto open = steps_.are_open(ports);
-    if (std::ranges::count(open, std::optional(false)) == std::ssize(open)) continue;
-    if (std::ranges::count(open, std::optional(true)) > 0) {
+    const bool answers = std::ranges::count(open, net::PortState::kOpen) > 0;
+    if (!answers && std::ranges::count(open, net::PortState::kUnknown) == 0) continue;
+    if (answers) {
       TRY(store_.groups.AdoptPort(group.uuid, published.to));
       steps_.redirect();
     }

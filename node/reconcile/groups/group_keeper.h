@@ -16,6 +16,7 @@
 #include "node/base/published.h"
 #include "node/base/worker_pool.h"
 #include "node/reconcile/groups/group_plan.h"
+#include "node/reconcile/groups/port_health.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
 
@@ -36,7 +37,7 @@ class GroupKeeper {
     /// Which members are ready has changed: new connections go to others.
     std::function<void()> redirect;
     /// See net::AreOpen().
-    std::function<std::vector<std::optional<bool>>(const std::vector<net::GuestPort>&)> are_open;
+    std::function<std::vector<net::PortState>(const std::vector<net::GuestPort>&)> are_open;
   };
 
   struct Options {
@@ -70,11 +71,9 @@ class GroupKeeper {
 
   /// Returns whether to look again soon.
   bool Pass();
-  using OpenPorts = std::map<InstanceId, std::optional<bool>>;
   /// Of all members whose groups want to know it.
-  OpenPorts Probe(const store::Picture& rows) const;
-  bool Keep(const Group& group, const store::Picture& rows, const OpenPorts& open,
-            const Tenure& tenure);
+  std::map<InstanceId, net::PortState> Probe(const store::Picture& rows) const;
+  bool Keep(const Group& group, const store::Picture& rows, const Tenure& tenure);
   Result<void> MakeMissing(const Group& group, const GroupPlan& plan, const Tenure& tenure);
   Result<void> Follow(const Group& group, const GroupPlan& plan,
                       const std::vector<Instance>& members, const Tenure& tenure);
@@ -83,7 +82,7 @@ class GroupKeeper {
   Result<void> End(const Group& group, const std::vector<Instance>& members,
                    const std::vector<InstanceId>& ending, const std::string& why);
   /// Records which members pass the test of the group, also in `members`.
-  void Test(const Group& group, const OpenPorts& open, std::vector<Instance>& members);
+  void Test(const Group& group, std::vector<Instance>& members);
 
   store::Store& store_;
   store::CurrentPicture& rows_;
@@ -91,6 +90,7 @@ class GroupKeeper {
   Published<std::optional<Tenure>> tenure_;  ///< written on the loop
   // Of the passes:
   std::map<GroupId, Pause> pauses_;
+  PortHealth ports_;
   std::uint64_t changes_ = 0;       ///< of the rows in the last pass
   Clock::time_point changed_ = {};  ///< when they had last changed
   ByLabels<Count> counts_;

@@ -17,6 +17,7 @@
 #include "net/host_ipv6.h"
 #include "net/services_image.h"
 #include "net/wireguard.h"
+#include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/reconcile/networks/wanted_networks.h"
 #include "node/types/codec.h"
@@ -72,6 +73,14 @@ void AdmitIpv6(const std::vector<NodeRecord>& nodes, WantedNetworks& wanted, net
   }
 }
 
+/// Passes if there is no network, too.
+Result<void> CheckAnyNetworkWorks(const net::ServicesStatus& status) {
+  if (!status.serving) return Fail(Code::kUnavailable, "sf-services does not serve");
+  const auto works = [&](const auto& network) { return !status.errors.contains(network.first); };
+  if (status.errors.empty() || std::ranges::any_of(status.networks, works)) return {};
+  return Fail(Code::kUnavailable, "{}", status.errors.begin()->second);
+}
+
 }  // namespace
 
 NetworkServices::NetworkServices(Options options)
@@ -85,9 +94,14 @@ NetworkServices::NetworkServices(Options options)
       on_capable_(std::move(options.on_capable)),
       mesh_(settings_.mesh),
       docker_(settings_.docker_socket, settings_.mesh.cluster_id),
+      has_old_folder_(Exists(settings_.old_folder)),
       folder_(settings_.folder),
-      job_(options.loop, options.workers, "services", kServicesTicks,
-           [this] { return [this, passed = Pass()] { OnPassed(passed); }; }) {
+      heartbeat_(settings_.folder),
+      job_(options.loop, options.workers, "services", kServicesTicks, [this] { return Pass(); }),
+      container_job_(options.loop, options.workers, "services container", kServicesTicks, [this] {
+        return [this, kept = KeepContainer()] { OnPassed(container_job_, container_error_, kept); };
+      }) {
+  log::IfFailed("preparing the network services", MakeFolder(settings_.folder, Readable::kByAll));
   term_key_.Write(settings_.term_key);
   options.metrics.Gauge("shakenfist_network_services_networks", "Networks that this node serves.",
                         networks_served_);
@@ -105,63 +119,107 @@ NetworkServices::NetworkServices(Options options)
                           over_cap_);
 }
 
+void NetworkServices::Wake() {
+  job_.Wake();
+  if (!has_image_) container_job_.Wake();
+}
+
 void NetworkServices::Tick(const Duty& duty) {
   const auto before = duty_.Read();
   const bool changed = duty.serving != before->serving || duty.unsure != before->unsure;
   duty_.Write(duty);
   if (duty.serving && changed) Prolong();
-  if (!duty.serving && !duty.unsure && changed) SayUntil(kAtOnce);
+  if (!duty.serving && !duty.unsure && changed) (void)SendHeartbeat(kAtOnce);
   if (job_.stopped()) return;
   changed ? job_.Begin() : job_.Tick();
+  if (changed) container_job_.Begin();
 }
 
-// Counts from now, however late the worker is, because the election has decided now.
 void NetworkServices::Prolong() {
-  if (!job_.stopped() && duty_.Read()->serving) SayUntil(net::BootTimeNow() + kHeartbeatReach);
+  if (job_.stopped()) return;
+  const Duty duty = *duty_.Read();
+  const bool ran = heartbeat_.runs();
+  if (!duty.serving) {
+    networks_failed_ = 0;
+    failed_heartbeats_ = 0;
+    if (ran && !duty.unsure) (void)SendHeartbeat(kAtOnce);
+    return;
+  }
+  Judge(SendHeartbeat(net::BootTimeNow() + kHeartbeatReach));
+  if (ran && !heartbeat_.runs()) {
+    log::Warn("the container of the network services has ended, and is started again");
+    container_job_.Begin();
+  }
+  if (restricts_) (void)workers_.Submit("refused names", [this] { WatchRefusedNames(); });
 }
 
 // The container obeys this even if Docker, which could remove it, does not answer.
-void NetworkServices::SayUntil(net::BootTime deadline) {
-  (void)workers_.Submit("services heartbeat", [this, term = duty_.Read()->term, deadline] {
-    (void)folder_.WriteHeartbeat({term, deadline});
-    const bool runs = deadline != kAtOnce && net::HasDoor(settings_.folder);
-    if (std::exchange(container_ran_, runs) && !runs && deadline != kAtOnce) {
-      log::Warn("the container of the network services has ended, and is started again");
-      Wake();
-    }
-    // A short job should hear of its refused names before its network is gone.
-    const auto status =
-        restricts_ ? folder_.ReadStatus().value_or(net::ServicesStatus()) : net::ServicesStatus();
-    std::size_t refused = 0;
-    for (const auto& [uuid, network] : status.networks)
-      refused += network.refused.size() + network.full.size();
-    if (std::exchange(refused_, refused) < refused) Wake();
-  });
+Result<void> NetworkServices::SendHeartbeat(net::BootTime deadline, bool restarts) {
+  const net::Heartbeat heartbeat{duty_.Read()->term, deadline, restarts};
+  // After an upgrade, the old container serves until it is replaced.
+  if (has_old_folder_) {
+    (void)workers_.Submit("old services", [this, heartbeat] {
+      (void)net::ServicesFolder(settings_.old_folder).WriteHeartbeat(heartbeat);
+    });
+  }
+  return heartbeat_.Send(heartbeat);
 }
 
-Result<void> NetworkServices::Pass() {
+void NetworkServices::Judge(const Result<void>& responds) {
+  constexpr int kLongerThanAStart = 15 * ServicesHeartbeat::kPerSecond;
+  const Result<void>& works = responds ? any_network_works_ : responds;
+  failed_heartbeats_ = works ? 0 : failed_heartbeats_ + 1;
+  if (failed_heartbeats_ == kLongerThanAStart)
+    log::Warn("all network services fail error={}", works.error().message);
+  networks_failed_ =
+      failed_heartbeats_ < kLongerThanAStart ? network_errors_ : networks_wanted_.load();
+}
+
+// A short job should hear of its refused names before its network is gone.
+void NetworkServices::WatchRefusedNames() {
+  const auto status = folder_.ReadStatus().value_or(net::ServicesStatus());
+  std::size_t refused = 0;
+  for (const auto& [uuid, network] : status.networks)
+    refused += network.refused.size() + network.full.size();
+  if (std::exchange(refused_, refused) < refused) Wake();
+}
+
+PeriodicJob::Finish NetworkServices::Pass() {
   const Duty duty = *duty_.Read();
-  Result<void> passed = Prepare();
-  loop_.Post([this, capable = passed.has_value()] { on_capable_(capable); });
-  if (passed && duty.serving) passed = Serve(duty.term);
-  if (passed && !duty.serving && !duty.unsure) passed = StopServing();
-  NoteStatus(duty.serving);
-  return passed;
+  const auto written = duty.serving ? Serve(duty.term) : Result<void>();
+  const net::ServicesStatus status = NoteStatus(duty.serving);
+  const auto works = duty.serving ? CheckAnyNetworkWorks(status) : Result<void>();
+  return [this, written, works, errors = status.errors.size()] {
+    any_network_works_ = works;
+    network_errors_ = errors;
+    if (!works) job_.BeginIn(1);
+    OnPassed(job_, error_, written);
+  };
 }
 
-void NetworkServices::OnPassed(const Result<void>& passed) {
-  job_.NoteResult(passed);
+Result<void> NetworkServices::KeepContainer() {
+  const Result<void> prepared = Prepare();
+  loop_.Post([this, capable = prepared.has_value()] { on_capable_(capable); });
+  if (!prepared) return tl::unexpected(prepared.error());
+  const Duty duty = *duty_.Read();
+  if (duty.serving) return RunContainer();
+  return duty.unsure ? Result<void>() : StopServing();
+}
+
+void NetworkServices::OnPassed(PeriodicJob& job, LastError& last, const Result<void>& passed) {
+  job.NoteResult(passed);
   const std::string error = passed ? "" : passed.error().message;
-  if (error_.Changes(error)) log::Warn("this node cannot serve networks error={}", error);
+  if (last.Changes(error)) log::Warn("this node cannot serve networks error={}", error);
   // Networks without services should not wait for a whole period.
-  if (!passed && duty_.Read()->serving) job_.BeginIn(1);
+  if (!passed && duty_.Read()->serving) job.BeginIn(1);
 }
 
 void NetworkServices::Stop(std::function<void()> done) {
   job_.Stop();
+  container_job_.Stop();
   if (!duty_.Read()->serving) return done();
-  SayUntil(kAtOnce);
-  const bool taken = workers_.Submit("services", [this, done] {
+  (void)SendHeartbeat(kAtOnce);
+  const bool taken = workers_.Submit(container_job_.key(), [this, done] {
     if (const auto stopped = StopServing(); !stopped) {
       log::Warn("network services still run error={}", stopped.error().message);
     }
@@ -172,15 +230,12 @@ void NetworkServices::Stop(std::function<void()> done) {
 
 void NetworkServices::Detach(net::BootTime deadline, const std::function<void()>& done) {
   job_.Stop();
-  const bool taken = workers_.Submit("services heartbeat", [this, deadline, done] {
-    if (const Duty duty = *duty_.Read(); duty.serving || duty.unsure) {
-      log::IfFailed(
-          "telling the services of the restart",
-          folder_.WriteHeartbeat({.term = duty.term, .deadline = deadline, .restarts = true}));
-    }
-    loop_.Post(done);
-  });
-  if (!taken) done();
+  container_job_.Stop();
+  if (const Duty duty = *duty_.Read(); duty.serving || duty.unsure) {
+    log::IfFailed("telling the services of the restart",
+                  SendHeartbeat(deadline, /*restarts=*/true));
+  }
+  done();
 }
 
 // Creating the image takes half a second and some megabytes, so it is done once, and again only
@@ -198,29 +253,59 @@ Result<void> NetworkServices::Prepare() {
 }
 
 Result<void> NetworkServices::Serve(std::uint64_t term) {
-  // While the database is away, the container serves what was last written.
-  if (const auto wanted = Wanted(); wanted) {
-    net::WantedServices services{.cluster_id = settings_.mesh.cluster_id,
-                                 .term = term,
-                                 .term_key = *term_key_.Read(),
-                                 .egress = wanted->egress};
-    TRY(folder_.Write(std::move(services), wanted->networks, templates_, wanted->shield));
-  } else if (wanted.error().code != Code::kUnavailable) {
-    return tl::unexpected(wanted.error());
-  }
-  if (const auto running = docker_.Ensure(ContainerOfOurs()); !running) {
+  const auto wanted = Wanted();
+  if (!wanted && wanted.error().code == Code::kUnavailable) return {};
+  if (!wanted) return tl::unexpected(wanted.error());
+  const bool is_first = folder_.Stamp().empty();
+  if (is_first) TRY(MakeFolder(settings_.folder, Readable::kByAll));
+  net::WantedServices services{.cluster_id = settings_.mesh.cluster_id,
+                               .term = term,
+                               .term_key = *term_key_.Read(),
+                               .egress = wanted->egress};
+  auto written = folder_.Write(std::move(services), wanted->networks, templates_, wanted->shield);
+  // The terms of a cluster that was recovered on an empty disk are lower than before.
+  if (!written && written.error().code == Code::kConflict) TRY(RemoveAll(settings_.folder));
+  if (written && is_first) container_job_.Wake();
+  return written;
+}
+
+// While the database is away, the container serves what was last written. A reboot has erased that,
+// so the rows that the node has saved take its place.
+Result<store::CurrentPicture::Rows> NetworkServices::RowsToServe() {
+  auto rows = rows_.Known();
+  if (rows || rows.error().code != Code::kUnavailable || !folder_.Stamp().empty()) return rows;
+  auto saved = rows_.Last();
+  const std::string& cluster = saved->cluster.id;  // Rows from the disk have none.
+  if (saved->as_of > 0 && (cluster.empty() || cluster == settings_.mesh.cluster_id)) return saved;
+  return rows;
+}
+
+Result<void> NetworkServices::RunContainer() {
+  if (folder_.Stamp().empty()) return {};  // Serve() wakes this job.
+  const net::ContainerSpec spec = ContainerOfOurs();
+  if (heartbeat_.IsOverdue()) TRY(docker_.Remove(spec.name));
+  const auto running = docker_.Ensure(spec);
+  if (!running) {
     has_image_ = false;
     return tl::unexpected(running.error());
   }
+  if (std::exchange(container_id_, running->id) != running->id) heartbeat_.NoteNewContainer();
+  RemoveOldFolder();
   return {};
 }
 
+void NetworkServices::RemoveOldFolder() {
+  if (!has_old_folder_.exchange(false)) return;
+  (void)workers_.Submit("old services", [this] {
+    log::IfFailed("cleaning up after an upgrade", RemoveAll(settings_.old_folder));
+  });
+}
+
 // The counters of a new container begin at zero.
-void NetworkServices::NoteStatus(bool serving) {
+net::ServicesStatus NetworkServices::NoteStatus(bool serving) {
   const auto found = serving ? folder_.ReadStatus() : net::ServicesStatus();
-  const net::ServicesStatus status = found && found->serving ? *found : net::ServicesStatus();
+  net::ServicesStatus status = found && found->serving ? *found : net::ServicesStatus();
   networks_served_ = status.networks.size();
-  networks_failed_ = status.errors.size();
   if (!serving) dhcp_hosts_ = ports_published_ = 0;
   auto before = std::exchange(reported_, status.networks);
   for (const auto& [network, now] : status.networks) {
@@ -237,6 +322,7 @@ void NetworkServices::NoteStatus(bool serving) {
                        .message = fmt::format("names refused: {}", fmt::join(names, ", ")),
                        .extra = ToApi(RefusalExtra{{names.begin(), names.end()}})});
   }
+  return status;
 }
 
 void NetworkServices::TellFullNames(const NetworkId& network,
@@ -286,7 +372,7 @@ std::optional<IpAddress> NetworkServices::PublishAddressBeside(
 Result<NetworkServices::Wish> NetworkServices::Wanted() {
   net::Netlink netlink = TRY(net::Netlink::Open());
   const int mtu = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.Read())));
-  const auto rows = TRY(rows_.Known());
+  const auto rows = TRY(RowsToServe());
   Netblock floating = settings_.floating_network;
   if (const auto row = rows->networks.find(kFloatingNetwork); row != rows->networks.end()) {
     floating = row->second->netblock;
@@ -329,6 +415,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
   std::size_t hosts = 0;
   for (const auto& network : wanted.networks) hosts += network.dhcp ? network.hosts.size() : 0;
   dhcp_hosts_ = hosts;
+  networks_wanted_ = wanted.networks.size();
   wish.networks = std::move(wanted.networks);
   return wish;
 }
@@ -336,6 +423,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
 // A container that is killed leaves its network settings on this host.
 Result<void> NetworkServices::StopServing() {
   TRY(docker_.Remove(ContainerOfOurs().name));
+  RemoveOldFolder();
   return ClearEgress(settings_);
 }
 

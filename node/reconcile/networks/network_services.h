@@ -22,6 +22,7 @@
 #include "node/base/published.h"
 #include "node/base/worker_pool.h"
 #include "node/cluster/cluster_view.h"
+#include "node/reconcile/networks/services_heartbeat.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/event_store.h"
 #include "templates/render.h"
@@ -35,7 +36,9 @@ struct ServicesSettings {
   std::string image;    ///< its name in Docker
   std::string program;  ///< sf-services; empty: it was not found
   std::string dnsmasq;
-  std::filesystem::path folder;  ///< shared with the container
+  /// Shared with the container. It is in memory, so that a sick disk does not stop the networks.
+  std::filesystem::path folder;
+  std::filesystem::path old_folder;  ///< that of a container of release 0.3 or earlier
   std::vector<IpAddress> dns_servers;
   std::string egress_nic;
   Netblock floating_network;
@@ -57,6 +60,8 @@ struct Duty {
 /// Runs DHCP, DNS and the gateway of every network on this host, while that is its duty: one
 /// container, which gets all rows at each pass, and heartbeats. Without heartbeats it
 /// stops by itself. Other nodes keep the image ready, so that they can take over quickly.
+///
+/// One job writes the rows, and another calls Docker. So changes arrive even while Docker hangs.
 ///
 /// Thread: loop, but for Wake() and Ping().
 class NetworkServices {
@@ -89,7 +94,7 @@ class NetworkServices {
   }
 
   /// See net::AreOpen(). Thread: any (blocks).
-  std::vector<std::optional<bool>> AreOpen(const std::vector<net::GuestPort>& ports) const {
+  std::vector<net::PortState> AreOpen(const std::vector<net::GuestPort>& ports) const {
     return net::AreOpen(settings_.folder, ports);
   }
 
@@ -100,14 +105,17 @@ class NetworkServices {
   }
 
   /// Networks or their guests may have changed. Thread: any.
-  void Wake() { job_.Wake(); }
+  void Wake();
   PeriodicJob& job() { return job_; }
+  PeriodicJob& container_job() { return container_job_; }  ///< The caller ticks it.
   /// Call every second and after each change, with the present duty.
   void Tick(const Duty& duty);
 
   /// Call twice a second, with the duty up to date. The networks then outlast a daemon that
   /// is away for 2 s.
   void Prolong();
+  /// Whether this node should serve, and no network has worked for 30 s.
+  bool HaveFailed() const { return failed_heartbeats_ >= 30 * ServicesHeartbeat::kPerSecond; }
   /// Stops serving, so that two nodes never answer at the same time, and then calls `done`.
   void Stop(std::function<void()> done);
   /// Lets the container serve without this daemon until `deadline`, and then calls `done`. No other
@@ -119,19 +127,25 @@ class NetworkServices {
   std::uint64_t dnsmasq_restarts() const { return dnsmasq_restarts_; }  // any
 
  private:
-  void SayUntil(net::BootTime deadline);
-  Result<void> Pass();  // worker
-  void OnPassed(const Result<void>& passed);
+  Result<void> SendHeartbeat(net::BootTime deadline, bool restarts = false);
+  void Judge(const Result<void>& responds);
+  void WatchRefusedNames();    // worker
+  PeriodicJob::Finish Pass();  // worker
+  void OnPassed(PeriodicJob& job, LastError& last, const Result<void>& passed);
   Result<void> Serve(std::uint64_t term);  // worker
+  Result<void> KeepContainer();            // worker
   Result<void> Prepare();                  // worker
+  Result<void> RunContainer();             // worker
   Result<void> StopServing();              // worker
+  void RemoveOldFolder();                  // worker
   void TellFullNames(const NetworkId& network, const std::vector<std::string>& sets);
-  void NoteStatus(bool serving);  // worker
+  net::ServicesStatus NoteStatus(bool serving);  // worker
   struct Wish {
     net::WantedEgress egress;
     net::Shield shield;
     std::vector<net::WantedNetwork> networks;
   };
+  Result<store::CurrentPicture::Rows> RowsToServe();
   Result<Wish> Wanted();
   /// Nothing if it is the address of a node, whose ports stay its own.
   std::optional<IpAddress> PublishAddressBeside(const net::Shield& shield,
@@ -149,18 +163,20 @@ class NetworkServices {
   const OnCapable on_capable_;
   Published<net::TermKey> term_key_;
   net::VxlanMesh mesh_;
-  net::Docker docker_;                   // of the jobs called "services", as the next
-  bool has_image_ = false;               ///< it was there when last looked at
-  bool container_ran_ = false;           ///< at the last heartbeat; of the jobs that write it
-  std::size_t refused_ = 0;              ///< how many names were refused then; likewise
+  net::Docker docker_;  // of container_job_, as the next
+  std::string container_id_;
+  std::atomic<bool> has_image_ = false;  ///< it was there when last looked at
+  std::atomic<bool> has_old_folder_;
+  std::size_t refused_ = 0;              ///< how many names were refused; of WatchRefusedNames()
   std::atomic<bool> restricts_ = false;  ///< whether any network does
   net::ServicesFolder folder_;
-  std::map<std::string, std::set<IpAddress>> database_addresses_;  ///< last known; of these jobs
+  std::map<std::string, std::set<IpAddress>> database_addresses_;  ///< last known; of job_
 
   std::set<std::string> faults_;  ///< of rows, as of the last pass; likewise
   std::map<NetworkId, net::ServicesStatus::Network> reported_;  ///< last; likewise
 
   // As of the last pass, for the metrics.
+  Count networks_wanted_ = 0;
   Count networks_served_ = 0;
   Count networks_failed_ = 0;
   Count dhcp_hosts_ = 0;
@@ -169,8 +185,14 @@ class NetworkServices {
   Count over_cap_ = 0;
 
   Published<Duty> duty_;  ///< written on the loop
+  ServicesHeartbeat heartbeat_;
+  Result<void> any_network_works_;  ///< as of the last pass, as the next
+  std::size_t network_errors_ = 0;
+  int failed_heartbeats_ = 0;  ///< in a row
   PeriodicJob job_;
+  PeriodicJob container_job_;
   LastError error_;
+  LastError container_error_;
 };
 
 }  // namespace sf::reconcile

@@ -80,9 +80,11 @@ class OnALan(DualStack):
     def test_a_rebuilt_guest_gets_its_address_again(self) -> None:
         nic = self.enterContext(stand_ins.guest(self.nodes[0], self.client, "again", self.lab))
         wait_for(lambda: self.lease("again") == [nic["ipv6"]], 30, "it has a lease")
+        served = self.network_node().services()["networks"][self.lab["uuid"]]
         self.sf("instance", "rebuild", "again", "--yes")
         self.assertEqual(nic["ipv6"], self.client.show("again")["interfaces"][0]["ipv6"])
         wait_for(lambda: self.lease("again", duid="LLT") == [nic["ipv6"]], 30, "its new system has the lease")
+        self.assertEqual(served["dnsmasq"], self.network_node().services()["networks"][self.lab["uuid"]]["dnsmasq"])
 
     @slow
     def test_without_nat_there_is_an_address_and_no_router(self) -> None:

@@ -3,7 +3,6 @@
 and plays the outside world."""
 
 import base64
-import json
 import time
 
 from support.case import guest
@@ -46,10 +45,7 @@ class Nat(ThreeNodes):
     def wait_served(self, networks, seconds, but=None):
         def serving():
             for node in self.nodes:
-                try:
-                    status = json.loads((node.storage / "services/status.json").read_text())
-                except (OSError, ValueError):
-                    continue
+                status = node.services()
                 if (node is not but and node.running() and status["serving"]
                         and set(networks) <= set(status["networks"])):
                     return node

@@ -21,6 +21,7 @@ class ClearHost(unittest.TestCase):
         return {"links": see("sh", "-c", "ip -br link | cut -d' ' -f1"),
                 "rules": see("nft", "list", "tables"),
                 "containers": see("docker", "ps", "-aq"), "images": see("docker", "images", "-q"),
+                "in memory": see("find", "/run", "-maxdepth", "2", "-name", "*-parting"),
                 "domains": see("virsh", "list", "--all", "--name"),
                 "answers": see("ip", "neigh", "show", "proxy"), "routes": see("ip", "route")}
 

@@ -386,8 +386,10 @@ class Node:
     def services(self):
         """The last report of the node's sf-services. An empty report if it never ran."""
         try:
-            return json.loads((self.storage / "services/status.json").read_text())
-        except (OSError, ValueError):
+            reports = [*self.bed.proc(self.host).glob(f"root/run/sf-services/????????-{self.name}/status.json"),
+                       *self.storage.glob("services/status.json")]  # where releases up to 0.3 have it
+            return json.loads(max(reports, key=os.path.getmtime).read_text())
+        except (OSError, RuntimeError, ValueError):
             return {"serving": False, "networks": {}}
 
     def downloads(self):

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/reconcile/groups/group_plan.h"
 
+#include "node/reconcile/groups/port_health.h"
 #include "tests/catch.h"
 
 namespace sf::reconcile {
@@ -115,6 +116,30 @@ TEST_CASE("PlanGroup: members leave a drained node one by one") {
   scene.drained = {NodeId("n2"), NodeId("n3")};
   CHECK(scene.Plan().replace == InstanceId("uuid-2"));
   CHECK(scene.Plan().reason == GroupPlan::Reason::kDrained);
+}
+
+TEST_CASE("PortHealth: a refusal counts at once, and timeouts only three in a row") {
+  using enum net::PortState;
+  GroupScene scene;
+  scene.group.ready = "tcp/80";
+  PortHealth health;
+  const auto ready_after = [&](net::PortState first, net::PortState second, net::PortState third) {
+    auto& members = scene.members;
+    health.Record({{members[0].uuid, first}, {members[1].uuid, second}, {members[2].uuid, third}});
+    Numbers ready;
+    for (Instance& member : members) {
+      member.member.ready = PassesTest(scene.group, member, health.IsOpen(member, members));
+      if (member.member.ready) ready.push_back(MemberNumber(scene.group, member.spec.name));
+    }
+    return ready;
+  };
+  CHECK(ready_after(kTimedOut, kTimedOut, kRefused) == Numbers{1, 2});
+  CHECK(ready_after(kTimedOut, kOpen, kTimedOut) == Numbers{1, 2});
+  CHECK(ready_after(kTimedOut, kTimedOut, kOpen) == Numbers{2, 3});
+  CHECK(ready_after(kTimedOut, kTimedOut, kUnknown) == Numbers{2, 3});
+  // The last member leaves only for a refusal.
+  CHECK(ready_after(kTimedOut, kTimedOut, kRefused) == Numbers{2});
+  CHECK(ready_after(kTimedOut, kRefused, kRefused).empty());
 }
 
 TEST_CASE("PassesTest: a member counts when it runs, and its agent or its port answers") {
