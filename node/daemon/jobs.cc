@@ -15,6 +15,7 @@
 #include "node/daemon/certificates.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/settings.h"
+#include "node/daemon/storage_checks.h"
 #include "node/protocols/local_api.h"
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/instances/due_instances.h"
@@ -63,6 +64,8 @@ NodeRecord Daemon::Describe() {
   node.hardware = guests_.hardware.Describe(ram_ratio_);
   node.public_url = core_.certificates->PublicUrl();
   node.rotation = *rotation_.Read();
+  node.replica_has_space =
+      CheckReplicaDisk(core_.config.storage_path / "database", kSmallestCopyBytes).has_value();
   return node;
 }
 
