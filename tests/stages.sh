@@ -35,6 +35,7 @@ restarts       -        hosts compiler packages:test
 life           -        hosts compiler packages:test
 rotation       -        hosts compiler packages:test
 generations    -        hosts compiler packages:test
+sick           -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
 machine        -        hosts compiler packages:test
 arm64          -        hosts compiler packages:test packages:arm64
@@ -266,6 +267,12 @@ stage_generations() {
   build "$preset" deb
   tests/guests/tiny
   tests/package/generations build/"$preset"/shakenfist_*.deb
+}
+
+stage_sick() {
+  build "$preset" deb
+  tests/guests/tiny
+  tests/package/sick build/"$preset"/shakenfist_*.deb
 }
 
 stage_client() {

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import threading
 
+from full_disk import fill
 from support.cluster import HOSTS, Node, confined
 
 DISK_MIB = 8192  # almost nothing is ever written
@@ -119,24 +120,10 @@ class BreakableNode(Node):
         new.rename(self.clock)
 
     def fill_disk(self, to_reserve):
-        """Fills the free space. A second call also fills space that has become
-        free since the first one."""
-        left = (RESERVE_GIB << 30) + (8 << 20) if to_reserve else 0
-        with open(self.filler, "ab") as file:
-            end, step = file.tell(), self.free() - left
-            while step >= 4096:  # the file system needs some space itself, so try half as much
-                try:
-                    os.posix_fallocate(file.fileno(), end, step)
-                    end, step = end + step, self.free() - left
-                except OSError:
-                    step //= 2
+        fill(self.filler, (RESERVE_GIB << 30) + (8 << 20) if to_reserve else 0)
 
     def empty_disk(self):
         self.filler.unlink(missing_ok=True)
-
-    def free(self):
-        stat = os.statvfs(self.storage)
-        return stat.f_bavail * stat.f_frsize
 
     @property
     def filler(self):

@@ -80,6 +80,29 @@ def weigh(group, times):
             path.write_text(str(default * min(times, 100)))
 
 
+def limit_processor(group, percent):
+    """Limits the group to this share of one core. None lifts the limit."""
+    microseconds = percent and percent * 1000
+    write_limit(group, {"cpu.cfs_quota_us": microseconds or -1, "cpu.max": microseconds or "max"})
+
+
+def limit_writes(group, device, iops):
+    """Limits the group's writes to the block device with this number. None lifts the limit."""
+    disk = f"{os.major(device)}:{os.minor(device)}"
+    write_limit(group, {"blkio.throttle.write_iops_device": f"{disk} {iops or 0}",
+                        "io.max": f"{disk} wiops={iops or 'max'}"})
+
+
+def write_limit(group, values):
+    """`values` has the file of each cgroup version, with its text."""
+    for hierarchy in hierarchies():
+        for file, value in values.items():
+            if (path := hierarchy.mount / group / file).exists():
+                path.write_text(str(value))
+                return
+    raise RuntimeError(f"the cgroups of this machine have none of {list(values)}")
+
+
 def enter(group):
     """Moves the calling process into the group."""
     for path in entrances(group):

@@ -3,11 +3,13 @@
 addresses, foreign MAC addresses and fragments. The router and an outside client are network namespaces of the test."""
 
 import contextlib
+import ctypes
 import json
 import subprocess
 
 from machines import Machine
 
+CLONE_NEWNET = 0x40000000
 ROUTER, CLIENT = "10.98.0.1", "198.18.0.2"
 SUBNETS = ("203.0.113", "198.51.100", "192.0.2")
 FILTER = """add table netdev {name}; delete table netdev {name}
@@ -27,6 +29,13 @@ table netdev {name} {{
 def in_namespace(name, script, typed=None):
     return subprocess.run(["ip", "netns", "exec", name, "sh", "-ec", script], input=typed, text=True, check=True,
                           stdout=subprocess.PIPE, timeout=300).stdout
+
+
+def enter_namespace(name):
+    """Moves the calling thread to a network namespace. Its later threads and processes begin there."""
+    with open(f"/run/netns/{name}", "rb") as space:
+        if ctypes.CDLL(None).setns(space.fileno(), CLONE_NEWNET) != 0:
+            raise OSError(f"cannot enter {name}")
 
 
 class RentedMachine(Machine):

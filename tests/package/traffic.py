@@ -3,7 +3,6 @@
 end that only receives. That end connects again after a reset."""
 
 import contextlib
-import ctypes
 import fcntl
 import socket
 import termios
@@ -12,10 +11,9 @@ import time
 from collections.abc import Callable
 
 from machines import Machine, wait_for
-from rented import CLIENT
+from rented import CLIENT, enter_namespace
 
 GOES_ON, RESET, HANGS = "goes on", "is reset", "hangs"
-CLONE_NEWNET = 0x40000000
 SERVER_PORT, GUEST_PORT = 7000, 7001
 USER_DATA = f"""#!/bin/sh
 exec >/dev/null 2>&1
@@ -34,9 +32,7 @@ class Connection:
         self.ended = threading.Event()
 
         def run() -> None:
-            with open(f"/run/netns/{netns}", "rb") as space:
-                if ctypes.CDLL(None).setns(space.fileno(), CLONE_NEWNET) != 0:
-                    raise OSError(f"cannot enter {netns}")
+            enter_namespace(netns)
             work()
 
         threading.Thread(target=run, daemon=True).start()
