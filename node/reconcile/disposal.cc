@@ -104,8 +104,14 @@ Result<DiskFate> Disposal::Decide(const store::FreshRows& rows, const InstanceId
 Result<DiskFate> Disposal::DecideWithoutRow(const store::FreshRows& rows,
                                             const InstanceId& id) const {
   const bool was_wished = TRY(store::HasTombstone(store_.database, id.value));
-  if (!TRY(store_.undos.AreDisksWanted(id))) return DiskFate(id, was_wished ? "" : kNoRowReason);
-  if (!was_wished) return DiskFate(id, kNoSuccessorReason);
+  const bool was_replaced = std::ranges::any_of(rows->instances, [&](const auto& row) {
+    return row.second->spec.replaces == id && row.second->was_built();
+  });
+  if (!TRY(store_.undos.AreDisksWanted(id))) {
+    if (was_wished) return DiskFate(id, "");
+    return DiskFate(id, was_replaced ? "it was rebuilt while this node was down" : kNoRowReason);
+  }
+  if (!was_wished && !was_replaced) return DiskFate(id, kNoSuccessorReason);
   DiskFate fate(id, "its owner may undo the rebuild");
   fate.undo_until_ = rows->as_of;
   for (const auto& [uuid, instance] : rows->instances) {
@@ -268,7 +274,12 @@ void Disposal::Announce(const LostEntry& entry, const std::string& message) cons
   std::string told = entry.object;
   const auto rows = rows_.Last();
   for (const auto& [id, instance] : rows->instances) {
-    if (instance->spec.replaces.value == entry.object) told = id.value;
+    const InstanceSpec& spec = instance->spec;
+    const bool is_later_successor =
+        !spec.replaces.empty() && told == entry.object &&
+        !rows->instances.contains(InstanceId(entry.object)) &&
+        fmt::format("{}/{}", spec.name_space, spec.name) == entry.plate.name;
+    if (spec.replaces.value == entry.object || is_later_successor) told = id.value;
   }
   add_event("instance", told);
 }

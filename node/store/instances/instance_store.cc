@@ -146,7 +146,8 @@ Result<void> InstanceStore::Built(const Instance& instance,
       return sf::Fail(Code::kConflict, "instance {} is no longer being created", instance.uuid);
     }
     // From now on, the node of its predecessor may delete the old disks.
-    if (instance.spec.keeps_old_disks) TRY(AddTombstone(session, instance.spec.replaces.value));
+    if (instance.spec.keeps_old_disks && !TRY(IsOnSilentNode(session, instance.spec.replaces)))
+      TRY(AddTombstone(session, instance.spec.replaces.value));
     return events_.Add(session, event);
   });
 }

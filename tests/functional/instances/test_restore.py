@@ -267,6 +267,26 @@ class Returns(MarkedBox):
         self.rebuild("--undo")
         self.assertEqual(later, self.read())
 
+    @slow
+    def test_a_lost_node_that_returns_too_late_for_an_undo_keeps_the_newest_data(self):
+        self.other.stop()
+        self.other.start({"UNDO_TIME": "1"})
+        self.wait_well()
+        self.snapshot()
+        old = self.rebuild("--snapshot", "before", "-p", self.other.name)["uuid"]
+        later = self.write()
+        self.other.kill()
+        self.client.wait("box", "error", 120)
+        self.rebuild("--snapshot", "before", "-p", self.node.name)
+        self.other.start()
+        wait_for(lambda: not self.other.folder(old).exists(), 30, "the old disks have left", self.other.tail)
+        self.assertIn(old, self.other.set_aside())
+        wait_for(lambda: any("set aside in lost-found" in one["message"] for one in self.client.events("box")), 30,
+                 "its owner is told", self.other.tail)
+        self.wait_kept({old: False})
+        self.assertEqual(later[0], marks.mark_in((self.other.storage / f"lost-found/{old}/disk0.qcow2").read_bytes()))
+        self.other.tool("lost-found", "delete", old).check_returncode()
+
 
 @slow
 class Backups(MarkedBox):
