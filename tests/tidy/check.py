@@ -58,7 +58,7 @@ INCLUDES = (
                        "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
     ("node/api/api.h", (*API, "compute/usage_history.h", "images/")),
     ("node/api/forwarding/local.", (*API, "compute/", "images/")),
-    ("node/api/routes/blobs.", (*API, "images/growing_file.h", "images/blob_files.h", "images/image_cache.h")),
+    ("node/api/routes/blobs.", (*API, "images/")),
     ("node/api/routes/uploads.", (*API, "images/")),
     ("node/api/routes/joins.", (*API, "node/options/sql_url.h")),
     ("node/api/routes/usage.", (*API, "compute/usage_history.h")),

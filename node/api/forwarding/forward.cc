@@ -142,6 +142,7 @@ Result<void> Forward::PassThrough(const NodeId& node, const HttpDownload& downlo
   const auto done = HttpClient().Download(download, on_head, sink);
   free_.GiveBack();
   if (refusal) return tl::unexpected(*refusal);
+  if (!done && done.error().code == Code::kCorrupt) return tl::unexpected(done.error());
   if (!done) {
     return Fail(Code::kUnavailable, "node {} does not answer: {}", node, done.error().message);
   }

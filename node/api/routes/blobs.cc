@@ -12,12 +12,16 @@
 #include <utility>
 
 #include "images/blob_files.h"
+#include "images/digest.h"
 #include "images/growing_file.h"
 #include "images/image_cache.h"
+#include "images/integrity.h"
 #include "node/api/forwarding/peer_blobs.h"
 #include "node/api/resources.h"
 #include "node/base/file.h"
+#include "node/base/log.h"
 #include "node/base/uuid.h"
+#include "node/control/images/artifacts.h"
 #include "node/http/range.h"
 #include "node/http/status.h"
 #include "node/types/endpoints/images.h"
@@ -46,9 +50,10 @@ http::BodyStream FromFile(std::shared_ptr<const File> file, Span span) {
   return {span.bytes, [file = std::move(file), span](const http::ByteSink& sink) -> Result<void> {
             for (std::uint64_t done = 0; done < span.bytes;) {
               const auto count = std::min<std::uint64_t>(kPieceBytes, span.bytes - done);
-              const std::string piece = TRY(file->ReadAt(span.offset + done, count));
-              if (piece.size() < count) return Fail(Code::kCorrupt, "the file was truncated");
-              TRY(sink(piece));
+              const auto piece = file->ReadAt(span.offset + done, count);
+              if (!piece) return Fail(Code::kCorrupt, "{}", piece.error().message);
+              if (piece->size() < count) return Fail(Code::kCorrupt, "the file was truncated");
+              TRY(sink(*piece));
               done += count;
             }
             return {};
@@ -112,25 +117,59 @@ Result<std::optional<BlobView>> FindDigest(Context& api, const Call& call) {
   return View(found.front());
 }
 
-/// The blob's file on this node; null if there is none.
-Result<std::shared_ptr<const File>> OpenHere(Context& api, const Blob& blob) {
-  std::optional<std::filesystem::path> path;
+/// The file that a download reads.
+struct Replica {
+  BlobId blob;
+  std::uint64_t bytes = 0;
+  std::string sha256;                     ///< empty: unknown
+  std::shared_ptr<const File> file = {};  ///< null: it is on another node
+  std::filesystem::path path = {};
+};
+
+/// The blob's file on this node, unless it is absent or known to be damaged.
+Result<std::optional<Replica>> OpenHere(Context& api, const Blob& blob) {
+  Replica here{blob.uuid, static_cast<std::uint64_t>(blob.size), blob.sha256};
   if (blob.stored) {
-    path = api.blobs.Find(blob.sha256);
+    here.path = api.blobs.Find(blob.sha256).value_or("");
   } else if (const auto image = api.images.FindDigest(blob.sha256)) {
     api.images.Touch(image->sha256);
-    path = image->path;
+    here = {blob.uuid, image->file_bytes, image->file_sha256, nullptr, image->path};
   }
-  if (!path) return nullptr;
-  return std::make_shared<const File>(TRY(File::OpenForReading(*path)));
+  if (here.path.empty()) return std::nullopt;
+  here.file = std::make_shared<const File>(TRY(File::OpenForReading(here.path)));
+  if (TRY(here.file->Size()) == here.bytes) return here;
+  log::IfFailed("marking a truncated file", images::MarkDamaged(*here.file, here.path));
+  return std::nullopt;
 }
 
-/// The file of `blob`, also while it is still arriving here.
+/// Makes the stream of a whole file fail before its last piece if its digest is wrong.
+http::BodyStream Verified(Context& api, const Replica& replica, http::BodyStream stream) {
+  if (stream.bytes != replica.bytes || replica.sha256.empty()) return stream;
+  stream.write = [&api, replica, write = std::move(stream.write)](const http::ByteSink& sink) {
+    images::Digest digest(images::DigestKind::kSha256);
+    std::uint64_t sent = 0;
+    Result<void> written = write([&](std::string_view piece) -> Result<void> {
+      if (piece.empty()) return {};
+      digest.Update(piece);
+      if (sent + piece.size() == replica.bytes && digest.Finish() != replica.sha256)
+        return Fail(Code::kCorrupt, "a replica of blob {} is damaged: try again", replica.blob);
+      sent += piece.size();
+      return sink(piece);
+    });
+    if (written || written.error().code != Code::kCorrupt) return written;
+    if (sent > 0)
+      log::IfFailed("recording a bad download",
+                    control::RecordBadDownload(api.control, replica.blob));
+    if (replica.file)
+      log::IfFailed("marking a damaged file", images::MarkDamaged(*replica.file, replica.path));
+    return written;
+  };
+  return stream;
+}
+
+/// The file of `blob`, also while it is still arriving here. The receiver verifies it.
 Result<std::optional<http::BodyStream>> FileToCopy(Context& api, const Blob& blob) {
-  if (auto file = TRY(OpenHere(api, blob))) {
-    const std::uint64_t bytes = TRY(file->Size());
-    return FromFile(std::move(file), {0, bytes});
-  }
+  if (const auto here = TRY(OpenHere(api, blob))) return FromFile(here->file, {0, here->bytes});
   const auto arriving = api.arriving.Find(blob.uuid.value);
   if (!arriving) return std::nullopt;
   return http::BodyStream{arriving->bytes, [arriving](const http::ByteSink& sink) {
@@ -179,10 +218,10 @@ http::Response Copy(Context& api, const Call& call, const Blob& blob, http::Body
 }
 
 /// Answers with the part of a file that the query and Range ask for.
-Answer Send(Context& api, const Call& call, const ByteRangeQuery& query, std::uint64_t file_bytes,
-            const std::string& sha256, const std::function<Result<http::BodyStream>(Span)>& read) {
-  const Span asked = TRY(AskedFor(query, file_bytes));
-  const std::string tag = sha256.empty() ? "" : fmt::format("\"{}\"", sha256);
+Answer Send(Context& api, const Call& call, const ByteRangeQuery& query, const Replica& replica,
+            const std::function<Result<http::BodyStream>(Span)>& read) {
+  const Span asked = TRY(AskedFor(query, replica.bytes));
+  const std::string tag = replica.sha256.empty() ? "" : fmt::format("\"{}\"", replica.sha256);
   if (call.request.HasCached(tag)) return NotModified(tag);
   const auto range = http::RangeOf(call.request, asked.bytes, tag);
   if (range && range->bytes == 0) {
@@ -192,7 +231,14 @@ Answer Send(Context& api, const Call& call, const ByteRangeQuery& query, std::ui
     return refusal;
   }
   const Span span = range ? Span{asked.offset + range->offset, range->bytes} : asked;
-  http::Response response = Streamed(Limited(api, call, TRY(read(span))));
+  // Clients resume a download that has broken off, and would keep its wrong bytes.
+  if (span.offset > 0 && TRY(api.store.blob_copies.HadBadDownload(replica.blob))) {
+    return Fail(Code::kConflict,
+                "a recent download of blob {} has read a damaged replica, so it cannot be resumed: "
+                "download it again from its start",
+                replica.blob);
+  }
+  http::Response response = Streamed(Limited(api, call, Verified(api, replica, TRY(read(span)))));
   response.headers = {{"Accept-Ranges", "bytes"}};
   if (!tag.empty()) response.headers.emplace_back("ETag", tag);
   if (!range) return response;
@@ -210,26 +256,25 @@ Answer Data(Context& api, const Call& call, const ByteRangeQuery& query) {
     if (auto file = TRY(FileToCopy(api, stored.blob)))
       return Copy(api, call, stored.blob, *std::move(file));
   }
-  if (const auto file = TRY(OpenHere(api, stored.blob))) {
-    const auto image =
-        stored.blob.stored ? std::nullopt : api.images.FindDigest(stored.blob.sha256);
-    return Send(api, call, query, TRY(file->Size()),
-                image ? image->file_sha256 : stored.blob.sha256,
-                [&](Span span) -> Result<http::BodyStream> { return FromFile(file, span); });
+  if (const auto here = TRY(OpenHere(api, stored.blob))) {
+    return Send(api, call, query, *here,
+                [file = here->file](Span span) -> Result<http::BodyStream> {
+                  return FromFile(file, span);
+                });
   }
   for (const BlobLocation& location : stored.locations) {
     if (location.node == api.self || !api.forward.CanReach(location.node)) continue;
-    return Send(api, call, query, static_cast<std::uint64_t>(location.bytes), location.file_sha256,
-                [&](Span span) {
-                  // Older releases know no Range. Without a limit, a wrong size in the row shows.
-                  http::Request part = call.request;
-                  part.body.clear();
-                  part.target = fmt::format("{}?offset={}", part.path, span.offset);
-                  if (std::cmp_less(span.offset + span.bytes, location.bytes))
-                    part.target += fmt::format("&limit={}", span.bytes);
-                  return api.forward.Stream(location.node, {part, call.caller, {}, {}, {}},
-                                            span.bytes);
-                });
+    const Replica there{stored.blob.uuid, static_cast<std::uint64_t>(location.bytes),
+                        location.file_sha256};
+    return Send(api, call, query, there, [&](Span span) {
+      // Older releases know no Range. Without a limit, a wrong size in the row shows.
+      http::Request part = call.request;
+      part.body.clear();
+      part.target = fmt::format("{}?offset={}", part.path, span.offset);
+      if (std::cmp_less(span.offset + span.bytes, location.bytes))
+        part.target += fmt::format("&limit={}", span.bytes);
+      return api.forward.Stream(location.node, {part, call.caller, {}, {}, {}}, span.bytes);
+    });
   }
   return Fail(Code::kUnavailable, "blob {} is on {}", stored.blob.uuid,
               OutOfReach(stored.locations));
