@@ -75,8 +75,12 @@ Result<BlobFile> BlobFiles::KeepBytes(std::string_view bytes) {
 std::optional<fs::path> BlobFiles::Find(const std::string& sha256) const {
   std::error_code error;
   fs::path path = root_ / sha256;
-  if (!fs::is_regular_file(path, error) || IsDamaged(path)) return std::nullopt;
+  if (!fs::is_regular_file(path, error) || IsDamaged(sha256)) return std::nullopt;
   return path;
+}
+
+bool BlobFiles::IsDamaged(const std::string& sha256) const {
+  return images::IsDamaged(root_ / sha256);
 }
 
 Result<std::map<std::string, std::int64_t>> BlobFiles::Files() const {

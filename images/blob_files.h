@@ -55,6 +55,7 @@ class BlobFiles {
 
   /// Nothing if the file is marked as damaged. Keep() replaces such a file.
   std::optional<std::filesystem::path> Find(const std::string& sha256) const;
+  bool IsDamaged(const std::string& sha256) const;
   /// The size of every file, damaged or not, by sha256.
   Result<std::map<std::string, std::int64_t>> Files() const;
 

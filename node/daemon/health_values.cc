@@ -93,6 +93,11 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
   }
   values.host.write_latency = core.disk_probe.latency();
   AddInstanceProblems(guests, values.findings);
+  if (const auto damaged = files.repair.failures(); !damaged.empty()) {
+    values.findings.push_back(
+        {"FilesDamaged", fmt::format("damaged files that it cannot repair: {}", damaged.size()),
+         damaged.front()});
+  }
   AddStalledJobs(core.jobs.stalled(), values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)

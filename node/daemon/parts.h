@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "images/scrub.h"
 #include "node/api/api.h"
 #include "node/api/forwarding/peer_blobs.h"
 #include "node/cluster/cluster.h"
@@ -15,6 +16,7 @@
 #include "node/daemon/storage_lock.h"
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
+#include "node/reconcile/images/replica_repair.h"
 #include "node/reconcile/networks/connection_keeper.h"
 #include "node/reconcile/networks/ipv6_keeper.h"
 #include "node/reconcile/networks/mesh_keeper.h"
@@ -76,6 +78,8 @@ struct FileParts {
   reconcile::Disposal disposal;
   reconcile::BlobShelf shelf;
   reconcile::ImageFetcher fetcher;
+  images::Scrub scrub;
+  reconcile::ReplicaRepair repair;
   reconcile::CopyKeeper copies;
 };
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <csignal>
 
+#include "node/base/pause.h"
 #include "node/daemon/daemon.h"
 
 namespace sf {
@@ -41,6 +42,7 @@ void Daemon::AddKeepers() {
   jobs_.Add(networks_.ipv6, {.name = "IPv6"});
   jobs_.Add(networks_.database, {.name = "database firewall"});
   jobs_.Add(files_.copies, {.name = "file replicas"});
+  jobs_.Add(files_.repair, {.name = "damaged files"});
   jobs_.Add(secrets_job_, {.name = "secrets", .condition = "RotationUnfinished"});
   jobs_.Add(networks_.services.container_job(),
             {.name = "services container", .condition = "CannotServeNetworks"});
@@ -97,6 +99,12 @@ void Daemon::AddJobs() {
   jobs_.Every(30s,
               {.name = "files of down nodes", .when = [this] { return !AllAlive(*core_.view()); }},
               WithoutResult([this] { files_.copies.Wake(); }));
+  jobs_.Every(10s, {.name = "scrub", .needs_database = false}, WithoutResult([this] {
+                files_.scrub.Run(images::UnixNow(), [this](std::chrono::milliseconds time) {
+                  PeriodicJob::NoteProgress();
+                  return Pause(time, jobs_.stop_token());
+                });
+              }));
   files_job_ =
       &jobs_.OnDemand({.name = "files", .key = "maintenance"}, [this] { return TendFiles(); });
   jobs_.Every(kMaintenancePeriod, {.name = "maintenance"}, [this] { return Maintain(); });

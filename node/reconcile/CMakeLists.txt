@@ -38,6 +38,9 @@ sf_library(sf_reconcile
   build_check.cc
   stalled_steps.cc
   groups/port_health.cc
-  networks/services_heartbeat.cc)
+  networks/services_heartbeat.cc
+  images/blob_shelf_damage.cc
+  images/damage_events.cc
+  images/replica_repair.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

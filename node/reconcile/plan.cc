@@ -16,9 +16,26 @@ bool IsHere(const InstanceId& id, const Actual& actual) {
   return actual.domains.contains(id) || actual.folders.contains(id);
 }
 
+bool IsUnverifiedRestore(const Instance& instance, const Actual& actual) {
+  return instance.spec.restored && !actual.verified.contains(instance.uuid);
+}
+
+/// A verification fetches its images itself, so that they are read only once.
+bool IsLeftToVerification(const std::string& url, const Desired& desired, const Actual& actual) {
+  return std::ranges::any_of(desired.instances, [&](const Instance& instance) {
+    return IsUnderConstruction(instance.state) && IsUnverifiedRestore(instance, actual) &&
+           std::ranges::count(DisksToMake(instance), url, &InstanceDisk::url) > 0;
+  });
+}
+
+/// Even without space for both sets of disks, the old ones stay until a restore has good files.
+bool KeepsOldDisks(const Instance& successor, const Actual& actual) {
+  return successor.spec.keeps_old_disks || IsUnverifiedRestore(successor, actual);
+}
+
 /// Whether the disks of its predecessor must stay, because it may still start.
-bool HoldsOldDisks(const Instance& successor) {
-  return successor.spec.keeps_old_disks &&
+bool HoldsOldDisks(const Instance& successor, const Actual& actual) {
+  return KeepsOldDisks(successor, actual) &&
          (IsUnderConstruction(successor.state) || successor.lost_from);
 }
 
@@ -42,11 +59,11 @@ void PlanStrays(const Desired& desired, const Actual& actual, std::vector<Action
     const InstanceId& old = successor.spec.replaces;
     const bool is_awaited =
         !successor.waits_for_node.empty() && successor.waits_for_node == desired.self;
-    const bool is_held = HoldsOldDisks(successor);
+    const bool is_held = HoldsOldDisks(successor, actual);
     if (is_awaited || (is_held && actual.domains.contains(old)))
       actions.emplace_back(RetireInstance{old, successor.uuid});
     if (is_awaited || is_held) strays.erase(old);
-    if (successor.spec.keeps_old_disks) left_by_failures.insert(old);
+    if (KeepsOldDisks(successor, actual)) left_by_failures.insert(old);
   }
   for (const InstanceId& id : strays) {
     actions.emplace_back(RemoveInstance{
@@ -100,6 +117,7 @@ void PlanBuilt(const Instance& instance, const Actual& actual, std::vector<Actio
 std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
   std::vector<Action> actions;
   for (const NeededImage& image : desired.images) {
+    if (IsLeftToVerification(image.url, desired, actual)) continue;
     if (!image.recorded || !actual.images.contains(image.url)) {
       actions.emplace_back(FetchImage{image.url});
     }
@@ -113,8 +131,11 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
     switch (instance.state) {
       case InstanceState::kInitial:
       case InstanceState::kCreating:
-        if (HasItsImages(instance, actual) && MayBeBuilt(instance, actual))
+        if (IsUnverifiedRestore(instance, actual)) {
+          actions.emplace_back(VerifyRestore{instance.uuid});
+        } else if (HasItsImages(instance, actual) && MayBeBuilt(instance, actual)) {
           actions.emplace_back(BuildInstance{instance.uuid});
+        }
         break;
       case InstanceState::kCreated: PlanBuilt(instance, actual, actions); break;
       case InstanceState::kDeleteWait:
@@ -140,7 +161,7 @@ std::vector<Action> Plan(const Desired& desired, const Actual& actual) {
 bool WaitsForAnotherNode(const Desired& desired, const Actual& actual) {
   return std::ranges::any_of(desired.successors, [&](const Instance& successor) {
     if (successor.node != desired.self)
-      return HoldsOldDisks(successor) && IsHere(successor.spec.replaces, actual);
+      return HoldsOldDisks(successor, actual) && IsHere(successor.spec.replaces, actual);
     return IsUnderConstruction(successor.state) && !successor.waits_for_node.empty() &&
            successor.waits_for_node != desired.self;
   });

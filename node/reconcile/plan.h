@@ -46,16 +46,22 @@ struct ActualDomain {
 struct Actual {
   std::map<InstanceId, ActualDomain> domains;
   std::set<InstanceId> folders;
-  std::set<InstanceId> set_aside;   ///< instances with disks in lost-found
-  std::set<InstanceId> for_undo;    ///< those of them that are there only for an undo
-  std::set<std::string> images;     ///< URLs with a cached image that was recent enough `at`
-  double at = 0;                    ///< when the pass began
-  std::vector<std::string> cached;  ///< BlobShelf::Names(), for others to know; not for Plan()
+  std::set<InstanceId> set_aside;      ///< instances with disks in lost-found
+  std::set<InstanceId> for_undo;       ///< those of them that are there only for an undo
+  std::set<std::string> images;        ///< URLs with a cached image that was recent enough `at`
+  double at = 0;                       ///< when the pass began
+  std::vector<std::string> cached;     ///< BlobShelf::Names(), for others to know; not for Plan()
+  std::set<InstanceId> verified = {};  ///< restores whose files were found good
 };
 
 struct FetchImage {
   std::string url;
   auto operator<=>(const FetchImage&) const = default;
+};
+/// Rereads or fetches the files of the snapshot that the instance goes back to.
+struct VerifyRestore {
+  InstanceId id;
+  auto operator<=>(const VerifyRestore&) const = default;
 };
 struct BuildInstance {
   InstanceId id;
@@ -131,7 +137,7 @@ struct TakeSnapshots {
   auto operator<=>(const TakeSnapshots&) const = default;
 };
 
-using Action = std::variant<FetchImage, BuildInstance, StartInstance, PlugInterfaces,
+using Action = std::variant<FetchImage, VerifyRestore, BuildInstance, StartInstance, PlugInterfaces,
                             RemoveInstance, RetireInstance, StopInstance, ResumeInstance,
                             RecordPower, TakeBackInstance, PutBackDisks, EndUndo, TakeSnapshots>;
 

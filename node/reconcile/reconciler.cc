@@ -145,6 +145,8 @@ Result<Actual> Reconciler::Look() const {
   actual.set_aside = std::move(aside.all);
   actual.for_undo = std::move(aside.for_undo);
   actual.cached = TRY(fetcher_.Names());
+  const std::lock_guard lock(verified_mutex_);
+  actual.verified = verified_;
   return actual;
 }
 
@@ -273,12 +275,30 @@ Reconciler::Job Reconciler::SnapshotJob(const TakeSnapshots& take) {
              take.running ? "" : take.id.value};
 }
 
+Reconciler::Job Reconciler::VerificationJob(const InstanceId& id) {
+  const auto verify = [this, id]() -> Result<void> {
+    const auto rows = TRY(rows_.Known());
+    const auto row = rows->instances.find(id);
+    if (row == rows->instances.end() || !IsUnderConstruction(row->second->state)) return {};
+    std::unique_lock lock(verified_mutex_);
+    std::erase_if(verified_, [&](const InstanceId& one) { return !rows->instances.contains(one); });
+    if (verified_.contains(id)) return {};  // The plan is older than the end of the last job.
+    lock.unlock();
+    if (!TRY(fetcher_.VerifyRestore(*row->second, stop_.get_token()))) return {};
+    lock.lock();
+    verified_.insert(id);
+    return {};
+  };
+  return Job{"verify", &fetches_, id.value, verify};
+}
+
 Reconciler::Job Reconciler::JobFor(const Action& action) {
   const Overloaded job_for{
       [this](const FetchImage& fetch) {
         return Job{"fetch", &fetches_, FetchKey(fetch.url),
                    [this, url = fetch.url] { return FetchIfNeeded(url); }};
       },
+      [this](const VerifyRestore& restore) { return VerificationJob(restore.id); },
       [this](const BuildInstance& build) {
         return Job{"build", &builds_, build.id.value,
                    [this, id = build.id] { return builder_.Build(id); }};

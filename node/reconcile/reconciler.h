@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <mutex>
 #include <set>
 #include "compute/hypervisor.h"
 #include "images/image_cache.h"
@@ -37,10 +38,11 @@ struct JobLimits {
   std::size_t snapshots = 2;
   std::size_t copies = 2;  ///< of stored blobs
   std::size_t agents = 5;
+  std::size_t file_checks = 3;  ///< the scrub, a verification and a repair
 
   /// Enough threads for all of them, and for calls of the API.
   std::size_t threads() const {
-    return builds + removals + fetches + snapshots + copies + agents + 4;
+    return builds + removals + fetches + snapshots + copies + agents + file_checks + 4;
   }
 };
 
@@ -124,6 +126,7 @@ class Reconciler {
   /// Ends the copies that the cluster has given up, because they hold an ending back for too long.
   void StopOverdueSnapshots(const Desired& desired);
   Job JobFor(const Action& action);
+  Job VerificationJob(const InstanceId& id);
   Job SnapshotJob(const TakeSnapshots& take);
   Result<void> FetchIfNeeded(const std::string& url);  // worker
   void Submit(const Job& job);
@@ -154,6 +157,8 @@ class Reconciler {
   std::set<std::pair<std::string, std::string>> just_failed_;
   StalledSteps steps_;
   bool rows_show_stall_ = false;
+  mutable std::mutex verified_mutex_;  // guards verified_
+  std::set<InstanceId> verified_;      ///< see Actual::verified
   std::stop_source stop_;
   std::map<InstanceId, std::stop_source> snapshot_stops_;
 

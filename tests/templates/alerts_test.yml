@@ -347,6 +347,7 @@ tests:
     interval: 30s
     input_series:
       - {series: 'shakenfist_condition{instance="n1", name="DiskUnwritable"}', values: '0x20 1x9 0x9'}
+      - {series: 'shakenfist_condition{instance="n1", name="FilesDamaged"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="OutOfDescriptors"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="JobStalled"}', values: '0x20 1x9 0x9'}
       - {series: 'shakenfist_condition{instance="n1", name="CannotBuild"}', values: '0x20 1x9 0x9'}
@@ -360,6 +361,7 @@ tests:
         eval_time: 12m
         exp_samples:
           - {labels: '{alertname="ShakenFistDiskUnwritable"}', value: 1}
+          - {labels: '{alertname="ShakenFistFilesDamaged"}', value: 1}
           - {labels: '{alertname="ShakenFistOutOfDescriptors"}', value: 1}
           - {labels: '{alertname="ShakenFistJobStalled"}', value: 1}
           - {labels: '{alertname="ShakenFistCannotBuild"}', value: 1}

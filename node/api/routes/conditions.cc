@@ -85,6 +85,10 @@ constexpr Condition kConditions[] = {
     {.name = "GroupIncomplete",
      .remedy = "The cluster tries again. After a change: `sf group undo`.",
      .has_metric = false},
+    {.name = "FilesDamaged",
+     .remedy =
+         "`sudo sf-node verify` on that node names them all. Start a node with a good replica, "
+         "upload the same file, restore a backup, or salvage them: see docs/integrity.md."},
     {.name = "BlobsOutOfReach",
      .remedy = "Bring back a node that has them; `sf blob show` names the nodes. `sf artifact "
                "list` names the files that no node has.",

@@ -67,7 +67,8 @@ std::map<std::string, std::string> ProblemsOf(const HealthValues& is) {
   }
   if (is.blobs_out_of_reach > 0) {
     problems["BlobsOutOfReach"] =
-        fmt::format("uploads or snapshots whose nodes are all away: {}", is.blobs_out_of_reach);
+        fmt::format("uploads or snapshots without a good replica, or whose nodes are all away: {}",
+                    is.blobs_out_of_reach);
   }
   const std::optional<double> free_bytes = is.host.storage_free_bytes;
   if (free_bytes && *free_bytes < is.host.storage_reserve_bytes) {

@@ -213,6 +213,14 @@ groups:
             when it is full, instances stop. Make room, or delete instances there."
           row: "the disk runs low"
 
+      - alert: ShakenFistFilesDamaged
+        expr: shakenfist_condition{name="FilesDamaged"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged files that it cannot repair"
+          description: "`sudo sf-node verify` on that node names them. Restore them from a backup."
+          row: "a stored file is damaged"
+
       - alert: ShakenFistBlobsOutOfReach
         expr: max(shakenfist_blobs_out_of_reach) > 0
         for: 5m

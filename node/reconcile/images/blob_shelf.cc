@@ -7,6 +7,7 @@
 
 #include "compute/capacity.h"
 #include "compute/instance_files.h"
+#include "images/integrity.h"
 #include "images/qcow2.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -27,7 +28,8 @@ std::vector<CopyNode> ToCopyNodes(std::vector<NodeRecord> rows, const ClusterVie
   std::vector<CopyNode> nodes;
   for (NodeRecord& row : rows) {
     CorrectState(row, view);
-    const std::int64_t room_gb = row.limit.disk_gb - row.used.disk_gb;
+    const std::int64_t room_gb =
+        CanBuild(view, row.name) ? row.limit.disk_gb - row.used.disk_gb : 0;
     nodes.push_back({row.name, row.state == "created", room_gb << 30, row.drained});
   }
   return nodes;
@@ -113,15 +115,20 @@ class BlobShelf::UnderWay {
   bool here_ = false;
 };
 
-Result<images::BlobFile> BlobShelf::Bring(const Blob& blob, const std::stop_token& stop) {
+Result<images::BlobFile> BlobShelf::Bring(const Blob& blob, const std::stop_token& stop,
+                                          Reread reread) {
   if (const auto path = files_.Find(blob.sha256)) {
-    return images::BlobFile{
-        {blob.sha256, blob.sha512}, static_cast<std::uint64_t>(blob.size), *path};
+    const auto bytes = static_cast<std::uint64_t>(blob.size);
+    const bool is_trusted = reread == Reread::kNo && images::TotalBytes({*path}) == bytes;
+    if (is_trusted || TRY(Verify(*path, stop)))
+      return images::BlobFile{{blob.sha256, blob.sha512}, bytes, *path};
   }
+  // The owners must hear of damage before the repair removes its mark.
+  if (files_.IsDamaged(blob.sha256)) TRY(RecordDamage());
   UnderWay under_way = TRY(UnderWay::Begin(*this, blob.uuid));
   // The file may be here as an image, if a thin snapshot on another node has made it a stored one.
   const auto image = cache_.FindDigest(blob.sha256);
-  const bool is_same = image && image->file_sha256 == blob.sha256;
+  const bool is_same = image && image->file_sha256 == blob.sha256 && TRY(Verify(image->path, stop));
   auto file = is_same ? TRY(StoreFileOf(*image, images::Digests{blob.sha256, blob.sha512}))
                       : TRY(Copy(blob, stop));
   under_way.IsHere();
@@ -139,7 +146,12 @@ Result<images::BlobFile> BlobShelf::Copy(const Blob& blob, const std::stop_token
     std::filesystem::remove(part, ignored);
     const Error& error = from.error();
     const bool given_up = error.code == Code::kUnavailable && !stop.stop_requested();
-    return Fail(given_up ? Code::kNotFound : error.code, "{}", error.message);
+    if (!given_up) return tl::unexpected(error);
+    // A node does not notice by itself that it has sent wrong bytes.
+    TRY(AskOthersToVerify(blob.uuid));
+    if (!files_.IsDamaged(blob.sha256)) return Fail(Code::kNotFound, "{}", error.message);
+    return Fail(Code::kNotFound, "the replica on node {} is damaged, and there is no good one: {}",
+                settings_.self, error.message);
   }
   log::Info("blob copied blob={} node={} bytes={}", blob.uuid, from->node, from->bytes);
   // The file was compared with the row, which has the digest of the blob.
@@ -155,7 +167,7 @@ Result<images::BlobFile> BlobShelf::StoreFileOf(const images::CachedImage& image
 
 Result<Blob> BlobShelf::StoreImage(const std::string& sha256) {
   const auto image = cache_.FindDigest(sha256);
-  if (!image) return Fail(Code::kNotFound, "image {} is not in the cache", sha256);
+  if (!image) return Fail(Code::kNotFound, "image {} is damaged or not in the cache", sha256);
   // A thin snapshot has a file of its own in the cache, which is complete. Others may be stored in
   // another format than the cache has.
   for (const std::string& digest : {sha256, image->file_sha256}) {
@@ -164,6 +176,8 @@ Result<Blob> BlobShelf::StoreImage(const std::string& sha256) {
     const bool is_disk = digest == image->file_sha256 || !known[0].blob.depends_on.empty();
     if (is_disk) return known[0].blob;
   }
+  // Damaged bytes must not get a digest of their own.
+  if (!TRY(Verify(image->path, {}))) return Fail(Code::kCorrupt, "image {} is damaged", sha256);
   const images::BlobFile file = TRY(StoreFileOf(*image, std::nullopt));
   Blob blob;
   blob.sha256 = file.digests.sha256;
@@ -227,18 +241,43 @@ Result<void> BlobShelf::ForgetEnded(std::vector<BlobCopies>& blobs) {
   return {};
 }
 
+Result<std::set<std::string>> BlobShelf::ImagesInUse(const store::FreshRows& /*rows*/) const {
+  auto in_use = TRY(store_.artifacts.DigestsUsedOn(settings_.self));
+  in_use.merge(ImagesInLostFound(settings_));
+  in_use.merge(TRY(ImagesBelowDisks(settings_)));
+  return in_use;
+}
+
 Result<void> BlobShelf::EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more) {
   // A file that would not fit anyway costs nobody an undo.
   if (more == 0 || TRY(Missing(more)) <= Reclaimable() + RoomOfSuccessors(*rows, settings_))
     TRY(disposal_.EvictUndoDisks(rows, [&]() -> Result<bool> { return TRY(Missing(more)) > 0; }));
   const std::uint64_t missing = TRY(Missing(more));
   if (missing == 0) return {};
-  auto in_use = TRY(store_.artifacts.DigestsUsedOn(settings_.self));
-  in_use.merge(ImagesInLostFound(settings_));
-  in_use.merge(TRY(ImagesBelowDisks(settings_)));
+  const auto in_use = TRY(ImagesInUse(rows));
   const std::uint64_t freed = TRY(cache_.Evict(missing, in_use));
   if (freed > 0) log::Info("images evicted bytes={}", freed);
   return {};
+}
+
+Result<std::vector<BlobId>> BlobShelf::EvictSurplus(std::uint64_t more) {
+  std::vector<BlobId> asked;
+  std::uint64_t asked_bytes = 0;
+  for (const BlobId& blob : TRY(Plan()).may_drop) {
+    if (TRY(Missing(more)) <= asked_bytes) break;
+    const auto found = TRY(store_.blobs.List({.uuid = blob}));
+    if (found.empty()) continue;
+    const auto permit = [&]() -> Result<bool> {
+      if (!TRY(AskOthersToVerify(blob)))
+        return store_.blob_copies.GiveUp(blob, settings_.self, settings_.copies);
+      asked.push_back(blob);
+      asked_bytes += static_cast<std::uint64_t>(found[0].blob.size);
+      return false;
+    };
+    if (TRY(files_.GiveUp(found[0].blob.sha256, kCopyGrace, permit)))
+      log::Info("copy of a blob given up blob={} bytes={}", blob, found[0].blob.size);
+  }
+  return asked;
 }
 
 Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
@@ -247,15 +286,11 @@ Result<void> BlobShelf::MakeRoom(std::uint64_t more) {
   const store::FreshRows rows = TRY(rows_.Fresh());
   TRY(EvictUndoDisksAndImages(rows, more));
   if (TRY(Missing(more)) == 0) return {};
-  for (const BlobId& blob : TRY(Plan()).may_drop) {
-    const auto found = TRY(store_.blobs.List({.uuid = blob}));
-    if (found.empty()) continue;
-    const bool gone = TRY(files_.GiveUp(found[0].blob.sha256, kCopyGrace, [&] {
-      return store_.blob_copies.GiveUp(blob, settings_.self, settings_.copies);
-    }));
-    if (gone) log::Info("copy of a blob given up blob={} bytes={}", blob, found[0].blob.size);
-    if (gone && TRY(Missing(more)) == 0) return {};
+  if (const auto asked = TRY(EvictSurplus(more)); !asked.empty()) {
+    TRY(AwaitVerification(asked));
+    TRY(EvictSurplus(more));
   }
+  if (TRY(Missing(more)) == 0) return {};
   return EvictUndoDisksAndImages(rows, more);  // They may be enough now.
 }
 
@@ -284,11 +319,14 @@ Result<void> BlobShelf::RecordHeld() {
   return store_.blobs.RecordHeld(settings_.self, [this]() -> Result<store::HeldFiles> {
     store::HeldFiles held;
     for (const images::ImageRecord& image : cache_.Held()) {
+      if (!cache_.FindDigest(image.sha256)) continue;  // It is damaged.
       held.cached[image.sha256] = {static_cast<std::int64_t>(image.file_bytes), image.file_sha256,
                                    image.sha512};
     }
     const auto stored = TRY(files_.Files());
-    for (const auto& [sha256, bytes] : stored) held.stored[sha256] = {bytes, sha256};
+    for (const auto& [sha256, bytes] : stored) {
+      if (!files_.IsDamaged(sha256)) held.stored[sha256] = {bytes, sha256};
+    }
     return held;
   });
 }

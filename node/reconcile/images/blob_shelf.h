@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -32,6 +33,9 @@ struct ShelfSettings {
   std::chrono::seconds lost_grace{};
 };
 
+/// Whether a file that is on this node already is compared with its digest before it is used.
+enum class Reread : bool { kNo, kYes };
+
 /// The blobs on this node: the files of stored ones, and images in the cache. Copies files here,
 /// deletes files of which other nodes have enough copies, and keeps the disk and the database
 /// consistent.
@@ -48,6 +52,7 @@ class BlobShelf {
     BlobCopier& copier;
     Disposal& disposal;
     ReadCluster cluster;
+    std::function<void(const NodeId&)> wake_other;
   };
 
   explicit BlobShelf(Options options)
@@ -58,12 +63,21 @@ class BlobShelf {
         files_(options.files),
         copier_(options.copier),
         disposal_(options.disposal),
-        cluster_(std::move(options.cluster)) {}
+        cluster_(std::move(options.cluster)),
+        wake_other_(std::move(options.wake_other)) {}
 
-  /// The file of a stored blob. Copies it from another node if it is not here. kNotReady: it is
-  /// being copied, or the nodes that have it are busy. kNoCapacity. kNotFound: no node could
+  /// The file of a stored blob. Copies it from another node if it is absent or damaged. kNotReady:
+  /// it is being copied, or the nodes that have it are busy. kNoCapacity. kNotFound: no node could
   /// provide it.
-  Result<images::BlobFile> Bring(const Blob& blob, const std::stop_token& stop);
+  Result<images::BlobFile> Bring(const Blob& blob, const std::stop_token& stop,
+                                 Reread reread = Reread::kYes);
+
+  /// Rereads a blob or an image, and returns whether it is good. If not, it no longer counts.
+  Result<bool> Verify(const std::filesystem::path& file, const std::stop_token& stop);
+  /// Returns the files that are marked as damaged. Tells the database and the owners of changes.
+  Result<std::set<std::filesystem::path>> RecordDamage();
+  /// The digests of the cached images that must stay: backing files, and images with a name.
+  Result<std::set<std::string>> ImagesInUse(const store::FreshRows& rows) const;
 
   /// The stored blob whose disk is that of the cached image `sha256`, so that a thin snapshot can
   /// add to it. Without one, stores the image's file.
@@ -79,7 +93,7 @@ class BlobShelf {
   std::uint64_t KeptFree() const;
   /// If less than KeptFree() and `more` bytes are free, deletes disks that are kept for an undo,
   /// then images that no instance here uses, and then files of which other nodes have enough
-  /// copies.
+  /// verified copies.
   Result<void> MakeRoom(std::uint64_t more = 0);
 
   /// MakeRoom(), and kNoCapacity if that was not enough.
@@ -105,6 +119,11 @@ class BlobShelf {
                                        std::optional<images::Digests> digests);
   Result<void> ForgetEnded(std::vector<BlobCopies>& blobs);
   Result<void> EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
+  /// Returns the blobs that stay for now, because this call has asked others to verify them.
+  Result<std::vector<BlobId>> EvictSurplus(std::uint64_t more);
+  /// Returns false if they were asked recently.
+  Result<bool> AskOthersToVerify(const BlobId& blob);
+  Result<void> AwaitVerification(const std::vector<BlobId>& blobs);
   Result<std::uint64_t> Missing(std::uint64_t more) const;
 
   const ShelfSettings settings_;
@@ -115,9 +134,12 @@ class BlobShelf {
   BlobCopier& copier_;
   Disposal& disposal_;
   const ReadCluster cluster_;
+  const std::function<void(const NodeId&)> wake_other_;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   std::mutex mutex_;  // guards under_way_
   std::set<BlobId> under_way_;
+  std::mutex damage_mutex_;                  // guards damaged_
+  std::set<std::filesystem::path> damaged_;  ///< as last recorded
 };
 
 }  // namespace sf::reconcile

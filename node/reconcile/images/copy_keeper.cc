@@ -25,6 +25,7 @@ CopyKeeper::CopyKeeper(Options options)
       fetcher_(options.fetcher),
       most_copies_(options.most_copies),
       wake_other_(std::move(options.wake_other)),
+      on_plan_(std::move(options.on_plan)),
       looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }) {
   options.metrics.Gauge("shakenfist_blob_copies_under_way",
                         "Stored blobs that this node copies just now.", under_way_);
@@ -74,6 +75,7 @@ void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
   // A new file may not be in use yet, and then it does not count as lacking copies.
   if (!plan || stored_here || !plan->too_few.empty()) looking_.BeginIn(kCopyTicks);
   if (!plan) return;
+  on_plan_();
   too_few_ = plan->too_few.size();
   CountOverdue(plan->too_few);
   out_of_reach_ = plan->out_of_reach;

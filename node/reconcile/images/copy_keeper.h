@@ -37,6 +37,7 @@ class CopyKeeper {
     ImageFetcher& fetcher;
     std::size_t most_copies = 0;
     WakeOther wake_other;
+    std::function<void()> on_plan;  ///< Thread: loop.
     Metrics& metrics;
   };
 
@@ -78,6 +79,7 @@ class CopyKeeper {
   ImageFetcher& fetcher_;
   const std::size_t most_copies_;
   const WakeOther wake_other_;
+  const std::function<void()> on_plan_;
 
   PeriodicJob looking_;
   int ticks_ = 0;

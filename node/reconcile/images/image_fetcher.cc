@@ -116,7 +116,7 @@ Result<void> ImageFetcher::Fetch(const std::string& url, std::int64_t refresh_as
                                  const std::stop_token& stop) {
   const auto source = images::ParseImageSource(url);
   if (!source) return store_.artifacts.RecordFailure(url, source.error().message);
-  if (images::BlobOf(*source)) return FetchBlob(url, *source, stop);
+  if (images::BlobOf(*source)) return FetchBlob(url, *source, Reread::kNo, stop);
   TRY(shelf_.MakeRoom());
   ProgressReport report(store_.artifacts, url);
   const bool worth_asking = TRY(AskPeers(*source, report, stop));
@@ -234,11 +234,36 @@ Result<void> ImageFetcher::Tell(const std::string& url) {
   return store_.image_sources.Record(url, known);
 }
 
+Result<bool> ImageFetcher::VerifyRestore(const Instance& instance, const std::stop_token& stop) {
+  const RestoredFiles files = instance.spec.restored.value_or(RestoredFiles());
+  for (const DiskSource& disk : files.disks) {
+    if (disk.url.empty()) continue;
+    const images::ImageUrl image = TRY(images::ParseImageSource(disk.url));
+    const auto cached = cache_.Find(image);
+    if (cached && TRY(shelf_.Verify(cached->path, stop))) continue;
+    TRY(FetchBlob(disk.url, image, Reread::kYes, stop));
+    if (!cache_.Find(image)) return false;
+  }
+  for (const BlobId& id : {files.nvram, files.tpm}) {
+    if (id.empty()) continue;
+    for (const StoredBlob& stored : TRY(store_.blobs.List({.uuid = id}))) {
+      const auto file = shelf_.Bring(stored.blob, stop);
+      if (file) continue;
+      if (file.error().code != Code::kNotFound) return tl::unexpected(file.error());
+      TRY(store_.instances.Fail(instance.uuid, file.error().message));
+      return false;
+    }
+  }
+  // Repairs are recorded before the new disks exist, because they do not concern these.
+  TRY(shelf_.RecordDamage());
+  return true;
+}
+
 Result<void> ImageFetcher::CopyImage(const Blob& blob, const std::stop_token& stop) {
   if (cache_.FindDigest(blob.sha256)) return shelf_.RecordHeld();
   const std::string source = ToString(images::BlobSource(blob.uuid.value, blob.sha256));
   ProgressReport report(store_.artifacts, source);
-  return BringBlob(blob.uuid, report, stop);
+  return BringBlob(blob.uuid, Reread::kYes, report, stop);
 }
 
 Result<void> ImageFetcher::ForgetClaims() {
@@ -268,13 +293,13 @@ Result<bool> ImageFetcher::RecoverFetches() {
 // A blob exists already, so a failure affects only the instances that wait for it. Making an image
 // of it is also its inspection, so the verdict is that of a real build.
 Result<void> ImageFetcher::FetchBlob(const std::string& source, const images::ImageUrl& image,
-                                     const std::stop_token& stop) {
+                                     Reread reread, const std::stop_token& stop) {
   const BlobId id(*images::BlobOf(image));
   Result<void> brought;
   if (!cache_.FindDigest(*image.sha256)) {
     TRY(shelf_.MakeRoom());
     ProgressReport report(store_.artifacts, source);
-    brought = BringBlob(id, report, stop);
+    brought = BringBlob(id, reread, report, stop);
   }
   if (const auto disk = cache_.FindDigest(*image.sha256))
     TRY(store_.blobs.RecordDisk(id, disk->virtual_bytes));
@@ -288,7 +313,7 @@ Result<void> ImageFetcher::FetchBlob(const std::string& source, const images::Im
   return store_.instances.FailWaitingFor(self_, source, brought.error().message);
 }
 
-Result<void> ImageFetcher::BringBlob(const BlobId& id, ProgressReport& report,
+Result<void> ImageFetcher::BringBlob(const BlobId& id, Reread reread, ProgressReport& report,
                                      const std::stop_token& stop) {
   const auto found = TRY(store_.blobs.List({.uuid = id}));
   if (found.empty()) return Fail(Code::kNotFound, "blob {} not found", id);
@@ -303,8 +328,12 @@ Result<void> ImageFetcher::BringBlob(const BlobId& id, ProgressReport& report,
   for (const Blob& base : TRY(store_.blobs.BasesOf(id))) {
     bases.push_back(TRY(shelf_.Bring(base, stop)).path);
   }
-  const auto admitted = cache_.AdmitStored(TRY(shelf_.Bring(blob, stop)), bases, stop);
+  // A converted file gets a digest of its own, which would hide damage for good.
+  if (!bases.empty() || blob.source_format != "qcow2") reread = Reread::kYes;
+  const auto admitted = cache_.AdmitStored(TRY(shelf_.Bring(blob, stop, reread)), bases, stop);
   if (admitted) return {};
+  // The verdict must be about the blob, and not about a damaged replica.
+  if (reread == Reread::kNo) return BringBlob(id, Reread::kYes, report, stop);
   const Error& error = admitted.error();
   if (error.code == Code::kInvalid || error.code == Code::kCorrupt)
     TRY(store_.blobs.RecordNoDisk(id, Inspection::kNoDisk, error.message));

@@ -43,7 +43,11 @@ class ImageFetcher {
   Result<void> Fetch(const std::string& url, std::int64_t refresh_asked_us,
                      const std::stop_token& stop);
 
-  /// Copies an image that is no stored blob from another node into the cache.
+  /// Rereads or fetches each file that a restore needs. If one has no good replica, it fails the
+  /// instance, and returns false. An Error means: try again.
+  Result<bool> VerifyRestore(const Instance& instance, const std::stop_token& stop);
+
+  /// Puts the image of a blob into the cache, from verified bytes of this node or another one.
   Result<void> CopyImage(const Blob& blob, const std::stop_token& stop);
 
   /// Releases claims of sources that this node no longer asks.
@@ -65,10 +69,11 @@ class ImageFetcher {
   /// The nodes that are dead, stopped or cannot build, if this node is to fetch in their place.
   std::vector<NodeId> NodesToRelieve() const;
 
-  Result<void> FetchBlob(const std::string& source, const images::ImageUrl& image,
+  Result<void> FetchBlob(const std::string& source, const images::ImageUrl& image, Reread reread,
                          const std::stop_token& stop);
   /// Copies the image of a blob into the cache. kUnavailable: try again later.
-  Result<void> BringBlob(const BlobId& id, ProgressReport& report, const std::stop_token& stop);
+  Result<void> BringBlob(const BlobId& id, Reread reread, ProgressReport& report,
+                         const std::stop_token& stop);
 
   /// Copies an image from other nodes into the cache, with what they know about its source. False:
   /// all that have it have failed, and need not be asked again.

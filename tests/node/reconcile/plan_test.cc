@@ -57,6 +57,30 @@ TEST_CASE("Plan: old disks stay until the successor has started, and the old gue
         std::vector<Action>{RemoveInstance{.id = old, .has_row = false, .successor_failed = true}});
 }
 
+TEST_CASE("Plan: a restore without space for both disks deletes the old ones once it is verified") {
+  const InstanceId old("22222222-2222-4222-8222-222222222222");
+  Instance successor = InState(InstanceState::kInitial);
+  successor.spec.replaces = old;
+  successor.spec.restored.emplace();
+  Actual actual;
+  actual.folders = {old};
+  const auto plan = [&] {
+    return Plan({.instances = {successor}, .images = {{kUrl, true}}, .successors = {successor}},
+                actual);
+  };
+  CHECK(plan() == std::vector<Action>{VerifyRestore{kId}});
+  actual.images = {kUrl};
+  CHECK(plan() == std::vector<Action>{VerifyRestore{kId}});
+
+  const bool is_good = GENERATE(true, false);
+  if (is_good) {
+    actual.verified = {kId};
+  } else {
+    successor.state = InstanceState::kError;
+  }
+  CHECK(plan() == std::vector<Action>{RemoveInstance{.id = old, .successor_failed = !is_good}});
+}
+
 TEST_CASE("Plan: disks for an undo stay while they are offered or asked for") {
   const InstanceId old("22222222-2222-4222-8222-222222222222");
   const std::vector<Action> ends = {EndUndo{old}};
