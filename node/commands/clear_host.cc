@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/clear_host.h"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
 #include <string>
+#include <thread>
 
 #include "compute/hypervisor.h"
 #include "net/docker.h"
@@ -108,9 +111,24 @@ bool IsOnlyNode(const store::Store& store, const NodeId& self) {
 Result<void> CheckFilesAreElsewhere(const Config& config) {
   const auto opened = OpenStore(config);
   const NodeId self(config.node_name);
-  const auto checked = opened->database.OnOneConnection<void>(
-      [&](store::Session& session) { return store::CheckHasNoLastCopy(session, self); });
+  const auto checked =
+      opened->database.OnOneConnection<void>([&](store::Session& session) -> Result<void> {
+        TRY(store::CheckHasNoLastCopy(session, self));
+        return store::AskToVerifyFilesOf(session, self, store::kVerificationLasts);
+      });
   return IsAboutLastCopy(checked) && !IsOnlyNode(*opened, self) ? checked : Result<void>();
+}
+
+/// The stop of this daemon has woken the other nodes. DeleteRecord() judges the outcome.
+void AwaitVerifiedReplicas(const Config& config) {
+  constexpr int kMaxSeconds = 3600;
+  const auto opened = OpenStore(config);
+  for (int second = 0; second < kMaxSeconds; ++second) {
+    const auto files = opened->blob_copies.StrandedOn(NodeId(config.node_name));
+    if (!files || std::ranges::none_of(*files, &StrandedFile::is_verifying)) return;
+    if (second == 0) fmt::print(stderr, "Waiting for other nodes to verify their replicas.\n");
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
 }
 
 /// Otherwise, the other nodes would show it as missing for ever. It fails only for a last copy, as
@@ -178,6 +196,7 @@ Result<void> LeaveCluster(const Invocation& invocation) {
   if (cluster_stays && !invocation.force) TRY(CheckFilesAreElsewhere(config));
 
   TRY(ChangeUnit("sf-node", UnitAction::kStop));
+  if (cluster_stays && !invocation.force) AwaitVerifiedReplicas(config);
   TRY(ChangeUnit("sf-ports", UnitAction::kStop));
   for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
   // Before the copy here stops, because only then can the others be told.

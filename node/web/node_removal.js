@@ -24,7 +24,8 @@ export function whatIsLeft(name, { instances, files }) {
         h("code", null, `sf node drain ${name}`), " shows how to move one."),
       some(instances, (one) => link(fullName(one), "instances", one.uuid))],
     files.length > 0 &&
-      [h("p", null, `An undrained node with room has yet to copy ${plural(files.length, "file")}:`), some(files, fileName)]);
+      [h("p", null, `An undrained node with room has yet to ${files.some((file) => file.verifying) ? "copy or verify" : "copy"} ` +
+        `${plural(files.length, "file")}:`), some(files, fileName)]);
 }
 
 /** True if the node was deleted. */

@@ -5,9 +5,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <ctime>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "node/cli/output/terminal.h"
@@ -49,15 +51,31 @@ std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
     text += "The members of groups are replaced on other nodes, if those have room.\n";
   const auto first = std::ranges::find_if_not(left.instances, is_member);
   if (first != left.instances.end()) text += HowToMove(node, *first);
-  std::vector<std::string> files;
-  files.reserve(left.files.size());
-  for (const StrandedFileView& file : left.files) files.push_back(file.name);
+  std::vector<std::string> files, unverified;
+  for (const StrandedFileView& file : left.files)
+    (file.verifying ? unverified : files).push_back(file.name);
+  if (!unverified.empty()) {
+    text += fmt::format(
+        "Other nodes are verifying their replicas of {}. To look again:\n  sf node drain {}\n",
+        CountAndName(unverified, "file"), node);
+  }
   if (files.empty()) return text;
   return text + fmt::format(
                     "No undrained node has {1} yet.\n"
                     "Undrained nodes with room copy such files while {0} runs. To look again:\n"
                     "  sf node drain {0}\n",
                     node, CountAndName(files, "file"));
+}
+
+/// Waits a little for verifications, because small files need only seconds.
+Result<NodeContentsView> SettledContents(ApiClient& client, const std::string& node) {
+  constexpr int kMaxRequests = 40;
+  for (int request = 1;; ++request) {
+    NodeContentsView left = TRY(client.Call(endpoints::kGetNodeContents, {node}));
+    if (request == kMaxRequests || std::ranges::none_of(left.files, &StrandedFileView::verifying))
+      return left;
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  }
 }
 
 View DrainedInstances() {
@@ -72,7 +90,7 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
   const std::string& node = Text(given, "node");
   const std::string answer = TRY(client.CallForText(endpoints::kDrainNode, {node}, nullptr));
   const std::string table = TRY(Present(client, DrainedInstances(), style, answer));
-  const auto left = client.Call(endpoints::kGetNodeContents, {node});
+  const auto left = SettledContents(client, node);
   if (!left) {
     Warn(fmt::format("cannot tell which files are left on {}: {}", node, left.error().message));
     return Outcome{table};

@@ -190,6 +190,7 @@ Result<void> NodeStore::SetDrained(const NodeId& node, bool drained) {
     if (before.empty()) return Fail(Code::kNotFound, "node {} not found", node);
     if ((before.front().Integer(0) != 0) == drained) return {};
     TRY(session.Execute("UPDATE nodes SET drained = ? WHERE name = ?", drained ? 1 : 0, node));
+    if (drained) TRY(AskToVerifyFilesOf(session, node, /*recent=*/{}));
     return AddEvent(session, events_, node, drained ? "node drained" : "node undrained");
   });
 }

@@ -36,6 +36,12 @@ class RetiringCase(SfCommands, ThreeNodes):
             wait_for(lambda: [one["drained"] for one in client.call("GET", "/nodes")] == wanted, 10,
                      "it knows the drained nodes")
 
+    def drain_and_await_verification(self, node: Node) -> None:
+        self.admin.call("POST", f"/nodes/{node.name}/drain")
+        path = f"/nodes/{node.name}/contents"
+        wait_for(lambda: not any(file["verifying"] for file in self.admin.call("GET", path)["files"]), 30,
+                 "the other replicas are verified")
+
     def upload(self, name: str, node: Node) -> str:
         client = node.client("team", "secret")
         upload = client.call("POST", "/upload")["uuid"]
@@ -60,7 +66,9 @@ class Retiring(RetiringCase):
 
     def test_drained_nodes_give_their_files_away(self) -> None:
         blob = self.store_on_both("kept")
+        self.drain_and_await_verification(self.second)
         self.assertIn("Nothing in use is left", self.typed("node", "drain", self.second.name)[1])
+        self.drain_and_await_verification(self.third)
         self.warns("No undrained node has 1 file (sf://upload/team/kept)", "node", "drain", self.third.name)
         self.sf("node", "undrain", self.node.name)
         wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.third.name}/contents")["files"], 30,
@@ -155,7 +163,8 @@ class OnThePage(InBrowser, RetiringCase):
     def test_it_names_what_is_left_and_what_is_missing(self) -> None:
         browser = self.browser
         self.store_on_both("nightly")
-        self.drain_only(*self.nodes)
+        for node in self.nodes:
+            self.drain_and_await_verification(node)
         self.log_in("system", SYSTEM_KEY)
         browser.wait_text("has yet to copy 1 file")
         browser.wait_text("Nothing in use is left here")
