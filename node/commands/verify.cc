@@ -120,7 +120,8 @@ Result<void> VerifyStoredFiles(const fs::path& storage) {
   const std::size_t left = unchecked + ReportRepairs(storage, damaged);
   std::fflush(stdout);
   if (left == 0) return {};
-  return Fail(Code::kCorrupt, "files that are damaged or unreadable: {}; see sf status", left);
+  return Fail(Code::kCorrupt, "files that are damaged or unreadable: {}; see docs/integrity.md",
+              left);
 }
 
 }  // namespace sf
