@@ -3,7 +3,7 @@
 
 Each file in released/ was recorded from a build of the commit in its name:
 
-    SF_RECORD=COMMIT SF_BUILD=ITS_BUILD tests/functional/run test_released
+    SF_RECORD=COMMIT SF_BUILD=ITS_BUILD tests/functional/run -k routes test_released
 """
 
 import json
@@ -14,7 +14,7 @@ import subprocess
 import unittest
 
 from support import disk_images
-from support.cluster import SF, Node, cluster, wait_for
+from support.cluster import SF, SYSTEM_KEY, Node, cluster, wait_for
 
 RELEASED = pathlib.Path(__file__).parent / "released"
 RECORD = os.environ.get("SF_RECORD")
@@ -22,6 +22,7 @@ FILES = ("backup", "secrets.json", "picture.json", "role.json", "node_name", "im
 LOST_FOUND_SCHEMA = 25
 NAMED = r"#/components/schemas/(\w+)"
 VIEWS = ("/instances/kept", "/networks/kept", "/networks/kept/dns")
+NO_LIBVIRT = {"LIBVIRT_URI": "qemu+unix:///system?socket=/none"}
 
 
 def fields_in(part, above=""):
@@ -66,6 +67,27 @@ def surface_of(node):
     return {name: " ".join(sorted(set(words))) for name, words in surface.items()}
 
 
+def lab_file(image):
+    """Its requests have the short and the long form, and leave most fields to their defaults."""
+    short = {"image": image, "memory": 128, "spare_disk": 1}
+    long = {"cpus": 1, "memory": 128, "disk": [{"size": 1}], "networks": ["front"], "user_data": "#!/bin/sh\n",
+            "metadata": {"tags": ["web"]}}
+    return {"name": "lab", "networks": ["front"],
+            "instances": [{"name": "short", **short}, {"name": "long", **long, "ports": [22]}],
+            "groups": [{"name": "pool", "instance": short, "ready": "created"},
+                       {"name": "web", "instance": long, "ready": "created", "ports": ["80:8080"]}]}
+
+
+def apply(node, lab, *flags):
+    login = {"SHAKENFIST_API_URL": node.url, "SHAKENFIST_NAMESPACE": "system", "SHAKENFIST_KEY": SYSTEM_KEY}
+    return subprocess.check_output([SF, "apply", "-", *flags], input=json.dumps(lab), env=login, text=True, timeout=600)
+
+
+def current_members(node):
+    return sorted(member["uuid"] for group in node.client().call("GET", "/groups") for member in group["members"]
+                  if member["state"] in ("ready", "starting", "off"))
+
+
 class Released(unittest.TestCase):
     maxDiff = None
 
@@ -95,6 +117,11 @@ class Released(unittest.TestCase):
         node.tool("backup", f"/srv/{RECORD}/backup")
         release["files"] = {str(path.relative_to(node.storage)): path.read_text()
                             for pattern in FILES for path in node.storage.glob(pattern)}
+        node.start()
+        lab = lab_file(cluster().images.offer("/released.qcow2", disk_images.qcow2()))
+        apply(node, lab, "--async", "block")
+        node.tool("backup", f"/srv/{RECORD}/lab")
+        release["lab"] = {"file": lab, "members": current_members(node), "backup": (node.storage / "lab").read_text()}
         (RELEASED / f"{RECORD}.json").write_text(json.dumps(release, indent=1, sort_keys=True) + "\n")
 
     def assert_has(self, then, now, where):
@@ -120,7 +147,7 @@ class Released(unittest.TestCase):
         # The node first reads picture.json, because the database is away, and then the rows. Without libvirt, it
         # records nothing about the guest meanwhile.
         for source in ({"SQL_URL": "mysql://nobody:none@127.0.0.1:1/away"}, {}):
-            node.start({**source, "RAM_OVERCOMMIT_RATIO": None, "LIBVIRT_URI": "qemu+unix:///system?socket=/none"})
+            node.start({**source, "RAM_OVERCOMMIT_RATIO": None, **NO_LIBVIRT})
             views = {path: node.client().call("GET", path) for path in release["views"]}
             self.assert_has(release["views"], views, source)
             node.kill()
@@ -146,3 +173,20 @@ class Released(unittest.TestCase):
             return
         for path in sorted(RELEASED.iterdir()):
             self.assert_keeps(self.node(path.stem), json.loads(path.read_text()))
+
+    def test_the_groups_and_instances_of_a_lab_count_as_unchanged(self):
+        """A member has the digest of its group's request, so one new default in a request would replace them all."""
+        lab = json.loads((RELEASED / "11500d1.json").read_text())["lab"]
+        node = self.node("lab_11500d1")
+        node.storage.mkdir()
+        (node.storage / "backup").write_text(lab["backup"])
+        done = node.tool("restore", f"{node.options['STORAGE_PATH']}/backup")
+        self.assertEqual(0, done.returncode, done)
+        # Without libvirt, the node does not notice that the guests are missing.
+        node.start(NO_LIBVIRT)
+        self.addCleanup(node.tool, "clear-host")
+        self.addCleanup(node.kill)
+        self.assertEqual("nothing to change\n", apply(node, lab["file"], "--dry-run"))
+        node.client().call("POST", "/groups/web", {"instance": {"memory": 128}})
+        self.assertEqual(2, len(lab["members"]))
+        self.assertEqual(lab["members"], current_members(node))
