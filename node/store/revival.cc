@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/revival.h"
 
+#include <cstdint>
 #include <limits>
 #include <string>
 
@@ -21,15 +22,28 @@ constexpr const char* kForgetStatements[] = {
     "UPDATE nodes SET state = 'stopped', heartbeat = 0 WHERE state <> 'deleted'"};
 
 /// Leaves the instance without a node, so that it is not deleted with that.
-Result<void> LoseDisks(Store& store, const InstanceId& id, const std::string& node) {
-  const std::string message = fmt::format(
-      "its disks were lost with node {}: rebuild it, from a snapshot if it has one", node);
+Result<void> LoseDisks(Store& store, const InstanceId& id, const std::string& node,
+                       bool has_deadline) {
+  const std::string message =
+      fmt::format("its disks were lost with node {}: rebuild it, from a snapshot if it has one{}",
+                  node, has_deadline ? ", and check its deadline" : "");
   return store.database.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(ChangeState(session, id, Transition::kLoseDisks, message));
     return store.events.Add(
         session,
         {.object_type = "instance", .object = id.value, .message = "instance failed: " + message});
   });
+}
+
+/// An owner may have lifted a deadline after the backup, and needs time to do that again.
+Result<void> PostponeDeadlines(Store& store) {
+  constexpr std::int64_t kGraceS = 86400;
+  const auto due =
+      TRY(store.database.Query("SELECT uuid FROM instances WHERE state = 'error' AND delete_at > 0"
+                               " AND delete_at < UNIX_TIMESTAMP(NOW(6)) + ?",
+                               kGraceS));
+  for (const Row& row : due) TRY(store.instances.DeleteAfter(InstanceId(row.Text(0)), kGraceS));
+  return {};
 }
 
 /// A backup has no file for these, so they would count as lost.
@@ -54,11 +68,13 @@ Result<std::size_t> ForgetMachines(Store& store) {
   for (const Row& row : TRY(database.Query("SELECT DISTINCT instance_uuid FROM snapshots")))
     TRY(store.snapshots.Fail(InstanceId(row.Text(0)), "its node was lost"));
   const auto kept =
-      TRY(database.Query("SELECT uuid, node FROM instances WHERE group_uuid = ''"
+      TRY(database.Query("SELECT uuid, node, delete_at FROM instances WHERE group_uuid = ''"
                          " AND state NOT IN ('delete-wait', 'deleted')"));
-  for (const Row& row : kept) TRY(LoseDisks(store, InstanceId(row.Text(0)), row.Text(1)));
+  for (const Row& row : kept)
+    TRY(LoseDisks(store, InstanceId(row.Text(0)), row.Text(1), row.Real(2) > 0));
   for (const NodeRecord& node : TRY(store.nodes.List())) TRY(store.nodes.Delete(node.name));
   TRY(database.Execute("UPDATE instances SET node = ? WHERE node = ''", store.self));
+  TRY(PostponeDeadlines(store));
   TRY(ReapUnusedBlobs(store));
   return kept.size();
 }
