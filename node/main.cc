@@ -16,8 +16,10 @@
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/key_rotation.h"
 #include "node/cluster/own_backups.h"
+#include "node/commands/backup/list.h"
 #include "node/commands/backup/restore.h"
 #include "node/commands/backup/save.h"
+#include "node/commands/backup/schedule.h"
 #include "node/commands/clear_host.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
@@ -110,7 +112,11 @@ Result<void> RotateKey(const Config& config) {
 }
 
 Result<void> Backup(const Invocation& invocation) {
-  if (!invocation.backup_folder.empty()) return SaveCluster(invocation);
+  if (!invocation.listed_directory.empty()) return ListSavedImages(invocation.listed_directory);
+  if (invocation.off) return DisableDailyBackup(invocation.config);
+  if (invocation.scheduled) return RunScheduledBackup(invocation.config);
+  if (invocation.daily) return EnableDailyBackup(invocation);
+  if (!invocation.backup_folder.empty()) return SaveOnce(invocation);
   const BackupDone done = TRY(TakeBackup(invocation.config, invocation.backup_file));
   // Not to standard output, which may get the backup.
   fmt::print(stderr, "The cluster {} is backed up, as of {}: {} lines, schema version {}.\n",

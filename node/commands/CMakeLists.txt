@@ -27,5 +27,9 @@ sf_library(sf_commands
   backup/save.cc
   rotate_secrets.cc
   restart_check.cc
-  verify.cc)
+  verify.cc
+  backup/list.cc
+  backup/retention.cc
+  backup/schedule.cc
+  backup/verification.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

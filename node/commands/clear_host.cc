@@ -21,6 +21,7 @@
 #include "node/base/text.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/cluster/database_hosts.h"
+#include "node/commands/backup/schedule.h"
 #include "node/commands/database/database_copies.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/systemd_unit.h"
@@ -201,6 +202,8 @@ Result<void> LeaveCluster(const Invocation& invocation) {
   for (const std::string& done : TRY(ClearHost(config))) fmt::print("removed: {}\n", done);
   // Before the copy here stops, because only then can the others be told.
   if (cluster_stays) TRY(DeleteRecord(config, invocation.force));
+  TRY(StopBackupTimer());
+  if (cluster_stays) WarnOfOrphanedSchedule(config);
   const std::string shortage = cluster_stays ? FindReplicaShortage(config).value_or("") : "";
   if (has_database || HasReplacedCopy(config)) TRY(RemoveOwnDatabase(config));
   TRY(RemoveDatabaseGuard(config));

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/backup/contents.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "images/digest.h"
 #include "node/base/json_text.h"
 #include "node/base/number.h"
+#include "node/base/text.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/backup_file.h"
-#include "node/commands/backup/folder.h"
 
 namespace sf {
 namespace {
@@ -19,11 +21,7 @@ namespace {
 using SavedRow = std::map<std::string, std::string>;
 using SavedTables = std::map<std::string, std::vector<SavedRow>>;
 
-Result<SavedTables> ReadTables(const std::filesystem::path& backup,
-                               const std::set<std::string>& names) {
-  const BackupStream file = TRY(OpenBackup(backup));
-  BackupReader reader(file.get());
-  TRY(reader.Begin());
+Result<SavedTables> ReadTables(BackupReader& reader, const std::set<std::string>& names) {
   SavedTables tables;
   std::string table;
   std::vector<std::string> columns;
@@ -41,6 +39,12 @@ Result<SavedTables> ReadTables(const std::filesystem::path& backup,
   return tables;
 }
 
+std::map<std::string, SavedRow> IndexBy(std::vector<SavedRow>& rows, const char* column) {
+  std::map<std::string, SavedRow> index;
+  for (SavedRow& row : rows) index[row[column]] = row;
+  return index;
+}
+
 struct BlobUse {
   std::string by;
   bool is_named = false;
@@ -54,8 +58,7 @@ std::map<std::string, BlobUse> FindUses(SavedTables& tables) {
   for (SavedRow& row : tables["agent_operation_blobs"])
     uses[row["blob_uuid"]].by = "a file of agent operation " + row["operation_uuid"];
 
-  std::map<std::string, SavedRow> artifacts;
-  for (SavedRow& row : tables["artifacts"]) artifacts[row["uuid"]] = row;
+  auto artifacts = IndexBy(tables["artifacts"], "uuid");
   for (SavedRow& version : tables["artifact_versions"]) {
     SavedRow& artifact = artifacts[version["artifact_uuid"]];
     if (artifact["live"] != "1") continue;
@@ -76,7 +79,7 @@ Result<Blob> ToSavedBlob(SavedRow& row) {
     return ToNumber<std::int64_t>(row[column]).value_or(0);
   };
   // It becomes the name of a file.
-  if (!IsSha256(row["sha256"]))
+  if (!images::IsSha256(row["sha256"]))
     return Fail(Code::kCorrupt, "the backup is broken: blob {} has no digest", row["uuid"]);
   return Blob{.uuid = BlobId(row["uuid"]),
               .sha256 = row["sha256"],
@@ -89,6 +92,114 @@ Result<Blob> ToSavedBlob(SavedRow& row) {
               .fetched_at = ToNumber<double>(row["fetched_at"]).value_or(0)};
 }
 
+nlohmann::json JsonIn(SavedRow& row, const char* column) {
+  return nlohmann::json::parse(row[column], nullptr, /*allow_exceptions=*/false);
+}
+
+std::string LineageIn(SavedRow& instance) {
+  const std::string lineage = TextAt(JsonIn(instance, "spec"), "lineage");
+  return lineage.empty() ? instance["uuid"] : lineage;
+}
+
+/// Returns the layers of each file by the UUID of its blob.
+std::map<std::string, std::vector<Blob>> FindLayers(SavedTables& tables,
+                                                    const std::vector<NeededFile>& files) {
+  std::map<std::string, std::vector<Blob>> layers;
+  for (const NeededFile& file : files) layers[file.blob.uuid.value] = {file.blob};
+  // A backup has rows in the order of their keys, so the nearest base comes first.
+  for (SavedRow& row : tables["blob_bases"]) {
+    if (layers.contains(row["blob_uuid"]) && layers.contains(row["base_uuid"]))
+      layers[row["blob_uuid"]].push_back(layers[row["base_uuid"]].front());
+  }
+  return layers;
+}
+
+/// Names everything except a named snapshot, by the URL of its artifact.
+void NameByUrl(SavedImage& image, const std::string& url,
+               std::map<std::string, SavedRow>& instances) {
+  const std::filesystem::path parts = url;
+  if (url.starts_with("sf://instance/")) {
+    image.kind = "snapshot";
+    image.device = parts.filename();
+    image.name = parts.parent_path().filename();
+    // An upload can claim any URL, and must not pass for a snapshot of another namespace.
+    const auto instance = instances.find(image.name);
+    if (instance != instances.end() && instance->second["namespace"] == image.owner) {
+      image.name = instance->second["name"];
+      image.lineage = LineageIn(instance->second);
+    }
+  } else {
+    image.kind = url.starts_with("sf://upload/") ? "upload" : "image";
+    image.name = url.starts_with("sf://") ? parts.filename().string() : WithoutQueries(url);
+  }
+}
+
+void NameSnapshotDisk(SavedImage& image, SavedRow& snapshot) {
+  image.kind = "snapshot";
+  image.name = TextAt(JsonIn(snapshot, "instance_record"), "name") + "/" + snapshot["name"];
+  image.lineage = snapshot["lineage"];
+  const nlohmann::json parts = JsonIn(snapshot, "parts");
+  for (const auto& part : parts.items()) {
+    if (part.value() == nlohmann::json(image.layers.front().uuid.value)) image.device = part.key();
+  }
+}
+
+std::vector<SavedImage> FindImages(SavedTables& tables, const std::vector<NeededFile>& files) {
+  const auto layers = FindLayers(tables, files);
+  auto artifacts = IndexBy(tables["artifacts"], "uuid");
+  auto instances = IndexBy(tables["instances"], "uuid");
+  auto named = IndexBy(tables["named_snapshots"], "artifact_uuid");
+  std::vector<SavedImage> images;
+  for (SavedRow& version : tables["artifact_versions"]) {
+    SavedRow& artifact = artifacts[version["artifact_uuid"]];
+    if (artifact["live"] != "1" || !layers.contains(version["blob_uuid"])) continue;
+    SavedImage& image = images.emplace_back();
+    image.owner = artifact["namespace"];
+    image.layers = layers.at(version["blob_uuid"]);
+    image.created_at = image.layers.front().fetched_at;
+    if (named.contains(artifact["uuid"])) {
+      NameSnapshotDisk(image, named[artifact["uuid"]]);
+      image.created_at = ToNumber<double>(artifact["created_at"]).value_or(0);
+    } else {
+      NameByUrl(image, artifact["source_url"], instances);
+    }
+    for (std::string* const text : {&image.name, &image.device})
+      std::ranges::replace_if(*text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  }
+  return images;
+}
+
+std::vector<SavedInstance> FindInstances(SavedTables& tables,
+                                         const std::vector<SavedImage>& images) {
+  std::set<std::string> with_snapshot, taking_snapshot;
+  for (const SavedImage& image : images) with_snapshot.insert(image.lineage);
+  for (SavedRow& row : tables["snapshots"]) {
+    if (row["state"] != "error") taking_snapshot.insert(row["instance_uuid"]);
+  }
+  std::map<std::string, std::vector<std::string>> devices;
+  for (SavedRow& row : tables["instance_disks"])
+    devices[row["instance_uuid"]].push_back(row["device"]);
+  std::vector<SavedInstance> instances;
+  for (SavedRow& row : tables["instances"]) {
+    if (row["state"] == "deleted" || row["state"] == "delete-wait") continue;
+    const std::string lineage = LineageIn(row);
+    instances.push_back({.name = row["namespace"] + "/" + row["name"],
+                         .lineage = lineage,
+                         .devices = devices[row["uuid"]],
+                         .is_in_group = !row["group_uuid"].empty(),
+                         .has_snapshot = with_snapshot.contains(lineage),
+                         .is_taking_snapshot = taking_snapshot.contains(row["uuid"])});
+  }
+  return instances;
+}
+
+Result<std::time_t> TimeOfBackup(const BackupHead& head) {
+  std::tm parts = {};
+  if (::strptime(head.taken_at.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr)
+    return Fail(Code::kCorrupt, "the backup is broken: it has no time");
+  return ::timegm(&parts);
+}
+
 }  // namespace
 
 Result<BackupContents> ReadContents(const std::filesystem::path& backup) {
@@ -96,14 +207,21 @@ Result<BackupContents> ReadContents(const std::filesystem::path& backup) {
                                        "artifact_versions",
                                        "artifacts",
                                        "blob_bases",
-
                                        "blobs",
                                        "instance_disks",
+                                       "instances",
+                                       "named_snapshots",
                                        "networks",
-                                       "nodes"};
-  SavedTables tables = TRY(ReadTables(backup, names));
+                                       "nodes",
+                                       "snapshots"};
+  const BackupStream file = TRY(OpenBackup(backup));
+  BackupReader reader(file.get());
+  const BackupHead head = TRY(reader.Begin());
+  SavedTables tables = TRY(ReadTables(reader, names));
   const auto uses = FindUses(tables);
   BackupContents contents;
+  contents.path = backup;
+  contents.taken_at = TRY(TimeOfBackup(head));
   for (SavedRow& row : tables["blobs"]) {
     const auto use = uses.find(row["uuid"]);
     if (use == uses.end()) continue;
@@ -117,6 +235,8 @@ Result<BackupContents> ReadContents(const std::filesystem::path& backup) {
   for (SavedRow& network : tables["networks"]) {
     if (network["vni"] == "0") contents.options["FLOATING_NETWORK"] = network["netblock"];
   }
+  contents.images = FindImages(tables, contents.files);
+  contents.instances = FindInstances(tables, contents.images);
   return contents;
 }
 

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/backup/folder.h"
 
+#include <fmt/chrono.h>
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <cstdio>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <system_error>
 
+#include "images/digest.h"
 #include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/cluster/backup.h"
@@ -16,6 +20,7 @@ namespace sf {
 namespace {
 
 namespace fs = std::filesystem;
+using images::IsSha256;
 
 constexpr const char* kFolderLabel = "cluster.json";
 constexpr const char* kFileFolders[] = {"blobs", "images"};
@@ -31,17 +36,14 @@ bool IsInNewFolder(const fs::path& entry) {
          entry.stem() == kFolderLabel;
 }
 
-/// Whether BackupFolder::Finish() has named it.
-bool IsBackupOfRun(const fs::path& path) {
-  return ::fnmatch("*-[0-9]*T[0-9]*Z.backup", path.filename().c_str(), 0) == 0;
-}
-
 }  // namespace
 
-bool IsSha256(std::string_view text) {
-  constexpr std::size_t kDigits = 64;
-  return text.size() == kDigits &&
-         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+bool IsBackupOfTimer(const fs::path& backup) {
+  return ::fnmatch("*-timer-[0-9]*T[0-9]*Z.backup", backup.filename().c_str(), 0) == 0;
+}
+
+bool IsBackupOfRun(const fs::path& backup) {
+  return ::fnmatch("*-[0-9]*T[0-9]*Z.backup", backup.filename().c_str(), 0) == 0;
 }
 
 Result<void> BackupFolder::CheckBelongsTo(const std::string& cluster_id) const {
@@ -82,8 +84,9 @@ Result<StorageLock> BackupFolder::Begin(const Config& config, const std::string&
   return lock;
 }
 
-Result<fs::path> BackupFolder::Finish(const BackupHead& head) const {
-  std::string name = fmt::format("{:.8}-{}.backup", head.cluster_id, head.taken_at);
+Result<fs::path> BackupFolder::Finish(const BackupHead& head, bool by_timer) const {
+  std::string name =
+      fmt::format("{:.8}-{}{}.backup", head.cluster_id, by_timer ? "timer-" : "", head.taken_at);
   std::erase(name, ':');  // rsync and scp would take the name for a host.
   TRY(ReplaceFile(Unfinished(), root_ / name));
   File folder = TRY(File::OpenForReading(root_ / "."));
@@ -92,20 +95,16 @@ Result<fs::path> BackupFolder::Finish(const BackupHead& head) const {
 }
 
 // The backups go first, so that an interruption leaves none without its files.
-Result<std::size_t> BackupFolder::Prune(const fs::path& backup,
-                                        const std::vector<NeededFile>& needed) const {
-  std::set<fs::path> kept = {backup};
-  for (const NeededFile& file : needed) {
-    if (const auto saved = Find(file.blob)) kept.insert(saved->path);
-  }
+Result<std::size_t> BackupFolder::Prune(const Retention& kept) const {
   std::vector<fs::path> old;
   for (const fs::path& file : ListFolder(root_)) {
-    if (IsBackupOfRun(file) && !kept.contains(file)) old.push_back(file);
+    if (IsBackupOfRun(file) && !kept.backups.contains(file)) old.push_back(file);
   }
-  for (const char* const name : kFileFolders) {
-    for (const fs::path& file : ListFolder(root_ / name)) {
-      if (IsSha256(file.stem().string()) && !kept.contains(file)) old.push_back(file);
-    }
+  // Only names are compared, so that a needed file also stays if it is damaged.
+  std::set<fs::path> needed;
+  for (const Blob& blob : kept.files) needed.insert(PathOf(blob, blob.sha256).replace_extension());
+  for (const SavedFile& file : Files()) {
+    if (!needed.contains(fs::path(file.path).replace_extension())) old.push_back(file.path);
   }
   for (const fs::path& file : old) TRY(RemoveAll(file));
   return old.size();
@@ -128,6 +127,43 @@ std::optional<SavedFile> BackupFolder::Find(const Blob& blob) const {
     if (path.stem() == blob.sha256 && IsSha256(digest)) return SavedFile{path, digest};
   }
   return std::nullopt;
+}
+
+std::vector<SavedFile> BackupFolder::Files() const {
+  std::vector<SavedFile> files;
+  for (const char* const name : kFileFolders) {
+    for (const fs::path& path : ListFolder(root_ / name)) {
+      const std::string stem = path.stem();
+      const std::string digest = path.has_extension() ? path.extension().string().substr(1) : stem;
+      if (IsSha256(stem) && IsSha256(digest)) files.push_back({path, digest});
+    }
+  }
+  return files;
+}
+
+BackupCatalog BackupFolder::ReadCatalog() const {
+  BackupCatalog catalog;
+  for (const fs::path& path : ListFolder(root_)) {
+    if (path.extension() != ".backup") continue;
+    if (auto contents = ReadContents(path)) {
+      catalog.backups.push_back(*std::move(contents));
+    } else {
+      fmt::print(stderr, "Unreadable: {}: {}\n", path.string(), contents.error().message);
+      catalog.is_whole = false;
+    }
+  }
+  std::ranges::stable_sort(catalog.backups, std::greater(), &BackupContents::taken_at);
+  return catalog;
+}
+
+bool BackupFolder::HasBackupSince(std::time_t time) const {
+  if (time == 0) return Exists(root_ / kFolderLabel);
+  const std::string ending = fmt::format("{:%FT%H%M%S}Z.backup", fmt::gmtime(time));
+  return std::ranges::any_of(ListFolder(root_), [&](const fs::path& path) {
+    const std::string name = path.filename();
+    return IsBackupOfRun(path) && name.size() > ending.size() &&
+           name.substr(name.size() - ending.size()) >= ending;
+  });
 }
 
 Result<fs::path> BackupFolder::NewestBackup() const {

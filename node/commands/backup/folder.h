@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <ctime>
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "node/base/result.h"
 #include "node/cluster/backup_file.h"
 #include "node/commands/backup/contents.h"
+#include "node/commands/backup/retention.h"
 #include "node/daemon/storage_lock.h"
 #include "node/model/artifact.h"
 #include "node/options/config.h"
@@ -18,17 +19,26 @@
 
 namespace sf {
 
-bool IsSha256(std::string_view text);
-
 struct SavedFile {
   std::filesystem::path path;
   std::string sha256;  ///< The file should have this digest.
 };
 
+struct BackupCatalog {
+  std::vector<BackupContents> backups;  ///< the newest first
+  bool is_whole = true;                 ///< false if a backup is unreadable
+};
+
+bool IsBackupOfTimer(const std::filesystem::path& backup);
+/// False for a backup that the operator has named.
+bool IsBackupOfRun(const std::filesystem::path& backup);
+
 /// The folder of `sf-node backup --to`:
 ///
 ///     cluster.json                the cluster's id, and its shared options
 ///     ID-TIME.backup              the database, once for each run
+///     ID-timer-TIME.backup        the same, of a daily run
+///     verified.json               the damaged files, and where the verification goes on
 ///     blobs/SHA256                a stored blob
 ///     images/SHA256.FILE_SHA256   the qcow2 that a node has made of a named image from a URL
 ///
@@ -43,14 +53,19 @@ class BackupFolder {
   /// The database is written to this file first.
   std::filesystem::path Unfinished() const { return root_ / "database.partial"; }
   /// Makes Unfinished() the newest backup, and returns its path.
-  Result<std::filesystem::path> Finish(const BackupHead& head) const;
-  /// Deletes the backups of other runs, and the files that only they need. Returns their number.
-  Result<std::size_t> Prune(const std::filesystem::path& backup,
-                            const std::vector<NeededFile>& needed) const;
+  Result<std::filesystem::path> Finish(const BackupHead& head, bool by_timer) const;
+  /// Deletes all other backups of runs, and all other saved files. Returns their number.
+  Result<std::size_t> Prune(const Retention& kept) const;
 
   std::filesystem::path PathOf(const Blob& blob, const std::string& file_sha256) const;
   /// Reads no file.
   std::optional<SavedFile> Find(const Blob& blob) const;
+  /// Returns all saved blobs and images, sorted by path.
+  std::vector<SavedFile> Files() const;
+  /// Reads and checks each file *.backup, and prints the name of each that is unreadable.
+  BackupCatalog ReadCatalog() const;
+  /// Whether a run has begun here, and, unless `time` is 0, a backup from then or later is here.
+  bool HasBackupSince(std::time_t time) const;
   /// These two also accept a folder that an operator has filled with daily backups.
   Result<std::filesystem::path> NewestBackup() const;
   OptionTexts Options(const std::string& cluster_id) const;

@@ -6,12 +6,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "compute/capacity.h"
@@ -21,6 +23,7 @@
 #include "node/commands/backup/contents.h"
 #include "node/commands/backup/folder.h"
 #include "node/commands/backup/node_files.h"
+#include "node/commands/backup/retention.h"
 #include "node/daemon/settings.h"
 #include "node/store/store.h"
 
@@ -36,11 +39,12 @@ bool IsSameDisk(const std::filesystem::path& one, const std::filesystem::path& o
          first.st_dev == second.st_dev;
 }
 
-/// Copies the files that the folder lacks, and prints each failure.
+/// Copies the files that the folder lacks or that are damaged there, and prints each failure.
 class FileSaver {
  public:
-  FileSaver(const Config& config, const store::Store& store, const BackupFolder& folder)
-      : config_(config), store_(store), folder_(folder) {}
+  FileSaver(const Config& config, const store::Store& store, const BackupFolder& folder,
+            DamagedFiles damaged)
+      : config_(config), store_(store), folder_(folder), damaged_(std::move(damaged)) {}
 
   void SaveAll(const std::vector<NeededFile>& files) {
     std::atomic<std::size_t> next = 0;
@@ -57,15 +61,17 @@ class FileSaver {
 
  private:
   void Save(const NeededFile& file) {
-    if (folder_.Find(file.blob)) return;
+    const auto saved = folder_.Find(file.blob);
+    if (saved && !damaged_.contains(saved->path)) return;
     // Its owner may have deleted it since the run began.
     if (const auto rows = store_.blobs.List({.uuid = file.blob.uuid}); rows && rows->empty())
       return;
     const auto bytes = static_cast<std::uint64_t>(file.blob.size);
     auto done = CheckRoom(bytes_under_way_ += bytes);
-    if (done) done = CopyFromAnyNode(file.blob);
+    if (done) done = CopyFromAnyNode(file.blob, saved);
     bytes_under_way_ -= bytes;
     ++(done ? copied_ : failed_);
+    if (done && saved) fmt::print("Replaced: {}\n", file.name);
     if (!done) fmt::print(stderr, "Not saved: {}: {}\n", file.name, done.error().message);
   }
 
@@ -78,15 +84,18 @@ class FileSaver {
                 "it would leave less than DISK_RESERVE on this node's disk; use another disk");
   }
 
-  Result<void> CopyFromAnyNode(const Blob& blob) const {
+  Result<void> CopyFromAnyNode(const Blob& blob, const std::optional<SavedFile>& replaced) const {
     auto holders = TRY(store_.image_sources.Holders(blob.uuid));
     if (holders.empty()) return Fail(Code::kNotFound, "no node has it");
     std::partition(holders.begin(), holders.end(),
                    [&](const BlobLocation& one) { return one.node == store_.self; });
     std::vector<std::string> causes;
     for (const BlobLocation& holder : holders) {
-      auto done = CopyChecked(SourceOnNode(config_, blob, holder), holder.file_sha256,
-                              folder_.PathOf(blob, holder.file_sha256), Readable::kByOwner);
+      const auto target = folder_.PathOf(blob, holder.file_sha256);
+      auto done = CopyChecked(SourceOnNode(config_, blob, holder), holder.file_sha256, target,
+                              Readable::kByOwner);
+      // Each node makes its own file of an image from a URL, so the name may differ.
+      if (done && replaced && replaced->path != target) return RemoveAll(replaced->path);
       if (done || done.error().code == Code::kNoCapacity) return done;
       causes.push_back(fmt::format("node {}: {}", holder.node, done.error().message));
       if (done.error().code == Code::kCorrupt) fmt::print(stderr, "Warning: {}\n", causes.back());
@@ -97,43 +106,111 @@ class FileSaver {
   const Config& config_;
   const store::Store& store_;
   const BackupFolder& folder_;
+  const DamagedFiles damaged_;
   std::atomic<std::uint64_t> bytes_under_way_ = 0;
   std::atomic<std::size_t> copied_ = 0;
   std::atomic<std::size_t> failed_ = 0;
 };
 
+void PrintUnsavedInstances(const std::vector<SavedInstance>& instances) {
+  std::size_t unsaved = 0;
+  for (const SavedInstance& instance : instances) {
+    if (!instance.is_in_group && !instance.has_snapshot) ++unsaved;
+    if (instance.is_taking_snapshot)
+      fmt::print(stderr, "Warning: a snapshot of {} is under way, and is not in this backup.\n",
+                 instance.name);
+  }
+  fmt::print("Instances outside groups without a snapshot: {}.\n", unsaved);
+}
+
+/// Checks the databases of all backups, and deletes the backups that have expired.
+Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& request,
+                           const BackupContents& newest, const DamagedFiles& damaged) {
+  const bool prunes = request.prune || request.keep_days;
+  if (!prunes && request.verify != VerifyScope::kAll) return {};
+  const BackupCatalog catalog = folder.ReadCatalog();
+  if (!catalog.is_whole) {
+    // Nothing else tells which files it needs.
+    return Fail(Code::kCorrupt, "a backup is unreadable{}: replace or delete the file named above",
+                prunes ? ", so nothing is pruned" : "");
+  }
+  if (!prunes) return {};
+  const auto is_expired = [&](const BackupContents& backup) {
+    if (!request.keep_days) return IsBackupOfRun(backup.path) && backup.path != newest.path;
+    return IsBackupOfTimer(backup.path) && std::chrono::seconds(newest.taken_at - backup.taken_at) >
+                                               std::chrono::days(*request.keep_days);
+  };
+  const auto is_intact = [&](const Blob& blob) {
+    const auto saved = folder.Find(blob);
+    return saved && !damaged.contains(saved->path);
+  };
+  const Retention kept = PlanRetention(catalog.backups, newest.instances, is_expired, is_intact);
+  if (!kept.backups.contains(newest.path))
+    return Fail(Code::kUnavailable, "cannot list {}, so nothing is pruned", folder.root().string());
+  for (const SavedImage& snapshot : kept.last_snapshots) {
+    fmt::print("Kept: the snapshot {} of {}, because its disk {} has no newer one.\n",
+               snapshot.name, snapshot.owner, snapshot.device);
+  }
+  const std::size_t pruned = TRY(folder.Prune(kept));
+  fmt::print("Old files deleted: {}.\n", pruned);
+  return {};
+}
+
+Result<void> CheckNoDamageIsLeft(const DamagedFiles& damaged) {
+  const auto left = std::ranges::count_if(damaged, Exists);
+  if (left == 0) return {};
+  return Fail(Code::kCorrupt,
+              "this backup is complete, but earlier ones have damaged files that the cluster no "
+              "longer has: {}. Replace them from another copy, or delete them",
+              left);
+}
+
 }  // namespace
 
-Result<void> SaveCluster(const Invocation& invocation) {
-  const Config& config = invocation.config;
-  const auto store = OpenStore(config);
-  const std::string cluster_id = TRY(store->cluster.Get("id"));
-  const BackupFolder folder(invocation.backup_folder);
+Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
+                                const SaveRequest& request) {
+  const std::string cluster_id = TRY(store.cluster.Get("id"));
+  const BackupFolder folder(request.directory);
   const StorageLock lock = TRY(folder.Begin(config, cluster_id));
   if (IsSameDisk(folder.root(), "/") || IsSameDisk(folder.root(), config.storage_path)) {
     fmt::print(stderr, "Warning: {} is on this node's own disk, so copy it elsewhere.\n",
                folder.root().string());
   }
-  const std::time_t began = std::time(nullptr);
+  DamagedFiles damaged = TRY(VerifySavedFiles(folder, request.verify));
+  for (const auto& path : damaged) fmt::print(stderr, "Damaged: {}\n", path.string());
+  if (request.verify == VerifyScope::kAll)
+    fmt::print("Files verified: {}, of which {} damaged.\n", folder.Files().size(), damaged.size());
+
   const BackupHead head = TRY(TakeBackup(config, folder.Unfinished())).head;
-  const std::vector<NeededFile> files = TRY(ReadContents(folder.Unfinished())).files;
-  FileSaver saver(config, *store, folder);
-  saver.SaveAll(files);
-  const std::filesystem::path backup = TRY(folder.Finish(head));
+  BackupContents backup = TRY(ReadContents(folder.Unfinished()));
+  FileSaver saver(config, store, folder, damaged);
+  saver.SaveAll(backup.files);
+  backup.path = TRY(folder.Finish(head, /*by_timer=*/request.keep_days.has_value()));
+  if (!damaged.empty()) damaged = TRY(VerifySavedFiles(folder, VerifyScope::kKnownDamage));
   fmt::print("The cluster {} is saved in {}, as of {}. Files: {}, of which {} new.\n", cluster_id,
-             folder.root().string(), head.taken_at, files.size() - saver.failed(), saver.copied());
+             folder.root().string(), head.taken_at, backup.files.size() - saver.failed(),
+             saver.copied());
+  PrintUnsavedInstances(backup.instances);
   if (saver.failed() > 0) {
     // An earlier backup may have the only usable snapshot of an instance.
     return Fail(Code::kUnavailable,
-                "the backup lacks {} of {} files{}: mend the causes above, or delete those images "
+                "the backup lacks {} of {} files{}: fix the causes above, or delete those images "
                 "and snapshots, and repeat it",
-                saver.failed(), files.size(), invocation.prune ? ", so nothing is pruned" : "");
+                saver.failed(), backup.files.size(),
+                request.prune || request.keep_days ? ", so nothing is pruned" : "");
   }
-  if (invocation.prune) {
-    const std::size_t pruned = TRY(folder.Prune(backup, files));
-    fmt::print("Old files deleted: {}.\n", pruned);
-  }
-  return store->cluster.Set(store::kSavedAt, std::to_string(began));
+  TRY(store.cluster.Set(store::kSavedAt, std::to_string(backup.taken_at)));
+  TRY(CheckAndPrune(folder, request, backup, damaged));
+  return SaveOutcome{backup.taken_at, CheckNoDamageIsLeft(damaged)};
+}
+
+Result<void> SaveOnce(const Invocation& invocation) {
+  const SaveRequest request{
+      .directory = invocation.backup_folder,
+      .verify = invocation.verify ? VerifyScope::kAll : VerifyScope::kKnownDamage,
+      .prune = invocation.prune};
+  return TRY(SaveCluster(invocation.config, *OpenStore(invocation.config), request))
+      .earlier_backups;
 }
 
 }  // namespace sf

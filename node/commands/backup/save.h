@@ -1,13 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
+#include <ctime>
+#include <filesystem>
+#include <optional>
+
 #include "node/base/result.h"
+#include "node/commands/backup/verification.h"
 #include "node/options/config.h"
+#include "node/store/store.h"
 
 namespace sf {
 
-/// Runs `sf-node backup --to FOLDER`. If a file cannot be saved, it names that, saves the rest, and
-/// then fails.
-Result<void> SaveCluster(const Invocation& invocation);
+struct SaveRequest {
+  std::filesystem::path directory;
+  VerifyScope verify = VerifyScope::kKnownDamage;
+  bool prune = false;  ///< All earlier backups expire.
+  /// If it is set, the backup is the timer's, whose backups expire after this many days.
+  std::optional<std::int64_t> keep_days = {};
+};
+
+struct SaveOutcome {
+  std::time_t taken_at = 0;
+  Result<void> earlier_backups;  ///< an error if they have damaged files
+};
+
+/// Makes a complete backup, and then deletes the expired ones. If a file cannot be saved, it names
+/// that, saves the rest, deletes nothing, and fails.
+Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
+                                const SaveRequest& request);
+
+/// Runs `sf-node backup --to DIR`.
+Result<void> SaveOnce(const Invocation& invocation);
 
 }  // namespace sf

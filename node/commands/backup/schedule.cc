@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/backup/schedule.h"
+
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+#include <string>
+#include <system_error>
+
+#include "node/base/option_text.h"
+#include "node/base/text.h"
+#include "node/commands/backup/folder.h"
+#include "node/commands/backup/save.h"
+#include "node/commands/systemd_unit.h"
+#include "node/daemon/settings.h"
+#include "node/store/backup_schedule.h"
+#include "node/store/store.h"
+
+namespace sf {
+namespace {
+
+using store::BackupSchedule;
+
+constexpr const char* kBackupTimer = "sf-backup.timer";
+constexpr int kDefaultKeepDays = 14;
+
+std::string CommandToEnable(const BackupSchedule& schedule) {
+  return fmt::format("sudo sf-node backup --to {} --daily --keep-days {}",
+                     ShellQuoted(schedule.directory), schedule.keep_days);
+}
+
+Result<void> CheckTimerHasSameOptions(const Invocation& invocation) {
+  const auto& given = invocation.given;
+  if (invocation.config_file == kDefaultConfigFile && !given.contains("SQL_URL") &&
+      !given.contains("NODE_NAME") && !given.contains("STORAGE_PATH"))
+    return {};
+  return Fail(Code::kInvalid,
+              "the timer reads only {}: set SQL_URL, NODE_NAME and STORAGE_PATH there, and not by "
+              "flags or variables",
+              kDefaultConfigFile);
+}
+
+/// `setting` is the schedule as the database has it.
+Result<void> SaveBySchedule(const Config& config, store::Store& store,
+                            const BackupSchedule& schedule, const std::string& setting,
+                            VerifyScope scope) {
+  const SaveOutcome outcome = TRY(SaveCluster(
+      config, store,
+      {.directory = schedule.directory, .verify = scope, .keep_days = schedule.keep_days}));
+  BackupSchedule done = schedule;
+  done.saved_at = outcome.taken_at;
+  const auto recorded =
+      store.cluster.Replace(store::kBackupSchedule, setting, EncodeBackupSchedule(done));
+  // The operator may have changed the schedule meanwhile.
+  if (!recorded && recorded.error().code != Code::kConflict) return recorded;
+  return outcome.earlier_backups;
+}
+
+}  // namespace
+
+Result<void> EnableDailyBackup(const Invocation& invocation) {
+  const Config& config = invocation.config;
+  TRY(CheckCanChangeServices());
+  TRY(CheckTimerHasSameOptions(invocation));
+  const auto store = OpenStore(config);
+  const auto before =
+      store::DecodeBackupSchedule(TRY(store->cluster.GetOrEmpty(store::kBackupSchedule)));
+  std::error_code unknown;
+  const BackupSchedule schedule{
+      .node = config.node_name,
+      .directory = std::filesystem::absolute(invocation.backup_folder, unknown),
+      .keep_days = invocation.keep_days.value_or(before ? before->keep_days : kDefaultKeepDays),
+      .enabled_at = std::time(nullptr)};
+  // An unusable directory must not replace a schedule that works.
+  const std::string cluster_id = TRY(store->cluster.Get("id"));
+  TRY(BackupFolder(schedule.directory).Begin(config, cluster_id));
+  TRY(ChangeUnit(kBackupTimer, UnitAction::kStart));
+  const std::string setting = EncodeBackupSchedule(schedule);
+  TRY(store->cluster.Set(store::kBackupSchedule, setting));
+  fmt::print(
+      "This node saves the cluster each night, and keeps {} days. To end that: sudo sf-node backup "
+      "--off\n",
+      schedule.keep_days);
+  if (before && (before->node != schedule.node || before->directory != schedule.directory))
+    fmt::print("This replaces the daily backup to {} on node {}.\n", before->directory,
+               before->node);
+  return SaveBySchedule(config, *store, schedule, setting,
+                        invocation.verify ? VerifyScope::kAll : VerifyScope::kNextShare);
+}
+
+Result<void> RunScheduledBackup(const Config& config) {
+  const auto store = OpenStore(config);
+  const auto setting = store->cluster.Get(store::kBackupSchedule);
+  if (!setting && setting.error().code == Code::kNotFound)
+    return Fail(Code::kNotFound,
+                "the database has no backup schedule: run sudo sf-node backup --to DIR --daily");
+  if (!setting) return tl::unexpected(setting.error());
+  const auto schedule = store::DecodeBackupSchedule(*setting);
+  if (!schedule || schedule->node != config.node_name) {
+    fmt::print("The daily backup {}.\n",
+               schedule ? "has moved to node " + schedule->node : "is off");
+    return {};
+  }
+  if (!BackupFolder(schedule->directory).HasBackupSince(schedule->saved_at)) {
+    return Fail(Code::kNotFound,
+                "{} no longer has its earlier backups: mount its disk. If they are lost, start "
+                "again with {}",
+                schedule->directory, CommandToEnable(*schedule));
+  }
+  return SaveBySchedule(config, *store, *schedule, *setting, VerifyScope::kNextShare);
+}
+
+Result<void> DisableDailyBackup(const Config& config) {
+  TRY(OpenStore(config)->cluster.Set(store::kBackupSchedule, ""));
+  // A timer that stays on, as on another node, does nothing without the schedule.
+  if (CheckCanChangeServices()) TRY(StopBackupTimer());
+  fmt::print("The daily backup is off. Its directory stays as it is.\n");
+  return {};
+}
+
+Result<void> StopBackupTimer() {
+  TRY(ChangeUnit(kBackupTimer, UnitAction::kStop));
+  return ChangeUnit("sf-backup.service", UnitAction::kStop);
+}
+
+void WarnOfOrphanedSchedule(const Config& config) {
+  const auto store = OpenStore(config);
+  const auto schedule =
+      store::DecodeBackupSchedule(store->cluster.Get(store::kBackupSchedule).value_or(""));
+  if (!schedule) return;
+  const auto nodes = store->nodes.List();
+  if (!nodes || std::ranges::count(*nodes, NodeId(schedule->node), &NodeRecord::name) > 0) return;
+  fmt::print("The daily backup has ended with node {}. On a node of the cluster, run: {}\n",
+             schedule->node, CommandToEnable(*schedule));
+}
+
+}  // namespace sf
