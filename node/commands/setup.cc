@@ -198,10 +198,13 @@ Result<std::optional<Revival>> FindRevival(const Invocation& invocation,
   return std::optional(std::move(revival));
 }
 
-Result<void> UseBackup(const Revival& revival, Config& config, OptionTexts& options,
-                       const std::string& config_file) {
+/// Returns the number of files that it could not restore.
+Result<std::size_t> UseBackup(const Revival& revival, Config& config, OptionTexts& options,
+                              const std::string& config_file) {
   if (RecallSecrets(config)) {
-    fmt::print("This machine is a node of that cluster, so only missing files are restored.\n");
+    fmt::print(
+        "This machine is a node of that cluster, so only missing and damaged files are "
+        "restored.\n");
     return RestoreMissingFiles(config, revival);
   }
   options.insert(revival.options.begin(), revival.options.end());
@@ -237,11 +240,17 @@ Result<void> SetUp(const Invocation& invocation) {
   }
   OptionTexts options = invocation.given;
   TRY(ProvideDatabase(config, options, invocation.config_file, known.has_value()));
-  if (revival) TRY(UseBackup(*revival, config, options, invocation.config_file));
+  std::size_t unrestored = 0;
+  if (revival) unrestored = TRY(UseBackup(*revival, config, options, invocation.config_file));
   config = TRY(MakeNode(config, options, invocation));
   const auto store = OpenStore(config);
   if (invocation.public_ports) TRY(OfferPublicPorts(*store, public_ports));
-  const auto well = PrintConcerns(config);
+  auto well = PrintConcerns(config);
+  if (unrestored > 0) {
+    well = Fail(Code::kNotFound,
+                "the cluster runs, but lacks the files named above: repeat this command with a "
+                "backup that has them");
+  }
   fmt::print("{}", DescribeOpenPorts(config, *store));
 
   const auto token = MakeToken(config);

@@ -11,12 +11,14 @@
 
 #include "images/blob_files.h"
 #include "images/image_index.h"
+#include "images/integrity.h"
 #include "node/base/file.h"
 #include "node/cluster/backup.h"
 #include "node/cluster/cluster_secrets.h"
 #include "node/commands/backup/checked_copy.h"
 #include "node/commands/backup/folder.h"
 #include "node/commands/backup/node_files.h"
+#include "node/commands/backup/schedule.h"
 #include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
@@ -48,7 +50,7 @@ Result<void> ReviveFile(const Config& config, const BackupFolder& folder, const 
   const fs::path place = PathOnThisNode(config, blob);
   const auto saved = folder.Find(blob);
   // After an interruption, an image may lack its record.
-  if (Exists(place) && (blob.stored || !saved)) return {};
+  if ((blob.stored || !saved) && images::VerifyFile(place).value_or(false)) return {};
   if (!saved) return Fail(Code::kNotFound, "it is not in {}", folder.root().string());
   TRY(CopyChecked(SourceOfFile(saved->path), saved->sha256, place, Readable::kByAll));
   if (blob.stored) return {};
@@ -81,10 +83,7 @@ Result<std::vector<Blob>> ReviveFiles(const Config& config, const Revival& reviv
       return Fail(error.code, "{}. Mend that, and repeat this command", error.message);
     fmt::print(stderr, "Not restored: {}: {}\n", file.name, error.message);
   }
-  fmt::print("Files restored: {} of {}.{}\n", here.size(), revival.files.size(),
-             here.size() < revival.files.size()
-                 ? " Repeat this command with a backup that has the others."
-                 : "");
+  fmt::print("Files restored: {} of {}.\n", here.size(), revival.files.size());
   return here;
 }
 
@@ -146,13 +145,13 @@ void PrintRevival(const Config& config, const Revival& revival) {
   fmt::print("\nAll earlier nodes are deleted from the cluster. Their machines must stay off.\n\n");
 }
 
-Result<void> Revive(const Config& config, const Revival& revival) {
+Result<std::size_t> Revive(const Config& config, const Revival& revival) {
   TRY(MakeFolders(config.storage_path));
   const StorageLock lock = TRY(StorageLock::Take(config.storage_path));
   TRY(ClaimEmptyDatabase(config));
   fmt::print("Restoring the files and the database.\n");
   std::fflush(stdout);
-  TRY(ReviveFiles(config, revival));
+  const std::size_t restored = TRY(ReviveFiles(config, revival)).size();
   TRY(RestoreBackup(config, revival.backup, /*replace=*/true));
   const auto store = OpenStore(config);
   TRY(store::Migrate(store->database));
@@ -170,14 +169,18 @@ Result<void> Revive(const Config& config, const Revival& revival) {
   fmt::print(
       "The keys on the old machines still work. If others may get at those, run this before any "
       "machine joins: sudo sf-node rotate-secrets --authority\n");
-  return RemoveAll(RevivalMark(config));
+  WarnOfOrphanedSchedule(config);
+  TRY(RemoveAll(RevivalMark(config)));
+  return revival.files.size() - restored;
 }
 
-Result<void> RestoreMissingFiles(const Config& config, Revival revival) {
+Result<std::size_t> RestoreMissingFiles(const Config& config, Revival revival) {
   const auto store = OpenStore(config);
   std::set<std::string> missing;
   for (const StoredBlob& one : TRY(store->blobs.List({}))) {
-    if (one.blob.is_missing) missing.insert(one.blob.sha256);
+    // The cluster may not have noticed the damage yet.
+    const bool is_good = images::VerifyFile(PathOnThisNode(config, one.blob)).value_or(true);
+    if (one.blob.is_missing || !is_good) missing.insert(one.blob.sha256);
   }
   std::erase_if(revival.files,
                 [&](const NeededFile& file) { return !missing.contains(file.blob.sha256); });
@@ -185,9 +188,10 @@ Result<void> RestoreMissingFiles(const Config& config, Revival revival) {
   for (const Blob& blob : restored) {
     if (blob.stored) TRY(store->blobs.Store(store->self, blob));
   }
-  if (std::ranges::all_of(restored, &Blob::stored)) return {};
   // The daemon reads its cache of images only when it starts.
-  return ChangeUnit("sf-node", UnitAction::kRestart);
+  if (!std::ranges::all_of(restored, &Blob::stored))
+    TRY(ChangeUnit("sf-node", UnitAction::kRestart));
+  return revival.files.size() - restored.size();
 }
 
 Result<void> CheckNotReviving(const Config& config) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <filesystem>
 #include <vector>
 
@@ -25,12 +26,13 @@ Result<Revival> PlanRevival(const Invocation& invocation);
 void PrintRevival(const Config& config, const Revival& revival);
 
 /// Fills the storage and the empty database. The cluster then has no node, and this machine has its
-/// new secrets. Files that are missing or damaged are named, and are no error. After an
+/// new secrets. Names the files that are missing or damaged, and returns their number. After an
 /// interruption, call it again.
-Result<void> Revive(const Config& config, const Revival& revival);
+Result<std::size_t> Revive(const Config& config, const Revival& revival);
 
-/// On a node of the backup's cluster, brings back the files that no node has.
-Result<void> RestoreMissingFiles(const Config& config, Revival revival);
+/// On a node of the backup's cluster, brings back the files that no node has, and repairs those
+/// that are damaged here. Returns the number that it could not restore.
+Result<std::size_t> RestoreMissingFiles(const Config& config, Revival revival);
 
 /// kConflict after an interrupted Revive(), because the database may still have the old secrets.
 Result<void> CheckNotReviving(const Config& config);
