@@ -4,12 +4,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "node/base/number.h"
 #include "node/cluster/database_hosts.h"
 #include "node/daemon/host_metrics.h"
+#include "node/store/backup_schedule.h"
 #include "node/types/replicas.h"
 
 namespace sf {
@@ -49,6 +52,26 @@ void AddReplicaFindings(const store::Database& database, const store::Picture& r
        fmt::format("{} of {} copies of the database are connected", connected,
                    database.host_count()),
        missing.empty() ? "" : fmt::format("it is missing on {}", fmt::join(missing, " and "))});
+}
+
+void AddBackupFindings(const store::Picture& rows, std::vector<api::Finding>& findings) {
+  constexpr int kLateDays = 2;
+  constexpr int kOldDays = 30;
+  const auto days_since = [&](std::int64_t time) {
+    const std::chrono::seconds age(static_cast<std::int64_t>(rows.as_of) - time);
+    return std::chrono::floor<std::chrono::days>(age).count();
+  };
+  if (const auto schedule = store::DecodeBackupSchedule(rows.cluster.backup_schedule)) {
+    const auto days = days_since(std::max(schedule->enabled_at, schedule->saved_at));
+    if (days < kLateDays) return;
+    findings.push_back(
+        {"BackupLate", fmt::format("the daily backup has not succeeded for {} days", days),
+         fmt::format("node {} should save to {}", schedule->node, schedule->directory)});
+  } else if (const auto saved_at = ToNumber<std::int64_t>(rows.cluster.saved_at)) {
+    if (const auto days = days_since(*saved_at); days >= kOldDays)
+      findings.push_back(
+          {"BackupOld", fmt::format("the last backup with all files is {} days old", days)});
+  }
 }
 
 void AddInstanceProblems(const GuestParts& guests, std::vector<api::Finding>& findings) {
@@ -98,6 +121,7 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
         {"FilesDamaged", fmt::format("damaged files that it cannot repair: {}", damaged.size()),
          damaged.front()});
   }
+  AddBackupFindings(*core.rows.Last(), values.findings);
   AddStalledJobs(core.jobs.stalled(), values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)

@@ -387,6 +387,19 @@ tests:
           - {labels: '{alertname="ShakenFistDatabaseCopyMissing"}', value: 1}
           - {labels: '{alertname="ShakenFistTooFewReplicas"}', value: 1}
 
+  - name: backups have stopped, which every node reports
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="BackupLate"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n2", name="BackupLate"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n1", name="BackupOld"}', values: '1x70'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistBackupLate"}', value: 1}
+          - {labels: '{alertname="ShakenFistBackupOld"}', value: 1}
+
   - name: a job waits for a member of a group
     interval: 30s
     input_series:

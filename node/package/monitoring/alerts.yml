@@ -296,6 +296,25 @@ groups:
           description: "`journalctl -u sf-node` there says why the daily backup failed."
           row: "the database loses its data"
 
+      - alert: ShakenFistBackupLate
+        expr: max(shakenfist_condition{name="BackupLate"}) == 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "the daily backup has not succeeded for two days"
+          description: "`journalctl -u sf-backup` on its node says why. If that node is gone, run
+            `sudo sf-node backup --to DIR --daily` on another."
+          row: "backups have stopped"
+
+      - alert: ShakenFistBackupOld
+        expr: max(shakenfist_condition{name="BackupOld"}) == 1
+        for: 1h
+        labels: {severity: notice}
+        annotations:
+          summary: "the last backup with all files is over 30 days old"
+          description: "`sudo sf-node backup --to DIR --daily` makes one now, and each night."
+          row: "backups have stopped"
+
       - alert: ShakenFistGuestsEmulated
         expr: shakenfist_emulation{reason="no_kvm"} > 0
         for: 15m
