@@ -102,16 +102,20 @@ def frozen(program: str, machine: Machine) -> contextlib.AbstractContextManager:
     return between(machine, f"kill -STOP {pids}", f"kill -CONT {pids}")
 
 
-def no_descriptors(machine: Machine) -> contextlib.AbstractContextManager:
-    limit = "prlimit --pid " + machine.run("systemctl show -P MainPID sf-node").stdout.strip()
-    before = machine.run(f"{limit} --nofile --noheadings -o SOFT").stdout.strip()
-    return between(machine, f"{limit} --nofile=16:", f"{limit} --nofile={before}:")
+@contextlib.contextmanager
+def no_descriptors(machine: Machine) -> Iterator[None]:
+    """A restart of the daemon helps only for some seconds."""
+    limit = "prlimit --pid $(systemctl show -P MainPID sf-node) --nofile"
+    before = machine.run(f"{limit} --noheadings -o SOFT").stdout.strip()
+    with between(machine, f"{limit}=16:", f"{limit}={before}:"), repeated(lambda: machine.run(f"{limit}=16:"), 10):
+        yield
 
 
 class Fault(NamedTuple):
     on: Callable[[Machine], contextlib.AbstractContextManager]
     is_slowness: bool = False  # Users may have to wait, and a notice is enough.
     costs_replica: bool = False  # The status must say so, even if no user notices.
+    stalls_changes: bool = False  # A known limit in docs/failures.md: the operator has to stop the replica.
 
 
 FAULTS = {
@@ -123,6 +127,6 @@ FAULTS = {
     "mariadbd": Fault(functools.partial(frozen, "mariadbd"), costs_replica=True),
     "sf-services": Fault(functools.partial(frozen, "sf-services")),
     "no-descriptors": Fault(no_descriptors),
-    "slow-disk": Fault(slow_disk, is_slowness=True),
+    "slow-disk": Fault(slow_disk, is_slowness=True, stalls_changes=True),
     "no-cpu": Fault(no_cpu, is_slowness=True),
 }

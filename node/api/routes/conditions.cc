@@ -141,8 +141,10 @@ constexpr Condition kConditions[] = {
                     "not need, or tell an administrator.",
      .is_notice = true},
     {.name = "DiskSlow",
-     .remedy = "`sf instance usage` shows which guest keeps the disk busy, and GUEST_IOPS limits "
-               "guests. If none does, look for disk errors in `dmesg` there.",
+     .remedy =
+         "`sf instance usage` shows which guest keeps the disk busy, and GUEST_IOPS limits "
+         "guests. If none does, look for disk errors in `dmesg` there. If its replica of the "
+         "database stalls changes, and two others are ready: `sudo systemctl stop sf-database`.",
      .user_remedy = "Your instances on this node are slow. Tell an administrator if it lasts.",
      .is_notice = true},
 };
