@@ -35,7 +35,7 @@ inline constexpr int kFullPercent = 90;
 /// A condition must hold for so long to be lasting. Failures end when they are older than this.
 inline constexpr std::chrono::seconds kRecentWindow{60};
 inline constexpr double kMaxLoadPerCpu = 4;
-inline constexpr double kMaxCpuWaitShare = 0.25;
+inline constexpr double kMaxCpuWaitShare = 0.1;
 inline constexpr std::chrono::seconds kMaxWriteLatency{1};
 inline constexpr double kMinFreeDescriptors = 16;
 }  // namespace thresholds
