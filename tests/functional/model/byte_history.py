@@ -15,6 +15,7 @@ import tempfile
 
 from model import ledger as rules, marks
 from model.ledger import Base, Ledger, Machine, Versions, require
+from support import damage
 from support.client import DEADLINE
 from support.cluster import wait_for
 from support.held import libvirt_held
@@ -34,7 +35,7 @@ def step(weight):
 
 class ByteHistory(contextlib.AbstractContextManager):
     def __init__(self, nodes, seed, counts, sf, can_return=True):
-        self.can_return = can_return  # whether the release has restores and undos
+        self.can_return = can_return  # whether the release has restores, undos and verify
         self.nodes, self.counts, self.program = {node.name: node for node in nodes}, counts, sf
         self.rng = random.Random(seed)
         self.story = [f"SF_SEED={seed}"]
@@ -193,6 +194,24 @@ class ByteHistory(contextlib.AbstractContextManager):
             self.begin_snapshot(machine)
             yield
 
+    @contextlib.contextmanager
+    def damaged(self, file, node):
+        """In this context, the replica on `node` is damaged, and the others are good. Yields the blob."""
+        def everywhere():
+            return next((blob["uuid"] for blob in self.admin.call("GET", "/blobs")
+                         if blob["sha256"] == file.digest and len(blob["locations"]) == len(self.nodes)), None)
+        blob = wait_for(everywhere, 60, "each node has a replica")
+        path, how = node.storage / "blobs" / file.digest, self.rng.choice(("(changed)", "(truncated)"))
+        self.story.append(f"{how}: {path}")
+        self.counts[how] += 1
+        if how == "(truncated)":
+            damage.truncate(path)
+        else:  # A blank disk has no mark, and a compressed file does not show it.
+            damage.change_byte(path, max(0, path.read_bytes().find(file.mark or b"")))
+        yield blob
+        done = node.tool("verify")
+        require(done.returncode == 0 and damage.is_good(path), rules.VERIFY_REPAIRS, done)
+
     def call_after_dry_run(self, machine, actor, method, path, body):
         tried = self.call(actor, method, path, {**body, "dry_run": True})
         with self.perhaps_overlapping(machine):
@@ -297,6 +316,29 @@ class ByteHistory(contextlib.AbstractContextManager):
         if answer.status == 200:
             self.counts["(restored)"] += 1
             self.welcome_back(answer.json["uuid"], machine.snapshots[name][0], memory or machine.memory)
+
+    @step(5)
+    def restore_from_damaged_replica(self, owner):
+        if not (machine := self.any_machine(owner, PLAIN)) or not machine.snapshots:
+            return False
+        name, node = self.rng.choice(list(machine.snapshots)), self.rng.choice(list(self.nodes.values()))
+        earlier, url = machine.snapshots[name]
+        with self.damaged(self.rng.choice(self.ledger.named[url].files), node):
+            answer = self.must(owner, "POST", f"/instances/{machine.uuid}/restore",
+                               {"snapshot": name, "placed_on": node.name})
+            self.welcome_back(answer.json["uuid"], earlier, machine.memory)
+
+    @step(2)
+    def damage_and_perhaps_download(self, owner):
+        files = [file for versions in (self.ledger.stored | self.ledger.named).values() if versions.owner == owner
+                 for file in versions.files]
+        if not self.can_return or not files:
+            return False
+        file, node = self.rng.choice(files), self.rng.choice(list(self.nodes.values()))
+        with self.damaged(file, node) as blob:
+            if self.rng.random() < 0.7:
+                data = damage.download(node.client(), blob)
+                require(data is None or marks.describe(file.kind, file.mark, data) == file, rules.DOWNLOAD_IS_RIGHT)
 
     @step(9)
     def undo(self, owner):

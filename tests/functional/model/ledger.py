@@ -15,6 +15,8 @@ GOOD_IS_ACCEPTED = "a call with good images succeeds"
 IMAGE_IS_MEANT = "a new disk has the mark of the image that the user meant"
 RETURN_IS_WHOLE = "a restore and an undo bring back the marks of all disks, and the image's name"
 ONE_UNDO_IS_KEPT = "the nodes keep the last predecessor of each instance outside groups, and nothing else"
+DOWNLOAD_IS_RIGHT = "a download of a damaged replica does not complete with wrong bytes"
+VERIFY_REPAIRS = "verify repairs each replica while one is good"
 DRY_RUN_IS_TRUE = "the dry run gives the verdict of the real call"
 
 

@@ -44,7 +44,8 @@ class Bytes(WithoutGuests):
                 except AssertionError as error:
                     self.fail("\n  ".join((*history.story, f"BROKEN with SF_SEED={seed}: {error}")))
             print(f"\nseed {seed}: {dict(self.counts)}", end=" ", flush=True)
-        for case in ("(refused)", "(overlaps)", "(restored)", "(undone)"):
+        for case in ("(refused)", "(overlaps)", "(restored)", "(undone)", "(changed)", "(truncated)",
+                     "restore_from_damaged_replica"):
             self.assertTrue(self.counts[case], self.counts)
 
 
