@@ -5,6 +5,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
 #include <nftables/libnftables.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -13,11 +14,28 @@
 #include <mutex>
 #include <sstream>
 
+#include "node/base/file.h"
+
 namespace sf::net {
+namespace {
+
+/// libnftables calls exit() if it cannot open a socket. Other threads may take descriptors after
+/// this check, so it asks for several.
+Result<void> CheckFreeDescriptors() {
+  std::array<FileDescriptor, 4> spare;
+  for (FileDescriptor& descriptor : spare) {
+    descriptor = FileDescriptor(::eventfd(0, EFD_CLOEXEC));
+    if (descriptor.get() < 0) return FailErrno("use", "nftables");
+  }
+  return {};
+}
+
+}  // namespace
 
 void Nftables::Close::operator()(nft_ctx* context) const { nft_ctx_free(context); }
 
 Result<Nftables> Nftables::Open() {
+  TRY(CheckFreeDescriptors());
   Nftables nftables(nft_ctx_new(NFT_CTX_DEFAULT));
   nft_ctx* const context = nftables.context_.get();
   if (context == nullptr || nft_ctx_buffer_output(context) != 0 ||
@@ -32,6 +50,7 @@ Result<std::string> Nftables::Run(const std::string& commands) {
   // libnftables has one cache of interface names for all contexts.
   static std::mutex one_at_a_time;
   const std::lock_guard lock(one_at_a_time);
+  TRY(CheckFreeDescriptors());
   nft_ctx* const context = context_.get();
   const int failed = nft_run_cmd_from_buffer(context, commands.c_str());
   // Reading a buffer also clears it.
