@@ -25,6 +25,8 @@ FOLLOWED = {
     "Certificates of your own": "tests/functional/access/test_tls.py",
     "Backup and restore": "tests/functional/database/test_backup.py",
     "Saving a cluster": "tests/package/revival",
+    "Daily backups": "tests/package/revival",
+    "Getting one file back": "tests/functional/database/test_backup_snapshots.py",
     "Reviving a cluster": "tests/package/revival",
     "The sources": "tests/package/installation",
     "The first machine": "tests/package/installation",

@@ -5,11 +5,14 @@ import fcntl
 import hashlib
 import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
+import time
 
-from support.cluster import Node, wait_for
+from support import saved_directory
+from support.cluster import Node, slow, wait_for
 from support.three_nodes import ThreeNodes
 
 FOLDER = "/srv/saved"
@@ -50,6 +53,126 @@ class BackupFolder(ThreeNodes):
 
     def backups(self) -> dict[str, bytes]:
         return {file.name: file.read_bytes() for file in self.folder.glob("*.backup")}
+
+    def set_row(self, name: str, value: str) -> None:
+        self.bed.sql(self.database, f"REPLACE INTO cluster VALUES ('{name}', '{value}')")
+        self.addCleanup(self.bed.sql, self.database, f"DELETE FROM cluster WHERE name = '{name}'")
+
+    def schedule(self, hours_ago: int = 0) -> None:
+        """These hosts have no systemd, so only tests/package/revival can use --daily."""
+        self.set_row("backup_schedule", json.dumps({"node": self.first.name, "directory": FOLDER, "keep_days": 14,
+                                                    "enabled_at": int(time.time()) - hours_ago * 3600, "saved_at": 0}))
+
+    def run_timer(self, status: int = 0) -> str:
+        done = self.first.tool("backup", "--scheduled")
+        self.assertEqual(status, done.returncode, done)
+        return done.stdout + done.stderr
+
+    def backdate_newest(self, days: int) -> pathlib.Path:
+        self.schedule()
+        return saved_directory.backdate(max(self.folder.glob("*.backup"), key=os.path.getmtime), days)
+
+    def damage(self, file: pathlib.Path) -> bytes:
+        file.write_bytes(b"oops" + file.read_bytes()[4:])
+        return file.read_bytes()
+
+    def test_the_timer_deletes_only_its_own_expired_backups_after_a_complete_run(self) -> None:
+        files, backups = {}, {}
+        for name, run, days in (("manual", self.save, 400), ("recent", self.run_timer, 13),
+                                ("expired", self.run_timer, 15)):
+            files[name] = self.upload(self.first, name)
+            run()
+            self.delete(name)
+            backups[name] = self.backdate_newest(days)
+        self.damage(self.first.storage / "blobs" / self.upload(self.first, "lost"))
+        self.assertIn("lacks 1 of 1 files, so nothing is pruned", self.run_timer(status=1))
+        self.delete("lost")
+        whole = backups["recent"].read_bytes()
+        self.damage(backups["recent"])
+        self.assertIn(f"Unreadable: {FOLDER}/{backups['recent'].name}", self.run_timer(status=1))
+        self.assertEqual(set(files.values()), self.saved())
+
+        backups["recent"].write_bytes(whole)
+        self.assertIn("Old files deleted: 2.", self.run_timer())
+        self.assertEqual({files["manual"], files["recent"]}, self.saved())
+        self.assertEqual(["manual", "recent"], [name for name, path in backups.items() if path.exists()])
+
+        for path in set(self.folder.glob("*.backup")) - {backups["manual"]}:
+            path.unlink()
+        self.assertIn("no longer has its earlier backups", self.run_timer(status=1))
+        shutil.rmtree(self.folder)
+        self.assertIn("no longer has its earlier backups", self.run_timer(status=1))
+        self.assertIn(f"has moved to node {self.first.name}", self.second.tool("backup", "--scheduled").stdout)
+        self.assertFalse(self.folder.exists())
+
+    def test_the_timer_verifies_the_files_in_turn_and_verify_all_at_once(self) -> None:
+        digests = {self.upload(self.first, name) for name in "abc"}
+        self.save()
+        self.schedule()
+        for digest in digests:
+            self.damage(self.folder / "blobs" / digest)
+        for good in (1, 2, 3):
+            self.assertIn("Replaced: ", self.run_timer())
+            self.assertEqual(good, len(self.saved() & digests))
+        for digest in digests:
+            self.damage(self.folder / "blobs" / digest)
+        self.assertIn("Files verified: 3, of which 3 damaged.", self.save("--verify"))
+        self.assertEqual(digests, self.saved())
+
+    @slow
+    def test_a_damaged_file_stays_until_there_is_a_good_one(self) -> None:
+        digest = self.upload(self.first, "rotten")
+        self.save()
+        self.backdate_newest(1)
+        file = self.folder / "blobs" / digest
+        rotten = self.damage(file)
+        (self.first.storage / "blobs" / digest).write_bytes(bytes(len(rotten)))
+        for flag in ("--verify", "--prune"):
+            self.assertIn("lacks 1 of 1 files", self.save(flag, status=1))
+        self.assertIn(f"{digest} (damaged)", self.first.tool("backup", "--list", FOLDER).stdout)
+        self.delete("rotten")
+        self.assertIn("earlier ones have damaged files", self.run_timer(status=1))
+        self.assertEqual(rotten, file.read_bytes())
+        self.save("--prune")
+        self.assertEqual(set(), self.saved())
+
+    def test_the_directory_of_an_earlier_release_stays_in_use(self) -> None:
+        saved_directory.unpack_released(self.folder)
+        label = self.folder / "cluster.json"
+        before = {file: file.read_bytes() for file in self.folder.rglob("*") if file.is_file() and file != label}
+        rows = [line.split() for line in self.first.tool("backup", "--list", FOLDER).stdout.splitlines()]
+        self.assertEqual(["OWNER KIND NAME DISK", "team snapshot box/before vda", "team snapshot box/before vdc",
+                          "team upload notes -", "team image web -"], [" ".join(row[:4]) for row in rows])
+        self.assertRegex(rows[3][4], r"^2027-01-02T21:\d\d:\d\dZ$")
+        self.assertEqual(b"notes\n", (self.bed.disk("h1") / rows[3][5].lstrip("/")).read_bytes())
+        label.write_text(json.dumps(json.loads(label.read_text()) | {"cluster": self.cluster_id}))
+        self.assertIn("Files verified: 4, of which 0 damaged.", self.save("--verify"))
+        self.schedule()
+        self.run_timer()
+        self.assertEqual(before, {file: file.read_bytes() for file in before})
+
+    @slow
+    def test_a_late_daily_backup_is_a_problem_and_an_old_manual_one_a_notice(self) -> None:
+        def wait_status(late: int, old: int) -> None:
+            wait_for(lambda: [self.second.figure(f'condition{{name="Backup{name}"}}') for name in ("Late", "Old")]
+                     == [late, old], 30, f"late is {late}, and old is {old}", lambda: self.second.status()[1])
+
+        self.save()
+        self.schedule(hours_ago=49)
+        self.first.stop()
+        self.second.wait_problem(f"has not succeeded for 2 days.*{self.first.name} should save to {FOLDER}")
+        wait_status(late=1, old=0)
+        self.first.start()
+        self.run_timer()
+        wait_status(late=0, old=0)
+
+        then = int(time.time()) - 400 * 86400
+        self.set_row("saved_at", str(then))
+        self.assertEqual(0, self.second.tool("backup", "--off").returncode)
+        self.assertEqual("The daily backup is off.\n", self.run_timer())
+        wait_status(late=0, old=1)
+        self.assertRegex(self.second.status()[1], "Notice: .*400 days old")
+        self.assertEqual(then, self.second.figure("backup_timestamp_seconds"))
 
     def test_a_repeat_reads_only_new_files_and_only_prune_deletes(self) -> None:
         near, far = self.upload(self.first, "near"), self.upload(self.second, "far")
