@@ -102,13 +102,11 @@ def frozen(program: str, machine: Machine) -> contextlib.AbstractContextManager:
     return between(machine, f"kill -STOP {pids}", f"kill -CONT {pids}")
 
 
-@contextlib.contextmanager
-def no_descriptors(machine: Machine) -> Iterator[None]:
-    """A restart of the daemon helps only for some seconds."""
-    limit = "prlimit --pid $(systemctl show -P MainPID sf-node) --nofile"
-    before = machine.run(f"{limit} --noheadings -o SOFT").stdout.strip()
-    with between(machine, f"{limit}=16:", f"{limit}={before}:"), repeated(lambda: machine.run(f"{limit}=16:"), 10):
-        yield
+def no_descriptors(machine: Machine) -> contextlib.AbstractContextManager:
+    """Like a leak, it ends with the process. So a restart by systemd's watchdog heals it."""
+    limit = "prlimit --pid " + machine.run("systemctl show -P MainPID sf-node").stdout.strip()
+    before = machine.run(f"{limit} --nofile --noheadings -o SOFT").stdout.strip()
+    return between(machine, f"{limit} --nofile=16:", f"{limit} --nofile={before}:")
 
 
 class Fault(NamedTuple):
