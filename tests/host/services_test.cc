@@ -233,7 +233,10 @@ TEST_CASE("Services: a namesake in DNS is the guest of this network", "[host]") 
     const std::string said =
         AsGuest(network,
                 "ip link set eth0 up; ip address add 10.1.0.99/24 dev eth0; "
-                "ping -c 1 -W 2 10.1.0.1; busybox nslookup guest-0.example.com 10.1.0.1");
+                "ping -c 1 -W 2 10.1.0.1; "
+                // A network counts as served before its dnsmasq listens.
+                "for i in $(seq 300); do "
+                "busybox nslookup -type=a guest-0.example.com 10.1.0.1 && break; sleep 0.1; done");
     CHECK_THAT(said,
                Catch::Matchers::Contains("1 received") && Catch::Matchers::Contains("10.1.0.10\n"));
   });
