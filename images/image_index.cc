@@ -212,7 +212,10 @@ void ImageIndex::LoadImages() {
   for (const fs::path& path : ListFolder(root_)) {
     if (path.extension() != ".json") continue;
     auto record = ReadSidecar<ImageRecord>(path);
-    if (!record || SidecarPath(record->sha256) != path) continue;
+    if (!record || SidecarPath(record->sha256) != path) {
+      log::Warn("image cache ignores an image with an unreadable sidecar path={}", path.string());
+      continue;
+    }
     const fs::path image = ImagePath(record->sha256);
     const auto file = File::OpenForReading(image);
     if (!file && file.error().code == Code::kNotFound) continue;
@@ -236,14 +239,18 @@ void ImageIndex::LoadUrls() {
 }
 
 void ImageIndex::RemoveStrays() const {
+  // An image with an unreadable sidecar stays, too, because it may be a backing file.
+  const auto is_complete = [this](const std::string& sha256) {
+    return Exists(ImagePath(sha256)) && Exists(SidecarPath(sha256));
+  };
   for (const fs::path& path : ListFolder(root_ / "plain")) {
-    if (!images_.contains(path.stem())) Discard(path);
+    if (!is_complete(path.stem())) Discard(path);
   }
   for (const fs::path& path : ListFolder(root_)) {
     if (std::error_code error; fs::is_directory(path, error)) continue;
     const std::string sha256 = path.stem();
     const bool known = path == ImagePath(sha256) || path == SidecarPath(sha256);
-    if (!known || !images_.contains(sha256)) Discard(path);
+    if (!known || !is_complete(sha256)) Discard(path);
   }
 }
 

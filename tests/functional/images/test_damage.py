@@ -27,6 +27,10 @@ class DamageCase(MarkedBox):
     def first_disk(self):
         return self.client.call("GET", "/instances/box/named-snapshots")[0]["disks"][0]["blob_uuid"]
 
+    def backing_file(self):
+        disk = (self.node.folder(self.first["uuid"]) / "disk0.qcow2").read_bytes()
+        return next(image for image in self.node.storage.glob("images/*.qcow2") if image.name.encode() in disk)
+
     def upload(self, data):
         upload = self.client.begin_upload(data)
         return self.client.call("POST", "/artifacts/upload/file", {"upload_uuid": upload})["blob_uuid"]
@@ -98,8 +102,7 @@ class Damage(DamageCase):
 
     @slow
     def test_the_scrub_repairs_an_image_from_its_source(self):
-        image = next(sidecar.with_suffix(".qcow2") for sidecar in (self.node.storage / "images").glob("*.json")
-                     if sidecar.stem.encode() in (self.node.folder(self.first["uuid"]) / "disk0.qcow2").read_bytes())
+        image = self.backing_file()
         before = self.read()
         self.node.stop()
         damage.change_byte(image, image.read_bytes().index(b"\x55\xaa") - 510 + marks.PLACE)
@@ -108,6 +111,19 @@ class Damage(DamageCase):
         self.node.start()
         self.wait_event("was repaired")
         self.assertEqual(before, self.read())
+
+    @slow
+    def test_a_backing_file_outlives_its_damaged_sidecar(self):
+        written, image = self.write(), self.backing_file()
+        self.node.stop()
+        damage.change_byte(image.with_suffix(".json"), 0)
+        self.node.start()
+        self.assertTrue(image.exists())
+        self.wait_well()
+        self.sf("instance", "start", "box")
+        self.assertEqual(written, self.read())
+        self.rebuild()
+        self.assertEqual(image.stem, json.loads(image.with_suffix(".json").read_text())["sha256"])
 
     @slow
     def test_the_last_replicas_stay_and_can_be_salvaged(self):
