@@ -42,7 +42,7 @@ bool IsSameDisk(const std::filesystem::path& one, const std::filesystem::path& o
 /// Copies the files that the folder lacks or that are damaged there, and prints each failure.
 class FileSaver {
  public:
-  FileSaver(const Config& config, const store::Store& store, const BackupFolder& folder,
+  FileSaver(const Config& config, store::Store& store, const BackupFolder& folder,
             DamagedFiles damaged)
       : config_(config), store_(store), folder_(folder), damaged_(std::move(damaged)) {}
 
@@ -98,13 +98,16 @@ class FileSaver {
       if (done && replaced && replaced->path != target) return RemoveAll(replaced->path);
       if (done || done.error().code == Code::kNoCapacity) return done;
       causes.push_back(fmt::format("node {}: {}", holder.node, done.error().message));
-      if (done.error().code == Code::kCorrupt) fmt::print(stderr, "Warning: {}\n", causes.back());
+      if (done.error().code != Code::kCorrupt) continue;
+      fmt::print(stderr, "Warning: {}\n", causes.back());
+      // All holders are asked. If that fails, their scrubs find the damage later.
+      (void)store_.blob_copies.AskToVerify(blob.uuid, NodeId());
     }
     return Fail(Code::kUnavailable, "{}", fmt::to_string(fmt::join(causes, "; ")));
   }
 
   const Config& config_;
-  const store::Store& store_;
+  store::Store& store_;
   const BackupFolder& folder_;
   const DamagedFiles damaged_;
   std::atomic<std::uint64_t> bytes_under_way_ = 0;

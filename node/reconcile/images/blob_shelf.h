@@ -74,6 +74,8 @@ class BlobShelf {
 
   /// Rereads a blob or an image, and returns whether it is good. If not, it no longer counts.
   Result<bool> Verify(const std::filesystem::path& file, const std::stop_token& stop);
+  /// Returns false if they were asked recently.
+  Result<bool> AskOthersToVerify(const BlobId& blob);
   /// Returns the files that are marked as damaged. Tells the database and the owners of changes.
   Result<std::set<std::filesystem::path>> RecordDamage();
   /// The digests of the cached images that must stay: backing files, and images with a name.
@@ -121,8 +123,6 @@ class BlobShelf {
   Result<void> EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
   /// Returns the blobs that stay for now, because this call has asked others to verify them.
   Result<std::vector<BlobId>> EvictSurplus(std::uint64_t more);
-  /// Returns false if they were asked recently.
-  Result<bool> AskOthersToVerify(const BlobId& blob);
   Result<void> AwaitVerification(const std::vector<BlobId>& blobs);
   Result<std::uint64_t> Missing(std::uint64_t more) const;
 

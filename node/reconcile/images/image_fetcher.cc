@@ -188,7 +188,11 @@ Result<void> ImageFetcher::Copy(const store::KnownImage& known, ProgressReport& 
       report.from = from;
       report(done, total);
     };
-    const auto from = TRY(copier_.Copy(blob.uuid, std::move(holders), path, progress, stop));
+    auto copied = copier_.Copy(blob.uuid, std::move(holders), path, progress, stop);
+    // A node does not notice by itself that it has sent wrong bytes.
+    if (!copied && copied.error().code == Code::kUnavailable && !stop.stop_requested())
+      TRY(shelf_.AskOthersToVerify(blob.uuid));
+    const BlobLocation from = TRY(std::move(copied));
     log::Info("image copied sha256={} node={} bytes={}", blob.sha256, from.node, from.bytes);
     report.copied_from = from.node;
     return images::ImageRecord{.sha256 = blob.sha256,

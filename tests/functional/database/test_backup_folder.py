@@ -11,7 +11,7 @@ import signal
 import subprocess
 import time
 
-from support import saved_directory
+from support import damage, saved_directory
 from support.cluster import Node, slow, wait_for
 from support.three_nodes import ThreeNodes
 
@@ -75,6 +75,12 @@ class BackupFolder(ThreeNodes):
     def damage(self, file: pathlib.Path) -> bytes:
         file.write_bytes(b"oops" + file.read_bytes()[4:])
         return file.read_bytes()
+
+    def damage_first_of_two_replicas(self, name: str) -> str:
+        data = os.urandom(1000)
+        digest, = {self.upload(node, name, data) for node in self.nodes}
+        self.damage(self.first.storage / "blobs" / digest)
+        return digest
 
     def test_the_timer_deletes_only_its_own_expired_backups_after_a_complete_run(self) -> None:
         files, backups = {}, {}
@@ -199,11 +205,8 @@ class BackupFolder(ThreeNodes):
         self.save()
         self.delete("old")
         self.bed.sql(self.database, "DELETE FROM cluster WHERE name = 'saved_at'; SELECT 1")
-        data = os.urandom(1000)
         good, away = self.upload(self.first, "good"), self.upload(self.second, "away")
-        damaged = self.upload(self.first, "damaged", data)
-        self.upload(self.second, "damaged", data)
-        (self.first.storage / "blobs" / damaged).write_bytes(bytes(len(data)))
+        damaged = self.damage_first_of_two_replicas("damaged")
         self.second.stop()
         said = self.save("--prune", status=1)
         self.assertRegex(said, f"Not saved: .*/away.*: node {self.second.name}: ")
@@ -215,8 +218,16 @@ class BackupFolder(ThreeNodes):
 
         self.second.start()
         self.wait_well()
+        unnoticed = self.damage_first_of_two_replicas("unnoticed")
         self.assertIn(f"Warning: node {self.first.name}: the file is damaged", self.save())
-        self.assertEqual({old, good, away, damaged}, self.saved())
+        self.assertEqual({old, good, away, damaged, unnoticed}, self.saved())
+
+    @slow
+    def test_a_replica_that_a_backup_finds_damaged_is_repaired(self) -> None:
+        replica = self.first.storage / "blobs" / self.damage_first_of_two_replicas("damaged")
+        self.save()
+        self.upload(self.first, "other")  # An idle node looks for requests only every five minutes.
+        wait_for(lambda: damage.is_good(replica), 30, "it is repaired", self.first.tail)
 
     def test_an_interrupted_run_leaves_the_last_backup(self) -> None:
         kept = self.upload(self.first, "kept")

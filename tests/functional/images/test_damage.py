@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Damaged replicas are found before anything relies on them, and are repaired from good ones."""
 
+import hashlib
 import json
 import os
 import pathlib
@@ -10,8 +11,8 @@ import time
 
 from instances.test_restore import MarkedBox
 from model import marks
-from support import damage
-from support.cluster import slow, wait_for
+from support import damage, disk_images
+from support.cluster import cluster, slow, wait_for
 from support.sf_program import REFUSED
 
 
@@ -151,3 +152,24 @@ class Damage(DamageCase):
         self.upload(whole)
         wait_for(lambda: all(map(damage.is_good, files)) and "cannot repair" not in self.node.status()[1], 60,
                  "the same bytes repair all replicas", self.other.tail)
+
+
+@slow
+class OnlyReplica(DamageCase):
+    prefix, port = "onlyreplica", 26110
+    options = {**DamageCase.options, "BLOB_COPIES": "1"}
+
+    def drain(self):
+        self.sf("instance", "delete", "box")
+        self.admin.call("POST", f"/nodes/{self.node.name}/drain")
+        self.addCleanup(self.admin.call, "POST", f"/nodes/{self.node.name}/undrain")
+        wait_for(lambda: not self.admin.call("GET", f"/nodes/{self.node.name}/contents")["files"], 90,
+                 "no file is left", self.other.tail)
+
+    def test_a_drain_gets_a_damaged_image_repaired_from_its_source(self):
+        data = disk_images.qcow2()
+        name = f"images/{hashlib.sha256(data).hexdigest()}.qcow2"
+        self.sf("image", "add", "web", cluster().images.offer("/onlyreplica/web", data))
+        damage.change_byte(self.node.storage / name, len(data) - 1)
+        self.drain()
+        self.assertEqual(data, (self.other.storage / name).read_bytes())

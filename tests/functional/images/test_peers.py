@@ -69,7 +69,9 @@ class Images(ThreeNodes):
         file.write_bytes(whole[:-1] + bytes([whole[-1] ^ 1]))
         before = self.failures(self.nodes[1], "corrupt")
         self.fetch(self.nodes[1], url)
-        self.assertEqual([200, 200], self.images.statuses("/peers/damaged"))
+        wait_for(lambda: file.read_bytes() == whole, 30, "the damaged file is repaired", self.nodes[0].tail)
+        # The repair asks the source, too, if the second node does not have the file yet.
+        self.assertIn(self.images.statuses("/peers/damaged"), ([200] * 2, [200] * 3))
         self.assertEqual(before + 1, self.failures(self.nodes[1], "corrupt"))
         self.assertEqual(whole, self.file(self.nodes[1], url).read_bytes())
         self.assertEqual([], self.nodes[1].downloads())
