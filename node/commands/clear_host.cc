@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "compute/hypervisor.h"
+#include "images/integrity.h"
 #include "net/docker.h"
 #include "net/guest_nics.h"
 #include "net/host_guard.h"
@@ -32,6 +33,7 @@
 #include "node/options/config_file.h"
 #include "node/reconcile/networks/network_services.h"
 #include "node/store/images/blob_copy_store.h"
+#include "node/types/error.h"
 #include "templates/render.h"
 
 namespace sf {
@@ -108,15 +110,31 @@ bool IsOnlyNode(const store::Store& store, const NodeId& self) {
   return nodes && nodes->size() == 1 && nodes->front().name == self;
 }
 
+/// The database has no record of damaged replicas, so this looks at the files.
+Result<void> CheckNothingToSalvage(const Config& config, const store::Store& store) {
+  for (const auto& file : images::DamagedFiles(config.storage_path)) {
+    for (const StoredBlob& stored : TRY(store.blobs.List({.sha256 = file.stem().string()}))) {
+      if (!stored.blob.is_missing || stored.references == 0) continue;
+      return InField("force",
+                     Fail(Code::kConflict,
+                          "{} is damaged, and no node has a good replica. Repair or salvage it as "
+                          "docs/integrity.md shows; or accept the loss with --force",
+                          file.string()));
+    }
+  }
+  return {};
+}
+
 /// Passes if the database is away. The node's row then stays, and `sf node delete` checks later.
 Result<void> CheckFilesAreElsewhere(const Config& config) {
   const auto opened = OpenStore(config);
   const NodeId self(config.node_name);
-  const auto checked =
+  auto checked =
       opened->database.OnOneConnection<void>([&](store::Session& session) -> Result<void> {
         TRY(store::CheckHasNoLastCopy(session, self));
         return store::AskToVerifyFilesOf(session, self, store::kVerificationLasts);
       });
+  if (checked) checked = CheckNothingToSalvage(config, *opened);
   return IsAboutLastCopy(checked) && !IsOnlyNode(*opened, self) ? checked : Result<void>();
 }
 

@@ -15,6 +15,7 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
 #include "node/types/endpoints/nodes.h"
+#include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 #include "node/types/replicas.h"
 
@@ -67,6 +68,23 @@ std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
                     node, CountAndName(files, "file"));
 }
 
+/// A damaged replica does not count, so only the status knows of it.
+std::string WhatIsDamaged(ApiClient& client, const std::string& node) {
+  const auto is_about_node = [&](const std::string& cause) {
+    const std::string nodes = fmt::format(" {},", cause.substr(0, cause.find(':')));
+    return nodes.find(fmt::format(" {},", node)) != std::string::npos;
+  };
+  const StatusView status = client.Call(endpoints::kGetStatus, {}).value_or(StatusView());
+  const auto damage =
+      std::ranges::find(status.problems, std::string("FilesDamaged"), &ProblemView::name);
+  if (damage == status.problems.end() || std::ranges::none_of(damage->causes, is_about_node))
+    return "";
+  return fmt::format(
+      "{} has damaged files. Repair or salvage them before you remove it. To list them there:\n"
+      "  sudo sf-node verify\n",
+      node);
+}
+
 /// Waits a little for verifications, because small files need only seconds.
 Result<NodeContentsView> SettledContents(ApiClient& client, const std::string& node) {
   constexpr int kMaxRequests = 40;
@@ -95,7 +113,8 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
     Warn(fmt::format("cannot tell which files are left on {}: {}", node, left.error().message));
     return Outcome{table};
   }
-  const std::string advice = WhatIsLeft(node, *left);
+  std::string advice = WhatIsLeft(node, *left);
+  if (advice.empty()) advice = WhatIsDamaged(client, node);
   // Scripts get only the table on standard output.
   if (style.columns == 0 || style != Style::kPretty) {
     fmt::print(stderr, "{}", advice);

@@ -173,3 +173,11 @@ class OnlyReplica(DamageCase):
         damage.change_byte(self.node.storage / name, len(data) - 1)
         self.drain()
         self.assertEqual(data, (self.other.storage / name).read_bytes())
+
+    def test_a_drain_warns_of_a_damaged_last_replica(self):
+        data = os.urandom(5000)
+        self.upload(data)
+        damage.change_byte(self.node.storage / "blobs" / hashlib.sha256(data).hexdigest(), 5)
+        self.drain()
+        self.node.wait_problem("damaged files that it cannot repair")
+        self.warns(f"{self.node.name} has damaged files", "node", "drain", self.node.name, client=self.admin)
