@@ -229,6 +229,19 @@ class BackupFolder(ThreeNodes):
         self.upload(self.first, "other")  # An idle node looks for requests only every five minutes.
         wait_for(lambda: damage.is_good(replica), 30, "it is repaired", self.first.tail)
 
+    @slow
+    def test_a_full_disk_is_usable_again_without_a_listed_file(self) -> None:
+        self.bed.run("h1", "mount", "--mkdir", "-t", "tmpfs", "-o", "size=5m", "small", FOLDER)
+        self.addCleanup(self.bed.run, "h1", "umount", FOLDER)
+        self.upload(self.first, "old", os.urandom(3 << 20))
+        self.save()
+        path = self.first.tool("backup", "--list", FOLDER).stdout.split()[-1]
+        self.delete("old")
+        self.upload(self.first, "new", os.urandom(3 << 20))
+        self.assertIn("No space left", self.save("--prune", status=1))
+        self.bed.run("h1", "rm", path)
+        self.assertIn("Files: 1, of which 1 new", self.save("--prune"))
+
     def test_an_interrupted_run_leaves_the_last_backup(self) -> None:
         kept = self.upload(self.first, "kept")
         self.save()
