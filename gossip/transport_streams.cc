@@ -2,8 +2,11 @@
 #include "gossip/transport_streams.h"
 
 #include <fmt/format.h>
+#include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -19,6 +22,7 @@ namespace sf::gossip {
 namespace {
 
 constexpr int kBacklog = 256;
+constexpr std::chrono::milliseconds kAcceptPause{100};
 constexpr std::size_t kReadBuffer = 4096;
 // Only keepalive detects a peer that vanished without closing its connection.
 constexpr unsigned kKeepAliveSeconds = 3600;
@@ -69,52 +73,56 @@ struct Stream {
 Result<std::unique_ptr<Streams>> Streams::Listen(EventLoop& loop, const Address& self,
                                                  Envelope& envelope, Callbacks callbacks,
                                                  TransportCounters& counters) {
-  std::unique_ptr<Streams> streams(
-      new Streams(loop, self, envelope, std::move(callbacks), counters));
+  FileDescriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const sockaddr_in raw = ToSockaddr(self);
-  auto* const listener = reinterpret_cast<uv_stream_t*>(streams->listener_);
-  int status = uv_tcp_bind(streams->listener_, Raw(raw), 0);
-  if (status == 0) {
-    status = uv_listen(listener, kBacklog, [](uv_stream_t* uv, int error) {
-      if (error == 0) static_cast<Streams*>(uv->data)->Accept();
-    });
+  const int on = 1;
+  if (listener.get() < 0 ||
+      ::setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+      ::bind(listener.get(), Raw(raw), sizeof raw) != 0 ||
+      ::listen(listener.get(), kBacklog) != 0) {
+    const int cause = errno;
+    return Fail(cause == EADDRINUSE ? Code::kConflict : Code::kUnavailable,
+                "gossip cannot listen on {} by TCP: {}", Print(self), std::strerror(cause));
   }
-  if (status != 0) {
-    return Fail(status == UV_EADDRINUSE ? Code::kConflict : Code::kUnavailable,
-                "gossip cannot listen on {} by TCP: {}", Print(self), uv_strerror(status));
-  }
-  return streams;
+  return std::unique_ptr<Streams>(
+      new Streams(loop, self, std::move(listener), envelope, std::move(callbacks), counters));
 }
 
-Streams::Streams(EventLoop& loop, const Address& self, Envelope& envelope, Callbacks callbacks,
-                 TransportCounters& counters)
+Streams::Streams(EventLoop& loop, const Address& self, FileDescriptor listener, Envelope& envelope,
+                 Callbacks callbacks, TransportCounters& counters)
     : loop_(loop),
       self_(self),
       envelope_(envelope),
       callbacks_(std::move(callbacks)),
       counters_(counters),
-      listener_(new uv_tcp_t),
+      listener_(std::move(listener)),
+      listening_(
+          loop, listener_.get(), [this] { Accept(); }, [] {}),
+      listen_again_(loop, [this] { listening_.Want(/*readable=*/true, /*writable=*/false); }),
       buffer_(std::make_unique_for_overwrite<char[]>(kReadBuffer)) {
-  SF_CHECK(uv_tcp_init(loop.uv(), listener_) == 0);
-  listener_->data = this;
+  listening_.Want(/*readable=*/true, /*writable=*/false);
 }
 
 Streams::~Streams() {
   while (!accepted_.empty()) Close(**accepted_.begin());
   while (!made_.empty()) Close(*made_.begin()->second);
-  uv_close(reinterpret_cast<uv_handle_t*>(listener_),
-           [](uv_handle_t* handle) { delete reinterpret_cast<uv_tcp_t*>(handle); });
 }
 
 void Streams::Accept() {
-  auto* const stream = new Stream(*this, loop_, envelope_.max_bytes());
   sockaddr_in raw = {};
-  int size = sizeof raw;
-  const bool known =
-      uv_accept(reinterpret_cast<uv_stream_t*>(listener_), stream->uv()) == 0 &&
-      uv_tcp_getpeername(&stream->tcp, reinterpret_cast<sockaddr*>(&raw), &size) == 0;
+  socklen_t size = sizeof raw;
+  const int descriptor = ::accept4(listener_.get(), reinterpret_cast<sockaddr*>(&raw), &size,
+                                   SOCK_NONBLOCK | SOCK_CLOEXEC);
+  if (descriptor < 0) {
+    if (errno == EAGAIN || errno == ECONNABORTED) return;
+    // Meanwhile, the kernel's backlog keeps the connection.
+    listening_.Want(/*readable=*/false, /*writable=*/false);
+    return listen_again_.Set(Now() + kAcceptPause);
+  }
+  auto* const stream = new Stream(*this, loop_, envelope_.max_bytes());
+  SF_CHECK(uv_tcp_open(&stream->tcp, descriptor) == 0);
   stream->peer.ip = FromSockaddr(raw).ip;
-  const bool room = known && HasRoomFor(stream->peer.ip);
+  const bool room = HasRoomFor(stream->peer.ip);
   accepted_.insert(stream);
   ++per_host_[stream->peer.ip];
   ++counters_.connections_open;

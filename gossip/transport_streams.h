@@ -15,6 +15,7 @@
 
 #include "gossip/member.h"
 #include "node/base/event_loop.h"
+#include "node/base/file_descriptor.h"
 #include "node/base/result.h"
 
 namespace sf::gossip {
@@ -79,8 +80,8 @@ class Streams {
   friend struct Stream;
   enum class Purpose : std::uint8_t { kDatagrams, kCheck, kSentinel };
 
-  Streams(EventLoop& loop, const Address& self, Envelope& envelope, Callbacks callbacks,
-          TransportCounters& counters);
+  Streams(EventLoop& loop, const Address& self, FileDescriptor listener, Envelope& envelope,
+          Callbacks callbacks, TransportCounters& counters);
   void Accept();
   bool HasRoomFor(std::uint32_t host) const;
   /// Returns the existing connection, a new one, or nullptr.
@@ -101,7 +102,10 @@ class Streams {
   Envelope& envelope_;
   const Callbacks callbacks_;
   TransportCounters& counters_;
-  uv_tcp_t* listener_;  // Freed by libuv's callback, like each Stream.
+  // Not uv_listen(): without a free descriptor, libuv 1.44 repeats accept() and blocks the loop.
+  const FileDescriptor listener_;
+  EventLoop::Watch listening_;
+  EventLoop::Alarm listen_again_;
   std::set<Stream*> accepted_;
   std::map<std::uint32_t, std::size_t> per_host_;  // of accepted connections
   std::map<std::pair<Address, Purpose>, Stream*> made_;

@@ -4,6 +4,7 @@
 #include "gossip/transport_streams.h"
 
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -57,6 +58,28 @@ TEST_CASE("Streams: silent strangers get few connections, and lose them soon") {
   CHECK(node.counters().connections_open == Streams::kMaxPerHost);
   REQUIRE(cluster.Until([&] { return node.counters().connections_open == 0; }));
   CHECK(node.counters().connections_expelled == Streams::kMaxPerHost);
+}
+
+TEST_CASE("Streams: without a free descriptor, a connection waits and the loop sleeps") {
+  Cluster cluster;
+  Transport& node = cluster.Start();
+  const Stranger waiting(cluster.AddressOf(0));
+  bool is_over = false;
+  EventLoop::Alarm end(cluster.loop, [&is_over] { is_over = true; });
+  end.Set(std::chrono::steady_clock::now() + std::chrono::milliseconds(300));
+  rlimit before = {};
+  REQUIRE(getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const rlimit none = {.rlim_cur = 0, .rlim_max = before.rlim_max};
+  int wakeups = 0;
+  setrlimit(RLIMIT_NOFILE, &none);
+  cluster.Until([&] {
+    ++wakeups;
+    return is_over;
+  });
+  setrlimit(RLIMIT_NOFILE, &before);
+  CHECK(wakeups < 100);
+  CHECK(node.counters().connections_accepted == 0);
+  CHECK(cluster.Until([&] { return node.counters().connections_accepted == 1; }));
 }
 
 TEST_CASE("Streams: invalid data ends a stranger's connection") {

@@ -58,7 +58,8 @@ void EndAllConnections() {
 
 TEST_CASE("Transport: two nodes find each other, one announces something and leaves") {
   Cluster cluster;
-  cluster.Start();  // libuv keeps a descriptor in reserve from the first listener on.
+  cluster.StartAll(2);  // libuv keeps a descriptor in reserve from the first connection on.
+  REQUIRE(cluster.Until([&] { return cluster.Agreed() && cluster.Watched(); }));
   cluster.nodes.clear();
   const std::size_t files = OpenFiles();
   cluster.StartAll(2);
