@@ -61,7 +61,8 @@ constexpr Condition kConditions[] = {
      .remedy = "New connections will soon be dropped. Raise net.netfilter.nf_conntrack_max there, "
                "or lower GUEST_FLOWS."},
     {.name = "CannotServeNetworks",
-     .remedy = "Start or restart Docker there; `sudo sf-node check` names other causes."},
+     .remedy = "If `sudo docker ps` fails there, restart Docker. `sudo sf-node check` names other "
+               "causes."},
     {.name = "NetworksNotServed",
      .remedy = "`docker logs` of the container shakenfist-services-… there says which, and why."},
     {.name = "DnsmasqRestarts",
@@ -77,7 +78,9 @@ constexpr Condition kConditions[] = {
      .user_remedy = kTellAdministrator},
     {.name = "NoProgress",
      .remedy = "The node keeps trying. If the error names libvirt, run `sudo systemctl restart "
-               "libvirtd` there; guests keep running. Otherwise see `journalctl -u sf-node`.",
+               "libvirtd` there; guests keep running. If one instance stays stuck, its QEMU hangs: "
+               "`sf instance poweroff` ends it, or `sudo virsh destroy` there if it is being "
+               "deleted. For other errors, see `journalctl -u sf-node`.",
      .user_remedy = kTellAdministrator},
     {.name = "InstancesInError",
      .remedy = "Instances of a lost node return with it. Start, rebuild or delete the others.",

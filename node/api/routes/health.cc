@@ -16,8 +16,9 @@ using namespace std::chrono_literals;
 
 /// Whether a call waits for a guest: for its port, its QEMU, or a ready member of a group.
 bool WaitsForGuest(const std::string& route) {
-  constexpr std::string_view kParts[] = {"/take",   "/streams/", "/ping/",  "/power",
-                                         "/reboot", "/pause",    "/unpause"};
+  constexpr std::string_view kParts[] = {"/take",    "/streams/",   "/ping/",
+                                         "/power",   "/reboot",     "/pause",
+                                         "/unpause", "/screenshot", "/vdiconsolehelper"};
   return std::ranges::any_of(
       kParts, [&](std::string_view part) { return route.find(part) != std::string::npos; });
 }
@@ -39,6 +40,19 @@ bool IsFailure(const Labels& labels) {
 bool IsNotice(const std::string& name) {
   const Condition* const condition = FindCondition(name);
   return condition != nullptr && condition->is_notice;
+}
+
+/// Returns a hint if `condition` may only follow from another one, so that its own remedy would not
+/// help. It is not hidden, because it may have its own cause, and sf-upgrade waits for some.
+std::string_view HintAtCause(const std::string& condition,
+                             const std::map<std::string, std::string>& all) {
+  constexpr std::string_view kStalls[] = {"BackupMissing", "CannotServeNetworks",
+                                          "JobStalled",    "NetworksNotServed",
+                                          "NoProgress",    "NothingReconciled"};
+  const bool is_stall = std::ranges::count(kStalls, condition) > 0;
+  if (all.contains("OutOfDescriptors") && (is_stall || condition == "DatabaseAway"))
+    return "; its limit of open files may be the cause";
+  return all.contains("DiskSlow") && is_stall ? "; its slow disk may be the cause" : "";
 }
 
 /// Returns the problems that show in the present values.
@@ -258,7 +272,11 @@ Health::Causes Health::Judge(const HealthValues& is, Clock::time_point now) cons
   constexpr std::pair<const char*, const char*> kExplains[] = {
       {"OutOfDescriptors", "JobStalled"},
       {"OutOfDescriptors", "DiskUnwritable"},
+      {"OutOfDescriptors", "CannotBuild"},
+      {"OutOfDescriptors", "CannotServeNetworks"},
+      {"OutOfDescriptors", "BackupMissing"},
       {"DiskUnwritable", "JobStalled"},
+      {"DiskUnwritable", "BackupMissing"},
       {"DiskUnwritable", "DiskSlow"},
       {"Overloaded", "ApiSlow"}};
   for (const auto& [cause, symptom] : kExplains) {
@@ -277,10 +295,12 @@ HealthView Health::Report(Clock::time_point now) const {
 HealthView Health::FullReport(Clock::time_point now) const {
   const HealthValues is = read_();
   HealthView report{.figures = ToApi(FiguresOf(is))};
-  for (auto& [condition, cause] : Judge(is, now)) {
+  Causes causes = Judge(is, now);
+  for (auto& [condition, cause] : causes) {
     for (const Finding& finding : is.findings) {
       if (finding.condition == condition && !finding.detail.empty()) cause += "; " + finding.detail;
     }
+    cause += HintAtCause(condition, causes);
     (IsNotice(condition) ? report.notices : report.problems)[condition] = cause;
   }
   return report;

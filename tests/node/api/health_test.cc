@@ -128,12 +128,13 @@ TEST_CASE("Health: finds problems in how values change, and forgets them") {
 TEST_CASE("CountCalls: a guest that is not ready, or hangs, is no fault of the node") {
   ByLabels<Count> answers;
   ByLabels<Durations> took;
-  for (const char* route : {"/groups/{ref}/take", "/streams/{ticket}", "/instances/{ref}/pause"}) {
+  for (const char* route : {"/groups/{ref}/take", "/streams/{ticket}", "/instances/{ref}/pause",
+                            "/instances/{ref}/screenshot", "/instances/{ref}/vdiconsolehelper"}) {
     answers[{{"route", route}, {"status", "503"}}] = 10;
     answers[{{"route", route}, {"status", "500"}}] = 1;
     took[{{"route", route}}].Observe(15s);
   }
-  CHECK(CountCalls(answers, took).failed == 3);
+  CHECK(CountCalls(answers, took).failed == 5);
   CHECK(CountCalls(answers, took).slow == 0);
 }
 
@@ -176,6 +177,25 @@ TEST_CASE("Health: only the full report has details, and a cause hides its sympt
   CHECK(node.health.FullReport(node.now).problems["JobStalled"] == "a job fails; ann/box");
   node.values.host = {.open_files = 1020, .max_files = 1024};
   CHECK(node.ProblemsAfter(1s) == Names{"OutOfDescriptors"});
+}
+
+TEST_CASE("Health: Docker and the backup are not blamed for a slow disk or for descriptors") {
+  WatchedNode node;
+  node.values.networks.capable = false;
+  node.values.findings = {{"BackupMissing", "it hangs"}, {"CannotBuild", "it cannot build"}};
+  node.values.host.write_latency = 3s;
+  const Names all = {"BackupMissing", "CannotBuild", "CannotServeNetworks", "NothingReconciled"};
+  CHECK(node.ProblemsAfter(60s) == all);
+  CHECK(node.health.FullReport(node.now).problems["BackupMissing"] == "it hangs");
+  CHECK(node.ProblemsAfter(60s) == all);
+  CHECK(node.health.FullReport(node.now).problems["BackupMissing"] ==
+        "it hangs; its slow disk may be the cause");
+  node.values.host = {.open_files = 1024, .max_files = 1024};
+  CHECK(node.ProblemsAfter(1s) == Names{"NothingReconciled", "OutOfDescriptors"});
+  CHECK_THAT(node.health.FullReport(node.now).problems["NothingReconciled"],
+             Contains("its limit of open files may be the cause"));
+  node.values.database.writable = false;
+  CHECK_THAT(node.health.FullReport(node.now).problems["DatabaseAway"], Contains("open files"));
 }
 
 TEST_CASE("Health: a long round trip is a problem only if it lasts") {
