@@ -119,7 +119,7 @@ void Router::NoteAnswer(const Entry* entry, const http::Request& request, int st
 }
 
 http::Response Router::Refuse(const http::Request& request, const Error& error) {
-  const int status = http::ToStatus(error.code);
+  const int status = error.reason == Reason::kTooManyRequests ? 429 : http::ToStatus(error.code);
   if (status == 500) {
     log::Error("request failed method={} path={} error={}", request.method, request.path,
                error.message);

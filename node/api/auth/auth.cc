@@ -13,6 +13,7 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/http/message.h"
+#include "node/types/error.h"
 
 namespace sf::api {
 namespace {
@@ -197,7 +198,9 @@ Result<Caller> Auth::AuthenticateByKey(std::string_view credentials, const std::
   }
   const NamespaceId name_space(text->substr(0, colon));
   if (!MayTry(name_space, source)) {
-    return Fail(Code::kUnavailable, "too many wrong log-ins from {}; try again later", source);
+    return Because(
+        Reason::kTooManyRequests,
+        Fail(Code::kUnavailable, "too many wrong log-ins from {}; try again later", source));
   }
   const NamespaceKey key = TRY(FindSecret(name_space, text->substr(colon + 1), source));
   return CallerOf(name_space, key);

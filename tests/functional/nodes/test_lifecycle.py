@@ -2,6 +2,7 @@
 """The daemon starts, stops, starts again, and meets a second daemon; and
 the output of subcommands."""
 
+import base64
 import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
@@ -313,6 +314,10 @@ class Proxy(NodeTest):
                                       {"X-Forwarded-For": address}).status
         self.assertEqual([401, 401, 429], [log_in("198.51.100.7") for _ in range(3)])
         self.assertEqual(401, log_in("198.51.100.8"))
+        # A 503 would count as a failure of the node.
+        basic = {"Authorization": "Basic " + base64.b64encode(b"system:wrong").decode(),
+                 "X-Forwarded-For": "198.51.100.9"}
+        self.assertEqual([401, 401, 429], [node.client().bare("GET", "/nodes", None, basic).status for _ in range(3)])
 
 
 class FirstKey(NodeTest):
