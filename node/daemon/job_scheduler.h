@@ -62,8 +62,8 @@ class JobScheduler {
   /// Adds a part that has a job() with a period of its own. The scheduler calls its Tick() and its
   /// Stop(), if it has them and they take no arguments.
   template <class Part>
-  void Add(Part& part, JobOptions options) {
-    Entry& entry = AddEntry(part.job(), std::move(options));
+  void Add(Part& part, const JobOptions& options) {
+    Entry& entry = AddEntry(part.job(), options);
     if constexpr (requires { part.Tick(); }) entry.tick = [&part] { part.Tick(); };
     if constexpr (requires { part.Stop(); }) entry.stop = [&part] { part.Stop(); };
   }

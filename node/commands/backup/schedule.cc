@@ -49,7 +49,7 @@ Result<void> SaveBySchedule(const Config& config, store::Store& store,
       {.directory = schedule.directory, .verify = scope, .keep_days = schedule.keep_days}));
   BackupSchedule done = schedule;
   done.saved_at = outcome.taken_at;
-  const auto recorded =
+  auto recorded =
       store.cluster.Replace(store::kBackupSchedule, setting, EncodeBackupSchedule(done));
   // The operator may have changed the schedule meanwhile.
   if (!recorded && recorded.error().code != Code::kConflict) return recorded;
