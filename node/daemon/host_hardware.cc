@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/daemon/host_hardware.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -20,7 +22,8 @@ Hardware HostHardware::Describe(double ram_ratio) const {
                     .windows_problem = compute::HasTpmEmulator()
                                            ? lack_for_windows_
                                            : "swtpm and swtpm-tools are not installed",
-                    .memory_percent = std::llround(std::max(ram_ratio, 1.0) * 100)};
+                    .memory_percent = std::llround(std::max(ram_ratio, 1.0) * 100),
+                    .cpus = ::sysconf(_SC_NPROCESSORS_ONLN)};
   for (PciDevice& device : hardware.devices) {
     if (device.problem.empty()) device.problem = lack_for_devices_;
   }

@@ -43,7 +43,8 @@ std::string ToString(const Hardware& hardware) {
   return AsText({{"architecture", ToString(hardware.architecture)},
                  {"devices", Encoded(hardware.devices)},
                  {"windows_problem", hardware.windows_problem},
-                 {"memory_percent", hardware.memory_percent}});
+                 {"memory_percent", hardware.memory_percent},
+                 {"cpus", hardware.cpus}});
 }
 
 Result<void> FromText(std::string_view text, Hardware& hardware) {
@@ -53,6 +54,7 @@ Result<void> FromText(std::string_view text, Hardware& hardware) {
   hardware.architecture =
       ReadArchitecture(TextAt(stored, "architecture")).value_or(Architecture::kAmd64);
   hardware.windows_problem = TextAt(stored, "windows_problem");
+  TRY(DecodeInto(stored.value("cpus", json(0U)), hardware.cpus, "cpus"));
   return DecodeInto(stored.value("memory_percent", json(100U)), hardware.memory_percent,
                     "memory_percent");
 }

@@ -22,6 +22,9 @@ struct Hardware {
   std::string windows_problem = "it has an older release";
   /// The node offers this percentage of the memory that it has.
   std::int64_t memory_percent = 100;
+  std::int64_t cpus = 0;  ///< These are the host's, without overcommit. 0: unknown.
+
+  bool HasFewerCpusThan(std::int64_t wanted) const { return cpus > 0 && cpus < wanted; }
 
   /// A guest with a device has all its memory locked. Returns the extra room that it takes on the
   /// node, so that no other guest can be promised the same memory.
