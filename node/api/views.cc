@@ -252,6 +252,7 @@ NamespaceView View(const Namespace& space) {
   NamespaceView view{.name = space.name.value,
                      .state = space.state,
                      .keys = space.key_names,
+                     .keys_created_at = space.keys_created_at,
                      .trust = {{kSystemNamespace.value}},
                      .limits = space.limits,
                      .reach = ReachView(space.reach),

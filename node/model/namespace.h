@@ -46,6 +46,8 @@ struct Namespace {
   std::int64_t version = 0;
   Reach reach = {};               ///< binds all its networks
   std::string public_ports = {};  ///< that it may make public, as PortRanges reads them
+  /// In seconds since the epoch, by name. Keys of older releases have no entry.
+  std::map<std::string, std::int64_t> keys_created_at = {};
 };
 
 }  // namespace sf

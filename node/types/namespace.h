@@ -105,6 +105,7 @@ struct NamespaceView {
   std::string state = {};
   std::vector<std::string> keys = {};
   std::map<std::string, LesserKeyView> lesser_keys = {};
+  std::map<std::string, std::int64_t> keys_created_at = {};
   TrustView trust = {};
   Limits limits = {};
   nlohmann::json reach = {};
@@ -119,6 +120,9 @@ void ListApiFields(NamespaceView& view, auto field) {
   field("state", view.state, {.one_of = NamespaceView::kStateValues});
   field("keys", view.keys, {.about = "The names of its keys"});
   field("lesser_keys", view.lesser_keys, {.about = "Those of its keys that may do less, by name"});
+  field("keys_created_at", view.keys_created_at,
+        {.about = "Seconds since the epoch, by name. Keys of older releases have no entry",
+         .omitted_if_unset = true});
   field("trust", view.trust, {});
   field("limits", view.limits, {.about = "What it may take, by resource; no entry: no limit"});
   field("reach", view.reach,

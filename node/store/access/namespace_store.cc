@@ -19,7 +19,7 @@ namespace {
 struct NamespaceRow {
   Namespace space;
   std::vector<std::string> trusted;
-  std::string lesser_keys, limits;
+  std::string keys, lesser_keys, limits;
 };
 
 void ListFields(NamespaceRow& row, auto field) {
@@ -29,15 +29,15 @@ void ListFields(NamespaceRow& row, auto field) {
   field("version", row.space.version);
   field("reach", row.space.reach);
   field("public_ports", row.space.public_ports);
-  field("", row.space.key_names,
-        "(SELECT GROUP_CONCAT(k.name SEPARATOR ' ') FROM namespace_keys k"
-        " WHERE k.namespace = n.name)");
+  field("", row.keys,
+        "(SELECT GROUP_CONCAT(CONCAT_WS(' ', k.name, k.created_at) SEPARATOR ' ')"
+        " FROM namespace_keys k WHERE k.namespace = n.name)");
   field("", row.trusted,
         "(SELECT GROUP_CONCAT(t.trusted ORDER BY t.trusted SEPARATOR ' ')"
         " FROM namespace_trust t WHERE t.namespace = n.name)");
   field("", row.lesser_keys,
-        "(SELECT GROUP_CONCAT(CONCAT_WS(' ', l.name, l.read_only, l.expires_at) SEPARATOR ' ')"
-        " FROM lesser_keys l WHERE l.namespace = n.name)");
+        "(SELECT GROUP_CONCAT(CONCAT_WS(' ', l.name, l.read_only, l.expires_at, l.created_at)"
+        " SEPARATOR ' ') FROM lesser_keys l WHERE l.namespace = n.name)");
   field("", row.limits,
         "(SELECT GROUP_CONCAT(CONCAT_WS(' ', m.resource, m.most) SEPARATOR ' ')"
         " FROM namespace_limits m WHERE m.namespace = n.name)");
@@ -50,11 +50,18 @@ constexpr double kDeletedIsShown = 10;
 Namespace ToNamespace(const NamespaceRow& row) {
   Namespace space = row.space;
   for (const std::string& name : row.trusted) space.trusted.emplace_back(name);
+  const auto add_key = [&space](const std::string& name, std::int64_t time) {
+    space.key_names.push_back(name);
+    if (time != 0) space.keys_created_at[name] = time;
+  };
+  std::int64_t created_at = 0;
+  std::istringstream full(row.keys);
+  for (std::string name; full >> name >> created_at;) add_key(name, created_at);
   std::istringstream lesser(row.lesser_keys);
-  for (NamespaceKey key; lesser >> key.name >> key.read_only >> key.expires_at;) {
+  for (NamespaceKey key; lesser >> key.name >> key.read_only >> key.expires_at >> created_at;) {
     // An older release replaces a lesser key by adding a full one of that name.
     if (std::ranges::find(space.key_names, key.name) != space.key_names.end()) continue;
-    space.key_names.push_back(key.name);
+    add_key(key.name, created_at);
     space.lesser_keys.push_back(key);
   }
   std::ranges::sort(space.key_names);
@@ -78,13 +85,13 @@ Result<void> InsertKey(Session& session, const NamespaceId& name, const Namespac
   if (key.IsLesser()) {
     TRY(session.Execute(
         "INSERT INTO lesser_keys (namespace, name, hash, nonce, read_only,"
-        " expires_at) VALUES (?, ?, ?, ?, ?, ?)",
+        " expires_at, created_at) VALUES (?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP())",
         name, key.name, key.hash, key.nonce, key.read_only ? 1 : 0, key.expires_at));
   } else {
-    TRY(
-        session.Execute("INSERT INTO namespace_keys (namespace, name, hash, nonce, made_on)"
-                        " VALUES (?, ?, ?, ?, '')",
-                        name, key.name, key.hash, key.nonce));
+    TRY(session.Execute(
+        "INSERT INTO namespace_keys (namespace, name, hash, nonce, made_on, created_at)"
+        " VALUES (?, ?, ?, ?, '', UNIX_TIMESTAMP())",
+        name, key.name, key.hash, key.nonce));
   }
   return {};
 }

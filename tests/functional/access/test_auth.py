@@ -199,6 +199,16 @@ class Keys(NodeTest):
         self.assertIn("not found", self.client.refused(404, "DELETE", f"{path}/nobody"))
         self.client.refused(404, "PUT", path, {"key_name": "nobody", "key": "x"})
 
+    def test_keys_have_their_time_unless_an_older_release_made_them(self):
+        name, began = self.new_namespace().namespace, int(time.time())
+        path = f"/auth/namespaces/{name}"
+        self.bed.sql(self.node.database, "INSERT INTO namespace_keys (namespace, name, hash, nonce) SELECT namespace,"
+                     f" 'old', hash, MD5(nonce) FROM namespace_keys WHERE namespace = '{name}'")
+        self.admin.call("POST", f"{path}/keys", {"key_name": "look", "key": "other", "read_only": True})
+        shown = self.admin.call("GET", path)
+        self.assertEqual((["k", "look", "old"], ["k", "look"]), (shown["keys"], sorted(shown["keys_created_at"])))
+        self.assertTrue(began <= shown["keys_created_at"]["look"] <= time.time(), shown)
+
     def test_only_hashes_of_keys_are_in_the_database(self):
         rows = self.bed.sql(self.node.database, "SELECT hash FROM namespace_keys")
         self.assertTrue(rows)
