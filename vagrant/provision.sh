@@ -81,12 +81,12 @@ LIST
         docker.io apparmor dnsmasq-base iproute2 iputils-ping nftables kmod procps wireguard-tools
 LIST
       ;;
-      # JavaScript libraries for the consoles and screens on the web page. The page works without them.
+      # JavaScript libraries for the consoles, screens and graphs on the web page. The page works without them.
       page)
         # An old libjs-xterm is broken, and node-xterm has the parts of a working one.
         ! is_older libjs-xterm 5 || echo node-xterm
         tr -s ' \n' '\n' <<'LIST'
-        libjs-xterm novnc
+        libjs-chart.js libjs-xterm novnc
 LIST
       ;;
       package) tr -s ' \n' '\n' <<'LIST'

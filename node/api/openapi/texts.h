@@ -55,7 +55,7 @@ inline constexpr auto kPathNames = std::to_array<std::pair<std::string_view, std
     {"key", "The name of the key"},
     {"other", "The name of the other namespace"},
     {"file", "app.js, app.css, …"},
-    {"path", "xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js"},
+    {"path", "chart.js, xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js"},
     {"ticket", "From POST /instances/{ref}/ticket"},
     {"snapshot", "The name of the snapshot"},
     {"index", "The number of the version"},

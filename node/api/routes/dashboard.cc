@@ -137,6 +137,13 @@ Result<http::Response> PageLibraries::File(const http::Request& request,
 }
 
 Result<std::string> PageLibraries::Read(const std::string& path) const {
+  if (path == "chart.js") {
+    auto text = ReadWhole(share_ / "javascript/chart.js/chart.min.js");
+    if (text || text.error().code != Code::kNotFound) return text;
+    return Fail(Code::kNotFound,
+                "Chart.js is not installed on node {}: run \"apt install libjs-chart.js\" there",
+                self_);
+  }
   const bool is_terminal = path == "xterm.js";
   if (is_terminal || path == "xterm.css") {
     auto text =

@@ -34,8 +34,8 @@ class Dashboard {
 /// restrict what the page may do, and 304 if the browser has this `text` already.
 http::Response PageFile(const http::Request& request, std::string_view name, std::string text);
 
-/// The JavaScript libraries of the web page: xterm.js shows consoles, and noVNC shows screens.
-/// Debian's packages install them on the node. Without them, the rest of the page works.
+/// The JavaScript libraries of the web page: xterm.js shows consoles, noVNC screens, and Chart.js
+/// graphs. Debian's packages install them on the node. Without them, the rest of the page works.
 ///
 /// Thread: any.
 class PageLibraries {
@@ -44,8 +44,8 @@ class PageLibraries {
   explicit PageLibraries(NodeId self, std::filesystem::path share = "/usr/share")
       : self_(std::move(self)), share_(std::move(share)) {}
 
-  /// `path` is xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js. kNotFound names
-  /// the package to install if the library is missing.
+  /// `path` is chart.js, xterm.js, xterm.css, or a file of noVNC, such as novnc/core/rfb.js.
+  /// kNotFound names the package to install if the library is missing.
   Result<http::Response> File(const http::Request& request, const std::string& path) const;
 
  private:

@@ -47,6 +47,13 @@ TEST_CASE("PageLibraries: the error for a missing library names its package and 
       Has(share.Get("novnc/core/rfb.js").error().message, "on node n1: run \"apt install novnc\""));
 }
 
+TEST_CASE("PageLibraries: Chart.js is served once its package is installed") {
+  const Share share;
+  CHECK(Has(share.Get("chart.js").error().message, "apt install libjs-chart.js"));
+  share.Install("javascript/chart.js/chart.min.js", "self.Chart = 3;");
+  CHECK(share.Get("chart.js")->body == "self.Chart = 3;");
+}
+
 TEST_CASE("PageLibraries: files of noVNC, and nothing outside its folder") {
   const Share share;
   share.Install("novnc/core/util/int.js", "export const a = 1;");
