@@ -31,6 +31,7 @@ enum class Code {
 
 /// The cause of a failure, for clients of the API. node/types/error.h lists the values.
 enum class Reason : std::uint8_t;
+enum class Shortage : std::uint8_t;
 
 /// A failure as a value. Callers branch on `code` or `reason`. `message` is for people, and names
 /// the object and the cause.
@@ -39,6 +40,7 @@ struct Error {
   std::string message;
   Reason reason = {};      ///< unset: the general one for `code`
   std::string field = {};  ///< of the request, if one is at fault: "disk[0].bus"
+  Shortage shortage = {};  ///< whether waiting for a resource can help
 };
 
 /// A T or an Error. A class of its own only because tl::expected is not [[nodiscard]].

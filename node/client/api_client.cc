@@ -69,7 +69,7 @@ tl::unexpected<Error> Refusal(const std::string& url, const HttpResponse& respon
         body->reason == Reason::kUnset ? ReasonOfOlderNode(status, message) : body->reason;
     // The API answers this one with 400, which older clients expect.
     const Code code = reason == Reason::kAgentNotReady ? Code::kNotReady : ToCode(status);
-    return tl::unexpected(Error{code, message, reason, body->field});
+    return tl::unexpected(Error{code, message, reason, body->field, body->shortage});
   }
   if (const std::string target = response.head.Header("location"); !target.empty()) {
     return Fail(Code::kUnavailable, "{} answers {}, see {}: give that as the API URL", url, status,

@@ -54,6 +54,17 @@ Reason ReasonOfOlderNode(int status, std::string_view message) {
   return general;
 }
 
+Shortage ShortageOf(const Error& refusal) {
+  if (refusal.shortage != Shortage::kUnset) return refusal.shortage;
+  if (refusal.field == "devices" || refusal.field == "windows") return Shortage::kUnset;
+  switch (refusal.reason) {
+    case Reason::kQuotaExceeded: return Shortage::kQuota;
+    case Reason::kNoRoom: return Shortage::kCapacity;
+    case Reason::kDeviceBusy: return Shortage::kDevice;
+    default: return Shortage::kUnset;
+  }
+}
+
 bool LacksEndpoint(int status, std::string_view message) {
   return status == 405 || (status == 404 && message == "path not found");
 }

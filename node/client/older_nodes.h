@@ -17,6 +17,10 @@ namespace sf::client {
 /// Derives the reason for an error of release 0.2.0, which has none.
 Reason ReasonOfOlderNode(int status, std::string_view message);
 
+/// Returns the shortage of a refused creation. An older node names none, and cannot tell whether it
+/// is permanent.
+Shortage ShortageOf(const Error& refusal);
+
 /// Returns whether a call has failed because the node does not have its endpoint.
 bool LacksEndpoint(int status, std::string_view message);
 

@@ -29,7 +29,7 @@ Reason ReasonOfStatus(int status) {
 
 nlohmann::json ErrorBody(int status, const Error& error) {
   const Reason reason = error.reason == Reason::kUnset ? ReasonOfStatus(status) : error.reason;
-  return ToApi(ErrorView{error.message, status, reason, error.field});
+  return ToApi(ErrorView{error.message, status, reason, error.field, error.shortage});
 }
 
 tl::unexpected<Error> Blame(const std::string& field, Error cause) {

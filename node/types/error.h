@@ -74,6 +74,28 @@ constexpr auto NamesOf(Reason /*any*/) {
                                        {Reason::kDeviceBusy, "device_busy"}});
 }
 
+/// Names what a request lacks only because others hold it now.
+enum class Shortage : std::uint8_t {
+  kUnset,
+  kQuota,
+  kCapacity,
+  kAddress,
+  kDevice,
+  kPermanent,  ///< The request would also fail if all other instances ended.
+};
+
+constexpr auto NamesOf(Shortage /*any*/) {
+  return std::to_array<Named<Shortage>>({{Shortage::kQuota, "quota"},
+                                         {Shortage::kCapacity, "capacity"},
+                                         {Shortage::kAddress, "address"},
+                                         {Shortage::kDevice, "device"},
+                                         {Shortage::kPermanent, "permanent"}});
+}
+
+constexpr bool IsTemporary(Shortage shortage) {
+  return shortage != Shortage::kUnset && shortage != Shortage::kPermanent;
+}
+
 struct ErrorView {
   static constexpr std::string_view kSchema = "Error";
   static constexpr std::string_view kExample =
@@ -83,6 +105,7 @@ struct ErrorView {
   int status = 0;
   Reason reason = Reason::kUnset;
   std::string field = {};
+  Shortage shortage = Shortage::kUnset;
 };
 
 void ListApiFields(ErrorView& view, auto field) {
@@ -92,6 +115,9 @@ void ListApiFields(ErrorView& view, auto field) {
   field("reason", view.reason, {.about = "For programs. Later releases may add reasons"});
   field("field", view.field,
         {.about = "The field of the request that is at fault, such as disk[0].bus",
+         .omitted_if_unset = true});
+  field("shortage", view.shortage,
+        {.about = "What others hold now, so that waiting may help; or permanent, if it cannot",
          .omitted_if_unset = true});
 }
 
@@ -104,6 +130,11 @@ nlohmann::json ErrorBody(int status, const Error& error);
 /// Gives `failure` a reason that says more than its code: Because(kInError, Fail(…)).
 inline tl::unexpected<Error> Because(Reason reason, tl::unexpected<Error> failure) {
   failure.value().reason = reason;
+  return failure;
+}
+
+inline tl::unexpected<Error> WithShortage(Shortage shortage, tl::unexpected<Error> failure) {
+  failure.value().shortage = shortage;
   return failure;
 }
 

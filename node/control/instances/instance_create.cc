@@ -14,6 +14,7 @@
 #include "node/control/instances/scheduler.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/networks.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/instances/device_claims.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
@@ -95,6 +96,22 @@ Result<Placement> RankOrRefuse(const store::FreshRows& rows, Context& context,
   return RankAmong(rows->nodes, *rows, context, wanted, leaving);
 }
 
+/// No client may wait for a node with a request that its quota would then refuse.
+Result<Placement> RankNew(Context& context, const Instance& wanted) {
+  auto placement = Rank(context, wanted);
+  if (placement || !IsTemporary(placement.error().shortage)) return placement;
+  const NamespaceId& owner = wanted.spec.name_space;
+  Limits needs = store::NeedsOf(wanted);
+  needs["devices"] = std::ssize(wanted.spec.devices);
+  const std::string excess =
+      store::FindExcess(TRY(context.store.namespaces.Find(owner)).limits, needs);
+  if (excess.empty()) return placement;
+  placement.error().shortage = Shortage::kPermanent;
+  placement.error().message +=
+      fmt::format("; the request also exceeds the limit of namespace {} for {}", owner, excess);
+  return placement;
+}
+
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
@@ -113,7 +130,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
                            Instance wanted = parsed;
                            TRY(LookUp(within, request.caller, wanted));
                            TRY(CheckNodesUnderstand(within.store.nodes, wanted));
-                           placed.placement = TRY(Rank(within, wanted));
+                           placed.placement = TRY(RankNew(within, wanted));
                            placed.instance = TRY(Record(within, wanted, placed.placement));
                            WakeFor(within, placed.instance);
                            return {};

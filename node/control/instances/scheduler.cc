@@ -283,6 +283,34 @@ tl::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered
               objections.empty() ? "" : ": ", objections);
 }
 
+Result<void> CheckTakesInstances(const Instance& wanted, const Candidate& candidate) {
+  const NodeId& node = candidate.node->name;
+  if (const std::string down = kFilters[0].objection(wanted, candidate); !down.empty())
+    return Fail(Code::kNotFound, "node {} not found among those that are up: it {}", node, down);
+  if (candidate.node->drained)
+    return Fail(Code::kConflict, "node {} is drained: it takes no new instances", node);
+  return {};
+}
+
+/// A shortage is temporary if a node would take the instance when it is up, undrained and empty.
+tl::unexpected<Error> AddShortage(Error refusal, const Instance& wanted, const Affinity& affinity,
+                                  const PlacementPicture& picture) {
+  std::vector<NodeRecord> emptied = picture.nodes;
+  for (NodeRecord& node : emptied) {
+    if (node.state != "deleted") node.state = "created";
+    node.drained = false;
+    node.used = {};
+  }
+  const PlacementPicture best{emptied, picture.cluster, picture.neighbours};
+  if (!ApplyFilters(wanted, affinity, Candidates(wanted, affinity, best)).left.empty()) {
+    refusal.shortage =
+        refusal.reason == Reason::kDeviceBusy ? Shortage::kDevice : Shortage::kCapacity;
+  } else if (refusal.code == Code::kNoCapacity) {
+    refusal.shortage = Shortage::kPermanent;
+  }
+  return tl::unexpected(std::move(refusal));
+}
+
 }  // namespace
 
 Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture) {
@@ -291,19 +319,13 @@ Result<Placement> Place(const Instance& wanted, const PlacementPicture& picture)
   if (const auto& node = wanted.spec.placed_on) {
     if (candidates.empty())
       return InField("placed_on", Fail(Code::kNotFound, "node {} not found", *node));
-    if (const std::string down = kFilters[0].objection(wanted, candidates[0]); !down.empty()) {
-      return InField(
-          "placed_on",
-          Fail(Code::kNotFound, "node {} not found among those that are up: it {}", *node, down));
-    }
-    if (candidates[0].node->drained) {
-      return InField("placed_on",
-                     Fail(Code::kConflict, "node {} is drained: it takes no new instances", *node));
-    }
+    if (const auto open = CheckTakesInstances(wanted, candidates[0]); !open)
+      return InField("placed_on", AddShortage(open.error(), wanted, affinity, picture));
   }
   Filtered filtered = ApplyFilters(wanted, affinity, std::move(candidates));
   std::vector<Candidate>& left = filtered.left;
-  if (left.empty()) return NoNodeFor(wanted, filtered);
+  if (left.empty())
+    return AddShortage(NoNodeFor(wanted, filtered).value(), wanted, affinity, picture);
   const auto images = ImageMarks(wanted);
   const auto scores = affinity.Scores(picture.neighbours);
   for (Candidate& candidate : left) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "node/base/number.h"
 #include "node/store/instances/instance_store.h"
@@ -89,6 +90,10 @@ Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
                 {kFailedInstances, row.Integer(9)}};
 }
 
+tl::unexpected<Error> OverQuota(Shortage shortage, tl::unexpected<Error> failure) {
+  return WithShortage(shortage, Because(Reason::kQuotaExceeded, std::move(failure)));
+}
+
 }  // namespace
 
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
@@ -111,24 +116,48 @@ Result<Limits> UseOf(Session& session, const NamespaceId& name) {
   return use;
 }
 
+Limits NeedsOf(const Instance& instance) {
+  const InstanceSpec& spec = instance.spec;
+  Limits needs{{"cpus", spec.cpus},
+               {"memory", spec.memory_mb},
+               {"disk", DiskTotalGb(instance)},
+               {"instances", 1},
+               {"addresses", std::ranges::count(spec.interfaces, true, &InterfaceSpec::floating)}};
+  // A successor takes the place of a failed instance, and a group deletes its own.
+  if (spec.replaces.empty() && instance.member.group.empty()) needs[kFailedInstances] = 1;
+  std::erase_if(needs, [](const auto& need) { return need.second == 0; });
+  return needs;
+}
+
+std::string FindExcess(const Limits& limits, const Limits& needs) {
+  for (const auto& [resource, amount] : needs) {
+    const auto limit = limits.find(resource);
+    if (limit != limits.end() && amount > limit->second) return resource;
+  }
+  return "";
+}
+
 Result<void> CheckLimits(Session& session, const NamespaceId& name, const Limits& limits,
                          const Limits& more) {
   if (limits.empty()) return {};
   const Limits used = TRY(UseAndFailuresOf(session, name));
   if (more.contains(kFailedInstances) && used.at(kFailedInstances) >= kMostFailed) {
-    return Because(Reason::kQuotaExceeded, Fail(Code::kNoCapacity,
+    return OverQuota(Shortage::kPermanent, Fail(Code::kNoCapacity,
                                                 "namespace {} has {} failed instances, and its "
                                                 "limit is {}; delete or rebuild them first",
                                                 name, used.at(kFailedInstances), kMostFailed));
   }
+  const std::string excess = FindExcess(limits, more);
   for (const auto& [resource, amount] : more) {
+    if (!excess.empty() && resource != excess) continue;
     const auto limit = limits.find(resource);
     const std::int64_t then = used.at(resource) + amount;
     if (limit == limits.end() || then <= limit->second) continue;
     const std::string users = TRY(ListUsers(session, name, resource));
     // Without an amount, the transaction has already added what was requested.
-    return Because(
-        Reason::kQuotaExceeded,
+    const Shortage shortage = excess.empty() ? Shortage::kQuota : Shortage::kPermanent;
+    return OverQuota(
+        amount == 0 ? Shortage::kUnset : shortage,
         Fail(Code::kNoCapacity, "namespace {} would exceed its limit for {}: {} allowed, {}{}",
              name, NounOf(resource), limit->second,
              amount == 0 ? fmt::format("{} needed", then)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/base/id.h"
+#include "node/model/instance.h"
 #include "node/model/namespace.h"
 #include "node/store/sql/database.h"
 
@@ -18,6 +19,12 @@ Result<Limits> LockNamespace(Session& session, const NamespaceId& name);
 
 /// What the namespace takes now, by resource.
 Result<Limits> UseOf(Session& session, const NamespaceId& name);
+
+/// What an instance takes of the limits of its namespace, besides devices.
+Limits NeedsOf(const Instance& instance);
+
+/// Returns a resource of which `needs` alone has more than its limit, or an empty text.
+std::string FindExcess(const Limits& limits, const Limits& needs);
 
 /// kNoCapacity if the namespace would exceed a limit with `more`. Checks only the resources in
 /// `more`, because others may exceed a limit that is newer than they are. Names the limit, and what

@@ -64,18 +64,9 @@ Result<void> InsertInstance(Session& session, const Instance& made) {
   return {};
 }
 
-/// What an instance takes of the limits of its namespace.
-Limits NeedsOf(const Instance& instance) {
-  const InstanceSpec& spec = instance.spec;
-  Limits needs{{"cpus", spec.cpus},
-               {"memory", spec.memory_mb},
-               {"disk", DiskTotalGb(instance)},
-               {"instances", 1},
-               {"addresses", std::ranges::count(spec.interfaces, true, &InterfaceSpec::floating)}};
-  // A successor takes the place of a failed instance, and a group deletes its own.
-  if (spec.replaces.empty() && instance.member.group.empty()) needs[kFailedInstances] = 1;
-  std::erase_if(needs, [](const auto& need) { return need.second == 0; });
-  return needs;
+/// The scheduler has found that the instance fits the node, so another one has come first.
+Shortage ShortageOfNode(Reason reason) {
+  return reason == Reason::kDeviceBusy ? Shortage::kDevice : Shortage::kCapacity;
 }
 
 Result<void> InsertDisks(Session& session, Instance& made) {
@@ -118,7 +109,9 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
     refusals += (refusals.empty() ? "" : "; ") + why;
     if (passed_over.size() == kMaxNodesTried) break;
   }
-  return Because(reason, sf::Fail(Code::kNoCapacity, "no node has room any more: {}", refusals));
+  return WithShortage(
+      ShortageOfNode(reason),
+      Because(reason, sf::Fail(Code::kNoCapacity, "no node has room any more: {}", refusals)));
 }
 
 Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& first,
@@ -153,6 +146,7 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& fi
   });
   refused = refused && !created &&
             (created.error().code == Code::kNoCapacity || created.error().code == Code::kNotFound);
+  if (refused) created.error().shortage = ShortageOfNode(created.error().reason);
   return created;
 }
 

@@ -23,7 +23,8 @@ Result<IpAddress> FirstFree(Session& session, const LockedNetwork& network) {
     first.value = static_cast<std::uint32_t>(rows[0].Integer(0));
     if (!network.in_use.contains(first)) return first;
   }
-  return Fail(Code::kNoCapacity, "network {} has no free address", network.uuid);
+  return WithShortage(Shortage::kAddress,
+                      Fail(Code::kNoCapacity, "network {} has no free address", network.uuid));
 }
 
 Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
@@ -87,9 +88,10 @@ Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
       session.Execute("INSERT INTO addresses (network_uuid, address, owner_uuid) VALUES (?, ?, ?)",
                       network.uuid, address.value, owner);
   if (!taken && taken.error().code == Code::kConflict) {
-    return Because(Reason::kAddressInUse,
-                   Fail(Code::kConflict, "the address {} is in use in network {}",
-                        ToString(address), network.name));
+    return WithShortage(Shortage::kAddress,
+                        Because(Reason::kAddressInUse,
+                                Fail(Code::kConflict, "the address {} is in use in network {}",
+                                     ToString(address), network.name)));
   }
   if (!taken) return tl::unexpected(taken.error());
   return ToString(address);
@@ -104,7 +106,7 @@ Result<std::string> TakeFloatingAddress(Session& session, std::string_view owner
   }
   auto taken = TakeAddress(session, floating, "", owner);
   if (!taken && taken.error().code == Code::kNoCapacity) {
-    return Fail(Code::kNoCapacity, "all floating addresses are taken");
+    taken.error().message = "all floating addresses are taken";
   }
   return taken;
 }
