@@ -86,7 +86,8 @@ constexpr Condition kConditions[] = {
      .remedy = "Instances of a lost node return with it. Start, rebuild or delete the others.",
      .has_metric = false},
     {.name = "GroupIncomplete",
-     .remedy = "The cluster tries again. After a change: `sf group undo`.",
+     .remedy = "The cluster tries again. If quota or capacity is short, free or add some. After "
+               "a wrong change: `sf group undo`.",
      .has_metric = false},
     {.name = "FilesDamaged",
      .remedy =

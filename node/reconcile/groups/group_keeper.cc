@@ -8,6 +8,7 @@
 
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
+#include "node/types/error.h"
 
 namespace sf::reconcile {
 namespace {
@@ -47,6 +48,18 @@ std::string LastingWait(const Group& group, const std::vector<Instance>& members
   return "";
 }
 
+/// Returns whether jobs run on instances that they have taken from the group.
+bool HasJobs(const Group& group, const store::Picture& rows) {
+  const std::set<std::string> marks = {MarkOf(group.wanted), MarkOf(group.previous)};
+  return std::ranges::any_of(
+      rows.List(store::InstanceFilter{.name_space = group.name_space}),
+      [&marks](const Instance* one) {
+        // A deletion ends the lease before it frees the resources.
+        const bool is_job = one->leased || (one->member.group.empty() && IsEnding(one->state));
+        return is_job && marks.contains(one->member.made_from);
+      });
+}
+
 }  // namespace
 
 GroupKeeper::GroupKeeper(Options options)
@@ -71,11 +84,10 @@ void GroupKeeper::Tick(const std::optional<Tenure>& tenure) {
 bool GroupKeeper::Pass() {
   const ActorScope acting({"group keeper"});
   const auto tenure = *tenure_.Read();
-  std::uint64_t complete = 0;
-  std::uint64_t incomplete = 0;
+  std::map<Outcome, std::uint64_t> outcomes;
   if (tenure) {
     const auto now = Clock::now();
-    const bool moving = incomplete_ > 0 && now < changed_ + kWatched;
+    const bool moving = incomplete_ + in_use_ > 0 && now < changed_ + kWatched;
     if (moving) rows_.Invalidate();  // No hint announces that a node has room again.
     const auto rows = rows_.Known();
     if (!rows) return false;  // Nothing is made while the database is away.
@@ -86,13 +98,14 @@ bool GroupKeeper::Pass() {
     });
     ports_.Record(Probe(picture));
     for (const Group& group : picture.groups) {
-      ++(Keep(group, picture, *tenure) ? complete : incomplete);
+      ++outcomes[Keep(group, picture, *tenure)];
       PeriodicJob::NoteProgress();
     }
   }
-  counts_[{{"state", "complete"}}] = complete;
-  incomplete_ = incomplete;
-  return incomplete > 0 && Clock::now() < changed_ + kWatched;
+  counts_[{{"state", "complete"}}] = outcomes[Outcome::kComplete];
+  incomplete_ = outcomes[Outcome::kIncomplete];
+  in_use_ = outcomes[Outcome::kInUse];
+  return incomplete_ + in_use_ > 0 && Clock::now() < changed_ + kWatched;
 }
 
 std::map<InstanceId, net::PortState> GroupKeeper::Probe(const store::Picture& rows) const {
@@ -114,7 +127,8 @@ std::map<InstanceId, net::PortState> GroupKeeper::Probe(const store::Picture& ro
   return open;
 }
 
-bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const Tenure& tenure) {
+GroupKeeper::Outcome GroupKeeper::Keep(const Group& group, const store::Picture& rows,
+                                       const Tenure& tenure) {
   std::vector<Instance> members =
       store::Records(rows.List(store::InstanceFilter{.group = group.uuid}));
   Test(group, members);
@@ -130,7 +144,7 @@ bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const Ten
     pauses_.erase(group.uuid);
     if (!group.problem.empty() || group.completed != mark)
       log::IfFailed("recording a complete group", store_.groups.SetComplete(group));
-    return true;
+    return Outcome::kComplete;
   }
   Pause& pause = pauses_[group.uuid];
   const auto wish = fmt::format("{} {} {} {}", mark, group.keep, group.surge, drained.size());
@@ -141,6 +155,12 @@ bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const Ten
   } else if (Clock::now() >= pause.until) {
     done = Follow(group, plan, members, tenure);
   }
+  const bool has_jobs = HasJobs(group, rows);
+  const bool waits_for_jobs = has_jobs && !done && IsTemporary(done.error().shortage);
+  if (waits_for_jobs) {
+    pause.problem.clear();
+    done = {};
+  }
   // Otherwise the rows were too old, an image is on its way, or the database is away.
   if (!done && done.error().code != Code::kNotReady && done.error().code != Code::kUnavailable) {
     pause.length = std::clamp<std::chrono::seconds>(2 * pause.length, kFirstWait, kLongestWait);
@@ -149,9 +169,9 @@ bool GroupKeeper::Keep(const Group& group, const store::Picture& rows, const Ten
   }
   std::string problem = LastingWait(group, members, now);
   if (problem.empty()) problem = pause.problem;
-  if (!problem.empty() && problem != group.problem)
+  if ((!problem.empty() || waits_for_jobs) && problem != group.problem)
     log::IfFailed("recording a group's problem", store_.groups.SetProblem(group, problem));
-  return false;
+  return has_jobs && problem.empty() ? Outcome::kInUse : Outcome::kIncomplete;
 }
 
 void GroupKeeper::Test(const Group& group, std::vector<Instance>& members) {
@@ -178,6 +198,7 @@ Result<void> GroupKeeper::MakeMissing(const Group& group, const GroupPlan& plan,
     const auto made = steps_.make(group, number, tenure);
     if (made) continue;
     all = Fail(made.error().code, "{}: {}", MemberName(group, number), made.error().message);
+    all.error().shortage = made.error().shortage;
     if (made.error().code != Code::kConflict) break;  // A name in use concerns only one member.
   }
   return all;

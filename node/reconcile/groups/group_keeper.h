@@ -69,11 +69,14 @@ class GroupKeeper {
     std::string problem = {};
   };
 
+  /// A warm pool is kInUse if it lacks members only because jobs have taken them.
+  enum class Outcome { kComplete, kIncomplete, kInUse };
+
   /// Returns whether to look again soon.
   bool Pass();
   /// Of all members whose groups want to know it.
   std::map<InstanceId, net::PortState> Probe(const store::Picture& rows) const;
-  bool Keep(const Group& group, const store::Picture& rows, const Tenure& tenure);
+  Outcome Keep(const Group& group, const store::Picture& rows, const Tenure& tenure);
   Result<void> MakeMissing(const Group& group, const GroupPlan& plan, const Tenure& tenure);
   Result<void> Follow(const Group& group, const GroupPlan& plan,
                       const std::vector<Instance>& members, const Tenure& tenure);
@@ -95,6 +98,7 @@ class GroupKeeper {
   Clock::time_point changed_ = {};  ///< when they had last changed
   ByLabels<Count> counts_;
   Count& incomplete_ = counts_[{{"state", "incomplete"}}];
+  Count& in_use_ = counts_[{{"state", "in_use"}}];
   PeriodicJob job_;
 };
 

@@ -367,7 +367,7 @@ Result<void> GroupStore::SetProblem(const Group& group, const std::string& probl
         TRY(session.Execute("UPDATE instance_groups SET problem = ?, version = version + 1"
                             " WHERE uuid = ? AND version = ? AND problem <> ?",
                             text, group.uuid, group.version, text));
-    if (changed == 0) return {};
+    if (changed == 0 || text.empty()) return {};
     return events_.Add(session, EventOf(group.uuid, text));
   });
 }
