@@ -202,4 +202,16 @@ std::optional<IpAddress> AddressOnNic(const std::string& nic, IpAddress preferre
   return found;
 }
 
+std::set<IpAddress> OwnIpv4Addresses() {
+  auto netlink = Netlink::Open();
+  if (!netlink) return {};
+  const Netblock loopback = Netblock::Parse("127.0.0.0/8").value();
+  std::set<IpAddress> addresses;
+  for (const LinkAddress& own : netlink->Addresses().value_or(std::vector<LinkAddress>())) {
+    if (!loopback.Contains(own.address) && own.address != kDummyAddress)
+      addresses.insert(own.address);
+  }
+  return addresses;
+}
+
 }  // namespace sf::net

@@ -59,4 +59,7 @@ class PublicPorts {
 /// and otherwise the link's first address.
 std::optional<IpAddress> AddressOnNic(const std::string& nic, IpAddress preferred);
 
+/// Returns the addresses of all links, except for loopback addresses and kDummyAddress.
+std::set<IpAddress> OwnIpv4Addresses();
+
 }  // namespace sf::net

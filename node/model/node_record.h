@@ -61,6 +61,7 @@ struct NodeRecord {
   std::string public_url = {};               ///< of its API, with the name in API_PUBLIC_CERT
   std::string rotation = {};                 ///< identifies the shared secrets in use there
   std::string public_ip6 = {};               ///< empty: it has no way out by IPv6
+  std::vector<std::string> addresses4 = {};  ///< all, except the loopback ones
   std::vector<std::string> addresses6 = {};  ///< all, except the link-local ones
   bool replica_has_space = false;  ///< Only the other replicas of the database read its column.
 };

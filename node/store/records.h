@@ -227,6 +227,7 @@ void ListFields(NodeRecord& node, auto field) {
   field("mesh_problem", node.mesh_problem);
   field("public_ip", node.public_ip);
   field("public_ip6", node.public_ip6);
+  field("addresses4", node.addresses4);
   field("addresses6", node.addresses6);
   field("hardware", node.hardware);
   field("undo_seconds", node.undo_s);

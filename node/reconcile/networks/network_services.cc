@@ -15,6 +15,7 @@
 #include <fmt/ranges.h>
 #include "net/egress.h"
 #include "net/host_ipv6.h"
+#include "net/public_ports.h"
 #include "net/services_image.h"
 #include "net/wireguard.h"
 #include "node/base/file.h"
@@ -34,10 +35,14 @@ constexpr std::chrono::seconds kHeartbeatReach = 3s;
 constexpr net::BootTime kAtOnce{0};
 constexpr std::size_t kClusterIdLetters = 8;
 
-bool HostHas(IpAddress address) {
-  auto netlink = net::Netlink::Open();
-  const auto own = netlink ? netlink->Addresses() : tl::unexpected(netlink.error());
-  return own && std::ranges::count(*own, address, &net::LinkAddress::address) > 0;
+std::set<IpAddress> ReportedIpv4Addresses(const std::vector<NodeRecord>& nodes) {
+  std::set<IpAddress> addresses;
+  for (const NodeRecord& node : nodes) {
+    for (const std::string& text : node.addresses4) {
+      if (const auto address = IpAddress::Parse(text)) addresses.insert(*address);
+    }
+  }
+  return addresses;
 }
 
 /// The IPv4 addresses of `host`, a name or an address; none if they cannot be found.
@@ -363,7 +368,8 @@ net::Shield NetworkServices::ShieldOf(const std::vector<NodeRecord>& nodes) {
 std::optional<IpAddress> NetworkServices::PublishAddressBeside(
     const net::Shield& shield, std::set<std::string>& faults) const {
   const auto& address = settings_.publish_address;
-  if (!address || (!shield.nodes.contains(*address) && !HostHas(*address))) return address;
+  if (!address || (!shield.nodes.contains(*address) && !net::OwnIpv4Addresses().contains(*address)))
+    return address;
   faults.insert(
       fmt::format("PUBLISH_ADDRESS {} is not used, because a node has it", ToString(*address)));
   return std::nullopt;
@@ -384,6 +390,8 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
       Describe(store::Records(rows->List(store::NetworkFilter{})),
                AvoidDeadNodes(rows->Guests(), *cluster_()), settings_.dns_servers, mtu);
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
+  // Only now, because the old report of a node that is down must not disable PUBLISH_ADDRESS.
+  wish.shield.nodes.merge(ReportedIpv4Addresses(rows->nodes));
   const std::set<IpAddress> public_addresses = PublicAddressesOf(rows->nodes);
   std::size_t published = 0;
   std::set<std::uint16_t> taken;

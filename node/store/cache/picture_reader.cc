@@ -44,7 +44,8 @@ constexpr char kChanges[] =
     " CAST(MAX(created_at) AS CHAR) FROM instance_groups"
     // Nodes have no time of their last change, because each heartbeat would set it.
     " UNION ALL SELECT 'nodes', CAST(SUM(CRC32(CONCAT_WS(' ', name, ip, gossip_port, pid, state,"
-    " drained, mesh_key, public_ip, public_ip6, addresses6, hardware))) AS CHAR), '', ''"
+    " drained, mesh_key, public_ip, public_ip6, addresses4, addresses6,"
+    " hardware))) AS CHAR), '', ''"
     " FROM nodes"
     // The tasks of one node. Its images are those that it was asked for, and those of instances to
     // build. Many instances may have the same image, so the database must begin with the node's.

@@ -59,11 +59,13 @@ Result<void> Report(auto& database, const NodeRecord& node) {
       " disk_limit_gb = ?, key_ring = ?, virt_type = ?, overhead_mb = ?, mtu = ?, mesh_key = ?, "
       "mesh_stage = ?,"
       " mesh_problem = LEFT(?, 1024), public_ip = ?, hardware = ?, undo_seconds = ?,"
-      " public_url = ?, rotation = ?, public_ip6 = ?, addresses6 = ?, replica_has_space = ?,"
+      " public_url = ?, rotation = ?, public_ip6 = ?, addresses4 = ?, addresses6 = ?,"
+      " replica_has_space = ?,"
       " knows_schema = ?, knew_at = heartbeat WHERE name = ? AND state <> 'deleted'",
       node.limit.cpus, node.limit.memory_mb, node.limit.disk_gb, node.key_ring, node.virt_type,
       node.overhead_mb, node.mtu, node.mesh_key, node.mesh_stage, node.mesh_problem, node.public_ip,
       ToString(node.hardware), node.undo_s, node.public_url, node.rotation, node.public_ip6,
+      fmt::to_string(fmt::join(node.addresses4, " ")),
       fmt::to_string(fmt::join(node.addresses6, " ")), node.replica_has_space, NewestStep(),
       node.name));
   if (changed == 0) return Fail(Code::kNotFound, "node {} not found", node.name);
