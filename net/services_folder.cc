@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "net/nat_rules.h"
+#include "net/services/dnsmasq_user.h"
 #include "node/base/file.h"
 #include "node/base/uuid.h"
 
@@ -35,6 +36,13 @@ Result<void> WriteFile(const fs::path& path, std::string_view text) {
 Result<bool> WriteIfOther(const fs::path& path, std::string_view text) {
   if (const auto is = ReadFile(path); is && *is == text) return false;
   TRY(WriteFile(path, text));
+  return true;
+}
+
+/// The same, for a file that dnsmasq reads.
+Result<bool> WriteIfOther(const fs::path& path, std::string_view text, const DnsmasqUser& user) {
+  if (const auto is = ReadFile(path); is && *is == text && user.CanRead(path)) return false;
+  TRY(user.WriteFile(path, text, DnsmasqUser::Access::kRead));
   return true;
 }
 
@@ -73,10 +81,12 @@ Result<void> ServicesFolder::Write(WantedServices services,
     kept.insert(uuid.value);
     const std::string conf = TRY(DnsmasqConf(network, FileOf(inside_, uuid, "hosts"),
                                              FileOf(inside_, uuid, "names"), templates));
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "hosts"), DnsmasqHosts(network)));
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "names"), DnsmasqNames(network)));
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, kLocalNames), DnsmasqLocalNames(network)));
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "conf"), conf));
+    const DnsmasqUser user(network.vni);
+    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "hosts"), DnsmasqHosts(network), user));
+    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "names"), DnsmasqNames(network), user));
+    changed |=
+        TRY(WriteIfOther(FileOf(path_, uuid, kLocalNames), DnsmasqLocalNames(network), user));
+    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "conf"), conf, user));
     if (network.floating_gateway) {
       const std::string rules = TRY(GatewayRules(network, templates, services.egress));
       changed |= TRY(WriteIfOther(FileOf(path_, uuid, "nft"), rules));

@@ -32,6 +32,16 @@ Result<void> AddProgram(const std::string& program, const char* path, ImageFiles
   return {};
 }
 
+/// Otherwise Docker chooses their mode, and dnsmasq's user might not get through them.
+void AddParentDirectories(ImageFiles& files) {
+  ImageFiles parents;
+  for (const auto& [path, content] : files) {
+    for (auto slash = path.find('/', 1); slash != path.npos; slash = path.find('/', slash + 1))
+      parents.try_emplace(path.substr(0, slash + 1));
+  }
+  files.merge(parents);
+}
+
 /// All entries belong to root, are executable and dated 0, so the same files give the same bytes.
 Result<std::string> Tar(const ImageFiles& files) {
   std::string bytes;
@@ -64,14 +74,15 @@ Result<std::string> ServicesImage(const std::string& sf_services, const std::str
   TRY(AddProgram(dnsmasq, kDnsmasq, files));
   // RunChild() needs prlimit.
   for (const char* tool : {"/usr/bin/ping", "/usr/bin/prlimit"}) TRY(AddProgram(tool, tool, files));
-  // dnsmasq looks up the user root and its group.
-  files["/etc/passwd"] = "root:x:0:0:root:/:/bin/false\n";
+  // dnsmasq looks up its default user, or root if the template is that of an older release.
+  files["/etc/passwd"] = "root:x:0:0:root:/:/bin/false\nnobody:x:65534:65534::/:/bin/false\n";
   files["/etc/group"] = "root:x:0:\n";
   files["/etc/nsswitch.conf"] = "passwd: files\ngroup: files\nhosts: files\n";
   for (const std::string folder : {"/dev", "/proc", "/run", "/sys", "/tmp",
                                    ServicesFolder::kInContainer, kSysctlsInContainer}) {
     files[folder + "/"] = "";
   }
+  AddParentDirectories(files);
   return Tar(files);
 }
 
@@ -84,15 +95,15 @@ std::vector<std::string> PingCommand(const NetworkId& network, IpAddress address
 }
 
 ContainerSpec ServicesContainer(const std::string& image, const std::string& folder) {
-  return {
-      .name = "shakenfist-services",
-      .image = image,
-      .command = {},
-      .folders = {{ServicesFolder::kInContainer, folder}, {kSysctlsInContainer, kSysctls}},
-      // For namespaces and links. dnsmasq needs raw sockets, low ports, and to set its user.
-      .capabilities = {"NET_ADMIN", "SYS_ADMIN", "NET_RAW", "NET_BIND_SERVICE", "SETUID", "SETGID"},
-      // The package gives this slice more weight than all guests have.
-      .slice = "shakenfist.slice"};
+  return {.name = "shakenfist-services",
+          .image = image,
+          .command = {},
+          .folders = {{ServicesFolder::kInContainer, folder}, {kSysctlsInContainer, kSysctls}},
+          // For namespaces and links. dnsmasq needs raw sockets, low ports, and a user of its own.
+          .capabilities = {"NET_ADMIN", "SYS_ADMIN", "NET_RAW", "NET_BIND_SERVICE", "SETUID",
+                           "SETGID", "CHOWN", "KILL"},
+          // The package gives this slice more weight than all guests have.
+          .slice = "shakenfist.slice"};
 }
 
 }  // namespace sf::net

@@ -22,6 +22,7 @@
 #include "net/mesh.h"
 #include "net/nat_rules.h"
 #include "net/nftables.h"
+#include "net/services/dnsmasq_user.h"
 #include "net/services/ipv6_gateway.h"
 #include "net/services/network_namespace.h"
 #include "node/base/file.h"
@@ -157,15 +158,18 @@ std::vector<std::string> DnsmasqArguments(const ServicesFolder& folder, const st
 }
 
 /// Runs in the child between fork and exec.
-[[noreturn]] void BecomeDnsmasq(const FileDescriptor& name_space, int log, char* const* arguments) {
+[[noreturn]] void BecomeDnsmasq(const FileDescriptor& name_space, const DnsmasqUser& user, int log,
+                                char* const* arguments) {
   if (log >= 0) ::dup2(log, STDERR_FILENO);
   sigset_t none;
   sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   // SIGHUP makes dnsmasq read its hosts again. Until dnsmasq is ready, it must not end the process.
   ::signal(SIGHUP, SIG_IGN);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::setns(name_space.get(), CLONE_NEWNET) == 0) ::execv(arguments[0], arguments);
+  if (::setns(name_space.get(), CLONE_NEWNET) == 0 && user.Become()) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A change of the user would clear it.
+    ::execv(arguments[0], arguments);
+  }
   ::_exit(127);
 }
 
@@ -433,8 +437,9 @@ Result<void> ServedNetwork::KeepDnsmasq(const Host& host, BootTime now) {
     failures_ = 0;
   }
   if (!wants || dnsmasq_ != 0 || now < not_before_) return {};
-  TRY(WriteWhole(host.folder.LeaseFile(wanted().uuid), EmptyLeaseFile(), Readable::kByOwner,
-                 Durability::kOrdinary));
+  const DnsmasqUser user(wanted().vni);
+  TRY(user.WriteFile(host.folder.LeaseFile(wanted().uuid), EmptyLeaseFile(),
+                     DnsmasqUser::Access::kWrite));
   check_ = {};
   check_.SetGuests(wanted().hosts);
   std::vector<std::string> words = DnsmasqArguments(host.folder, host.dnsmasq, wanted());
@@ -447,7 +452,7 @@ Result<void> ServedNetwork::KeepDnsmasq(const Host& host, BootTime now) {
   log_ = FileDescriptor(ends[0]);
   const FileDescriptor theirs(ends[1]);
   const pid_t child = ::fork();
-  if (child == 0) BecomeDnsmasq(name_space_, theirs.get(), arguments.data());
+  if (child == 0) BecomeDnsmasq(name_space_, user, theirs.get(), arguments.data());
   if (child < 0)
     return Fail(Code::kInternal, "cannot start dnsmasq: {}",
                 std::generic_category().message(errno));

@@ -13,6 +13,7 @@
 
 #include "net/mesh.h"
 #include "net/nftables.h"
+#include "node/base/file.h"
 #include "tests/catch.h"
 
 namespace services_bed {
@@ -92,6 +93,7 @@ Folder::Folder() {
   std::string name = (std::filesystem::temp_directory_path() / "sf-services-XXXXXX").string();
   REQUIRE(::mkdtemp(name.data()) != nullptr);
   path_ = name;
+  REQUIRE(sf::MakeFolder(path_, sf::Readable::kByAll));  // for the user of dnsmasq
 }
 
 Folder::~Folder() { std::filesystem::remove_all(path_); }
