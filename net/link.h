@@ -73,6 +73,7 @@ struct LinkAddress {
 
 // Links are created down and unconfigured, with an index that the caller chooses, so that further
 // changes in the batch can refer to them. Not so a veth pair: its indices are in two namespaces.
+// If a link is created without a MAC address, udev may replace the kernel's choice a moment later.
 
 struct AddBridge {
   int index = 0;
@@ -83,6 +84,7 @@ struct AddVxlan {
   int index = 0;
   std::string name;
   Vxlan vxlan;
+  std::optional<Mac> mac = {};
   auto operator<=>(const AddVxlan&) const = default;
 };
 struct AddWireGuard {
@@ -96,6 +98,7 @@ struct AddVeth {
   std::string peer_name;
   pid_t peer_of = 0;
   int mtu = 0;
+  std::optional<Mac> mac = {};
   std::optional<Mac> peer_mac = {};
   auto operator<=>(const AddVeth&) const = default;
 };

@@ -114,6 +114,7 @@ Message Write(const AddBridge& add) {
 
 Message Write(const AddVxlan& add) {
   Message message(RTM_NEWLINK, kNew, OfLink(add.index));
+  if (add.mac) message.Put(IFLA_ADDRESS, add.mac->data(), add.mac->size());
   message.Text(IFLA_IFNAME, add.name).Nest(IFLA_LINKINFO, [&] {
     message.Text(IFLA_INFO_KIND, "vxlan").Nest(IFLA_INFO_DATA, [&] {
       message.Integer(IFLA_VXLAN_ID, add.vxlan.vni)
@@ -138,6 +139,7 @@ Message Write(const AddWireGuard& add) {
 
 Message Write(const AddVeth& add) {
   Message message(RTM_NEWLINK, kNew, OfLink(0));
+  if (add.mac) message.Put(IFLA_ADDRESS, add.mac->data(), add.mac->size());
   const auto mtu = static_cast<std::uint32_t>(add.mtu);
   message.Text(IFLA_IFNAME, add.name).Integer(IFLA_MTU, mtu).Nest(IFLA_LINKINFO, [&] {
     message.Text(IFLA_INFO_KIND, "veth").Nest(IFLA_INFO_DATA, [&] {

@@ -69,7 +69,8 @@ Result<std::vector<Change>> PlanNodeLink(const MeshSettings& settings, const Wan
   const Vxlan vxlan = VxlanOf(settings, link.vni, nic->index, wanted.encrypted);
   const bool fits = exists && found->vxlan == vxlan;
   if (exists && !fits) changes.emplace_back(RemoveLink{found->index});
-  if (!fits) changes.emplace_back(AddVxlan{link.index, link.name, vxlan});
+  if (!fits)
+    changes.emplace_back(AddVxlan{link.index, link.name, vxlan, MacOfNode(settings.local)});
   const int mtu = NodeLinkMtu(nic->mtu, wanted.encrypted);
   if (!fits || !found->up || found->mtu != mtu || found->mac != MacOfNode(settings.local)) {
     changes.insert(changes.end(),

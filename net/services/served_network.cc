@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
+#include <random>
 #include <regex>
 #include <set>
 #include <system_error>
@@ -75,11 +76,23 @@ IpAddress Anybody(const WantedNetwork& network) {
 
 std::string WayOutName(std::uint32_t vni) { return fmt::format("{}{:06x}", kWayOut, vni); }
 
+/// The first byte is high, because a bridge takes the lowest address of its ports.
+Mac RandomPortMac() {
+  std::random_device random;
+  Mac mac = {0xfe};
+  std::generate(mac.begin() + 1, mac.end(), [&] { return static_cast<std::uint8_t>(random()); });
+  return mac;
+}
+
 /// Creates a pair between the current namespace and the host, and returns the host's end.
 Result<Link> AddPair(Netlink& host, const std::string& outer, const char* inner, int mtu,
                      std::optional<Mac> mac = {}) {
-  TRY(host.Do(AddVeth{
-      .name = outer, .peer_name = inner, .peer_of = ::getpid(), .mtu = mtu, .peer_mac = mac}));
+  TRY(host.Do(AddVeth{.name = outer,
+                      .peer_name = inner,
+                      .peer_of = ::getpid(),
+                      .mtu = mtu,
+                      .mac = RandomPortMac(),
+                      .peer_mac = mac}));
   return host.FindLink(outer);
 }
 
