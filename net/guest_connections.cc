@@ -46,10 +46,10 @@ std::string InternetChecksum(std::string_view bytes) {
 }
 
 /// The pseudo-headers of both families have the same sum, apart from their `addresses`.
-std::string BareAck(const std::string& addresses, std::uint16_t from, std::uint16_t to) {
-  constexpr std::uint32_t kLengthAndAck = 0x5010;
+std::string SynAck(const std::string& addresses, std::uint16_t from, std::uint16_t to) {
+  constexpr std::uint32_t kLengthAndFlags = 0x5012;
   const std::string tcp = Bytes16(from) + Bytes16(to) + Bytes32(0) + Bytes32(0) +
-                          Bytes16(kLengthAndAck) + Bytes16(0xffff);
+                          Bytes16(kLengthAndFlags) + Bytes16(0xffff);
   const std::string pseudo_header = addresses + Bytes16(IPPROTO_TCP) + Bytes16(kHeaderBytes);
   return tcp + InternetChecksum(pseudo_header + tcp) + Bytes16(0);
 }
@@ -106,7 +106,7 @@ std::string KeepalivePacket(const GuestConnection& connection) {
   const std::string ip = Bytes16(kVersionAndLength) + Bytes16(2 * kHeaderBytes) + Bytes32(0) +
                          Bytes16(kTimeToLive << 8 | IPPROTO_TCP);
   return ip + InternetChecksum(ip + addresses) + addresses +
-         BareAck(addresses, connection.peer.port, connection.guest.port);
+         SynAck(addresses, connection.peer.port, connection.guest.port);
 }
 
 std::string KeepalivePacket(const ConnectionOf<Ipv6Address>& connection) {
@@ -115,7 +115,7 @@ std::string KeepalivePacket(const ConnectionOf<Ipv6Address>& connection) {
   for (const Ipv6Address& address : {connection.peer.address, connection.guest.address})
     addresses.append(address.bytes.begin(), address.bytes.end());
   return Bytes32(kVersion) + Bytes16(kHeaderBytes) + Bytes16(IPPROTO_TCP << 8 | kTimeToLive) +
-         addresses + BareAck(addresses, connection.peer.port, connection.guest.port);
+         addresses + SynAck(addresses, connection.peer.port, connection.guest.port);
 }
 
 template <class Address>

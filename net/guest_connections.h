@@ -28,8 +28,9 @@ std::string ConnectionsTable(const std::string& cluster_id);
 /// Reads the elements of that table's set, as nft(8) lists it.
 std::vector<GuestConnection> ParseConnections(const std::string& listed);
 
-/// An IP packet from the peer with a bare ACK. Its sequence number is 0, which is almost surely
-/// outside the window, so the guest answers with an ACK and changes nothing (RFC 9293, 3.10.7.4).
+/// An IP packet from the peer with SYN and ACK. The guest answers with an ACK and changes nothing
+/// (RFC 5961, 4.2). A bare ACK would not pass a NAT inside the guest: its sequence number is
+/// outside the window, so conntrack calls it invalid.
 std::string KeepalivePacket(const GuestConnection& connection);
 std::string KeepalivePacket(const ConnectionOf<Ipv6Address>& connection);
 
