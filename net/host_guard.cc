@@ -101,17 +101,21 @@ Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Sender
 }
 
 Result<void> HostGuard::KeepConnections(Nftables& nftables, const std::set<std::string>& tables,
-                                        bool wanted) {
+                                        bool wanted, bool mixed_releases) {
   const std::string table = ConnectionsTable(settings_.cluster_id);
   const bool exists = tables.contains("bridge " + table);
   if (exists && !wanted) TRY(nftables.Run("delete table bridge " + table));
-  if (!wanted || (exists && notes_connections_)) return {};
+  if (!wanted) return {};
   const json families = json::array(
       {InFamily(/*ipv6=*/false, {{"suffix", ""}}), InFamily(/*ipv6=*/true, {{"suffix", "6"}})});
-  const std::string rules = TRY(
-      templates_.Render("connections.nft", {{"connections_table", table}, {"families", families}}));
+  const std::string rules = TRY(templates_.Render(
+      "connections.nft", {{"connections_table", table},
+                          {"families", families},
+                          {"mixed_releases", mixed_releases},
+                          {"gateway_mac", fmt::format("{:02x}", fmt::join(kGatewayMac, ":"))}}));
+  if (exists && rules == connection_rules_) return {};
   TRY(nftables.Run(rules));
-  notes_connections_ = true;
+  connection_rules_ = rules;
   return {};
 }
 
@@ -130,7 +134,8 @@ Result<void> HostGuard::KeepAll(const Senders& senders) {
   Nftables nftables = TRY(Nftables::Open());
   const std::string table = HostTable(settings_.cluster_id);
   std::set<std::string> ours = TRY(nftables.Tables());
-  log::IfFailed("noting the connections of guests", KeepConnections(nftables, ours, !vnis.empty()));
+  log::IfFailed("noting the connections of guests",
+                KeepConnections(nftables, ours, !vnis.empty(), senders.mixed_releases));
   std::erase_if(ours, [&](const std::string& name) { return !name.ends_with(' ' + table); });
   if (ours.contains("inet " + table))
     dropped_ = nftables.Packets("inet " + table + " strangers").value_or(dropped());

@@ -27,7 +27,8 @@ class HostGuard {
 
   struct Senders {
     std::set<IpAddress> nodes;
-    std::string tunnel = {};  ///< the only link by which they may come; empty: any
+    std::string tunnel = {};      ///< the only link by which they may come; empty: any
+    bool mixed_releases = false;  ///< The gateways of an older release may lack kGatewayMac.
   };
 
   /// Guards all existing meshes of the cluster, and restores removed rules. Without a mesh and a
@@ -47,8 +48,8 @@ class HostGuard {
  private:
   // These need mutex_.
   Result<void> KeepAll(const Senders& senders);
-  Result<void> KeepConnections(Nftables& nftables, const std::set<std::string>& tables,
-                               bool wanted);
+  Result<void> KeepConnections(Nftables& nftables, const std::set<std::string>& tables, bool wanted,
+                               bool mixed_releases);
   Result<std::string> MeshRules(const std::set<Vni>& vnis, const Senders& senders) const;
 
   const MeshSettings settings_;
@@ -58,8 +59,8 @@ class HostGuard {
   std::mutex mutex_;
   std::set<Vni> guarded_;
   Senders senders_;
-  bool notes_connections_ = false;  ///< whether this process has loaded connections.nft
-  std::optional<bool> untracked_;   ///< whether the host's own filter lets untracked packets pass
+  std::string connection_rules_;   ///< as this process has loaded them
+  std::optional<bool> untracked_;  ///< whether the host's own filter lets untracked packets pass
 };
 
 }  // namespace sf::net

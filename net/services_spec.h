@@ -56,8 +56,8 @@ struct PublishedPort {
   auto operator<=>(const PublishedPort&) const = default;
 };
 
-/// Filters must know the gateway's MAC address where guests may use all others. With IPv6, it keeps
-/// the identity of the router and of the DHCP server through a takeover.
+/// Filters know the gateway by this address. With IPv6, it also keeps the identity of the router
+/// and of the DHCP server through a takeover.
 inline constexpr Mac kGatewayMac = {0x02, 0x53, 0x46, 0x47, 0x57, 0x01};
 
 /// The set of gateway_guard.nft with the addresses of a name.
@@ -86,7 +86,7 @@ struct WantedNetwork {
   std::vector<IpAddress> public_addresses = {};
   int flows = 0;             ///< that each guest may have begun through the gateway; 0: any number
   int tunnel_overhead = 0;   ///< DHCP tells guests an MTU that is so much lower
-  bool any_address = false;  ///< the gateway then has kGatewayMac
+  bool any_address = false;  ///< guests may use other addresses than their own
   bool restricted = false;   ///< guests reach only the next two
   std::vector<std::string> reach_names = {}, reach_blocks = {};
   std::optional<Ipv6Netblock> netblock6 = {};  ///< none without IPv6

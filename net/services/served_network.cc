@@ -223,9 +223,8 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
 
   if (wanted.any_address) TRY(TRY(Nftables::Open()).Run(kWithoutIpv6));
   // The other end is created in this process's namespace. The socket still refers to the host's.
-  const auto mac =
-      wanted.any_address || wanted.netblock6 ? std::optional(kGatewayMac) : std::nullopt;
-  const int leg = TRY(AddPair(host.netlink, LegName(wanted.vni), kInside, wanted.mtu, mac)).index;
+  const int leg =
+      TRY(AddPair(host.netlink, LegName(wanted.vni), kInside, wanted.mtu, kGatewayMac)).index;
   const Change outer[] = {SetLink{.index = leg, .alias = alias, .master = bridge}, NoLinkLocal{leg},
                           SetLink{.index = leg, .up = true}};
   Netlink netlink = TRY(Netlink::Open());
