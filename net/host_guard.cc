@@ -16,6 +16,7 @@
 #include "net/packet_filter.h"
 #include "net/term_notice.h"
 #include "node/base/log.h"
+#include "node/base/number.h"
 #include "node/base/text.h"
 
 namespace sf::net {
@@ -24,6 +25,7 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kMostDevices = 255;  // the kernel's limit for one chain
+constexpr std::uint64_t kMulticastDivisor = 10;
 
 std::set<Vni> VnisIn(const std::string& text) {
   static const std::regex bridge("br-vxlan-([0-9a-f]+)");
@@ -97,6 +99,7 @@ Result<std::string> HostGuard::MeshRules(const std::set<Vni>& vnis, const Sender
        {"tunnel", senders.tunnel.empty() ? json(false) : json(senders.tunnel)},
        {"dropped", dropped()},
        {"untracked", untracked_ == true},
+       {"multicast_bandwidth", settings_.bandwidth / kMulticastDivisor},
        {"bandwidth", settings_.bandwidth > 0 ? json(settings_.bandwidth) : json(false)}});
 }
 
