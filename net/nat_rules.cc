@@ -93,7 +93,7 @@ Result<std::string> PortRules(const NetworkId& network, const Ports& ports,
   json guests = json::array();
   std::map<std::uint16_t, json> leads_to;
   for (const PublishedPort& port : ports.published) {
-    const json guest = {{"inside", ports.Guest(port.inside)}, {"to", port.to}};
+    const json guest = {{"inside", ports.Guest(port.inside)}, {"to", port.to}, {"port", port.port}};
     guests.push_back(guest);
     json& all = leads_to[port.port];
     if (all.is_null()) all = json::array();
