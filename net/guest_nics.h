@@ -35,6 +35,7 @@ struct GuestNic {
   std::optional<IpAddress> gateway = {};  ///< of a network with any_address: it may use all others
   bool has_ipv6 = false;                  ///< whether its network has
   std::optional<Ipv6Address> address6 = {};
+  std::string lan_bridge = {};  ///< The tap joins this bridge of the operator instead of a mesh.
   auto operator<=>(const GuestNic&) const = default;
 };
 
@@ -60,10 +61,13 @@ class GuestNics {
   GuestNics(std::string cluster_id, const Templates& templates)
       : cluster_id_(std::move(cluster_id)), templates_(templates) {}
 
-  /// Creates or corrects the NICs. Their bridges must exist.
+  /// Creates or corrects the NICs. The bridges of meshes must exist. A NIC without its `lan_bridge`
+  /// stays unplugged.
   Result<void> Make(std::span<const GuestNic> nics);
   /// The same, but only for NICs that have a tap and no rules. Returns their number.
   Result<std::size_t> RestoreRules(std::vector<GuestNic> nics);
+  /// The same, but only for NICs on a LAN whose tap is in no bridge.
+  Result<void> Reconnect(std::vector<GuestNic> nics);
   /// Removes the NICs of a deleted instance.
   Result<void> Remove(const InstanceId& instance);
 

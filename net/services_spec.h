@@ -92,6 +92,8 @@ struct WantedNetwork {
   std::optional<Ipv6Netblock> netblock6 = {};  ///< none without IPv6
   std::vector<std::string> reach_blocks6 = {};
   std::vector<Ipv6Address> public_addresses6 = {};
+  /// The leg joins this bridge of the operator. `gateway` then only connects to guests.
+  std::string lan_bridge = {};
   auto operator<=>(const WantedNetwork&) const = default;
 };
 

@@ -5,7 +5,8 @@ sf_library(sf_model
   hardware.cc
   instance.cc
   interface.cc
-  node_record.cc)
+  node_record.cc
+  lan.cc)
 target_link_libraries(sf_model PUBLIC sf_base sf_types)
 
 # This is a library of its own, so that the database's code does not depend on libvirt.

@@ -28,6 +28,13 @@ std::int64_t Hardware::SurchargeFor(std::int64_t memory_mb) const {
   return memory_mb * std::max<std::int64_t>(memory_percent - 100, 0) / 100;
 }
 
+std::string Hardware::LacksBridge(const std::string& name) const {
+  const auto found = bridges.find(name);
+  if (found == bridges.end()) return "has no bridge " + name;
+  if (found->second.empty()) return "";
+  return fmt::format("cannot use the bridge {}, because {}", name, found->second);
+}
+
 std::vector<PciDevice> FreeDevices(const NodeId& node, const Hardware& hardware,
                                    const std::vector<DeviceHolder>& holders) {
   std::vector<PciDevice> free = hardware.devices;
@@ -42,6 +49,7 @@ std::vector<PciDevice> FreeDevices(const NodeId& node, const Hardware& hardware,
 std::string ToString(const Hardware& hardware) {
   return AsText({{"architecture", ToString(hardware.architecture)},
                  {"devices", Encoded(hardware.devices)},
+                 {"bridges", hardware.bridges},
                  {"windows_problem", hardware.windows_problem},
                  {"memory_percent", hardware.memory_percent},
                  {"cpus", hardware.cpus}});
@@ -53,6 +61,9 @@ Result<void> FromText(std::string_view text, Hardware& hardware) {
   hardware.devices = TRY(ReadDevices(stored.value("devices", json::array())));
   hardware.architecture =
       ReadArchitecture(TextAt(stored, "architecture")).value_or(Architecture::kAmd64);
+  const json bridges = stored.value("bridges", json::object());
+  for (const auto& bridge : bridges.items())
+    TRY(DecodeInto(bridge.value(), hardware.bridges[bridge.key()], "bridges"));
   hardware.windows_problem = TextAt(stored, "windows_problem");
   TRY(DecodeInto(stored.value("cpus", json(0U)), hardware.cpus, "cpus"));
   return DecodeInto(stored.value("memory_percent", json(100U)), hardware.memory_percent,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +26,11 @@ struct Hardware {
   std::int64_t cpus = 0;  ///< These are the host's, without overcommit. 0: unknown.
 
   bool HasFewerCpusThan(std::int64_t wanted) const { return cpus > 0 && cpus < wanted; }
+  /// The bridges of the operator, each with the reason why guests cannot join it, if there is one.
+  std::map<std::string, std::string> bridges = {};
+
+  /// Returns words like "has no bridge br0", or none if guests can join that bridge.
+  std::string LacksBridge(const std::string& name) const;
 
   /// A guest with a device has all its memory locked. Returns the extra room that it takes on the
   /// node, so that no other guest can be promised the same memory.

@@ -12,6 +12,7 @@
 #include "node/base/ipv6.h"
 #include "node/base/netblock.h"
 #include "node/base/result.h"
+#include "node/model/lan.h"
 #include "node/types/network.h"
 #include "node/types/reach.h"
 
@@ -30,7 +31,7 @@ struct DnsRecord {
   bool operator==(const DnsRecord&) const = default;
 };
 
-/// A virtual network: one broadcast domain over all nodes, by VXLAN.
+/// A virtual network: one broadcast domain over all nodes, by VXLAN or by a LAN.
 struct Network {
   NetworkId uuid;
   std::string name;
@@ -52,6 +53,7 @@ struct Network {
   bool any_address = false;  ///< its guests may use any addresses among themselves
   /// Only a network with IPv6 has one. NetworkStore::Create() chooses the value.
   std::optional<Ipv6Netblock> netblock6 = {};
+  std::optional<Lan> lan = {};  ///< If it is set, the network has no mesh and no gateway.
 
   /// The gateway enforces this list. A network without NAT has no way out, and so no list.
   Reach Reachable() const { return provide_nat ? Narrowed(reach, namespace_reach) : Reach(); }

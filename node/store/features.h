@@ -43,5 +43,7 @@ inline constexpr int kRotationSchema = 39;
 inline constexpr int kIpv6Schema = 39;
 /// Nodes verify their replicas on request. Those of older nodes count without that.
 inline constexpr int kVerifySchema = 40;
+/// Networks on a LAN.
+inline constexpr int kLanSchema = 43;
 
 }  // namespace sf::store

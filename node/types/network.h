@@ -51,6 +51,10 @@ struct NetworkSettings {
   nlohmann::json reach;
   bool any_address = false;
   bool ipv6 = false;
+  std::optional<std::string> bridge;
+  std::optional<std::string> range;
+  std::optional<std::string> router;
+  std::optional<std::string> dns_server;
   nlohmann::json metadata = nlohmann::json::object();
 };
 
@@ -74,6 +78,19 @@ void ListApiFields(NetworkSettings& network, auto field) {
         {.about = "Guests may use any address, MAC address and IPv6 among themselves"});
   field("ipv6", network.ipv6,
         {.about = "Guests get a private IPv6 address, too", .omitted_if_unset = true});
+  field("bridge", network.bridge,
+        {.about = "Guests join this bridge of the nodes, and so its LAN. Only for administrators. "
+                  "provide_dhcp and provide_nat are then false",
+         .omitted_if_unset = true});
+  field("range", network.range,
+        {.about = "With bridge: the addresses that the cluster may use, as FIRST-LAST",
+         .omitted_if_unset = true});
+  field("router", network.router,
+        {.about = "With bridge: the router of the LAN. Default: the first address of netblock",
+         .omitted_if_unset = true});
+  field("dns_server", network.dns_server,
+        {.about = "With bridge: the name server. Default: the first address of netblock",
+         .omitted_if_unset = true});
   field("metadata", network.metadata, {}, DescribedAs<MetadataView>());
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "node/base/result.h"
@@ -20,14 +21,15 @@ struct PlacementPicture {
   const std::vector<Neighbour>& neighbours;     ///< of the namespace of `wanted`
   std::map<NodeId, std::int64_t> members = {};  ///< of its group, by node
   std::vector<DeviceHolder> holders = {};
+  std::vector<std::string> bridges = {};  ///< of the networks of `wanted` that are on a LAN
 };
 
-/// Filters the nodes (up, not drained, the requirements of the owner's affinity, devices, room for
-/// cpus, memory and disk) and ranks the rest: first by that affinity, then by how few members of
-/// its group they have, then by how much of the scarcest resource would be left, with a bonus for
-/// cached images. The order of equal nodes depends on the instance's UUID, so that many instances
-/// are spread over them. Suspect nodes come after all others, and nodes that cannot build last.
-/// Pure.
+/// Filters the nodes (up, not drained, the requirements of the owner's affinity, bridges, devices,
+/// room for cpus, memory and disk) and ranks the rest: first by that affinity, then by how few
+/// members of its group they have, then by how much of the scarcest resource would be left, with a
+/// bonus for cached images. The order of equal nodes depends on the instance's UUID, so that many
+/// instances are spread over them. Suspect nodes come after all others, and nodes that cannot build
+/// last. Pure.
 ///
 /// kNotFound: the node that the owner requires is not up. kConflict: it is drained, or no node
 /// meets the requirements of the affinity. kNoCapacity says what each node lacks. Its reason is

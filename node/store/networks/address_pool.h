@@ -25,6 +25,7 @@ struct LockedNetwork {
   bool provide_dns = false;
   std::string name = {};  ///< for messages
   std::optional<Ipv6Netblock> netblock6 = {};
+  std::optional<Lan> lan = {};
 };
 
 /// kNotFound if it does not exist or is deleted.
@@ -32,6 +33,7 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id);
 
 /// Takes the address `wanted` for `owner`, or the first free one if `wanted` is empty. Never the
 /// network address, the gateway's (the first host address), the broadcast address or one `in_use`.
+/// On a LAN, only an address of its range that no node has.
 /// kInvalid if instances cannot have it, kConflict if it is taken, kNoCapacity if all are taken.
 Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
                                 const std::string& wanted, std::string_view owner);

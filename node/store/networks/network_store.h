@@ -39,7 +39,8 @@ class NetworkStore {
   static std::uint32_t RandomVni();
 
   /// Creates the built-in network with the block `netblock`, or changes its block, unless addresses
-  /// of the old one are taken. Returns the block that it has.
+  /// of the old one are taken, or the new one overlaps the range of a LAN. Returns the block that
+  /// it has.
   Result<Netblock> EnsureFloating(const Netblock& netblock);
 
   /// Assigns a unique VNI and, for NAT, a floating address. kNotFound if the namespace is gone,
@@ -62,6 +63,10 @@ class NetworkStore {
   Result<void> Undelete(const NetworkId& id);
 
   Result<void> ProvideDns(const NetworkId& id);
+
+  /// Changes the settings of a network on a LAN. kConflict if the range has an address of others,
+  /// or lacks that of an interface.
+  Result<void> SetLan(const NetworkId& id, const Lan& lan);
 
   /// A list also switches its DNS on.
   Result<void> SetReach(const NetworkId& id, const Reach& reach);
