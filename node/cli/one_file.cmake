@@ -24,7 +24,7 @@ function(sf_linked_in name shared)
   endforeach()
 endfunction()
 
-sf_linked_in(sf_md PkgConfig::MD md)
+sf_linked_in(sf_md $<TARGET_NAME_IF_EXISTS:PkgConfig::MD> md)
 sf_linked_in(sf_sodium PkgConfig::SODIUM sodium)
 sf_linked_in(sf_yaml PkgConfig::YAML yaml)
 # sf only reads tar and writes files, and that part of libarchive needs none of the compressors.

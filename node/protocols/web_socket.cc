@@ -2,12 +2,16 @@
 #include "node/protocols/web_socket.h"
 
 #include <sodium.h>
+#ifdef __APPLE__
+#include <CommonCrypto/CommonDigest.h>
+#else
+#include <sha1.h>
+#endif
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
-#include <sha1.h>
-#include <array>
 #include "node/base/text.h"
 #include "node/protocols/big_endian.h"
 
@@ -31,11 +35,16 @@ std::string_view Shortened(std::string_view text, std::size_t most) {
 
 std::string WebSocket::AcceptKey(std::string_view key) {
   const std::string text = std::string(key) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+#ifdef __APPLE__
+  std::array<std::uint8_t, CC_SHA1_DIGEST_LENGTH> digest{};
+  CC_SHA1(text.data(), static_cast<CC_LONG>(text.size()), digest.data());
+#else
   std::array<std::uint8_t, SHA1_DIGEST_LENGTH> digest{};
   SHA1_CTX state;
   SHA1Init(&state);
   SHA1Update(&state, reinterpret_cast<const std::uint8_t*>(text.data()), text.size());
   SHA1Final(digest.data(), &state);
+#endif
   return EncodeBase64(std::string(digest.begin(), digest.end()));
 }
 

@@ -73,6 +73,7 @@ INCLUDES = (
 EVERYWHERE = ("compute/", "images/", "net/", "node/", "templates/", "gossip/transport")
 DOORS = {
     "CLI/": ("node/options/command_line.", "node/cli/main."),
+    "CommonCrypto/": ("node/protocols/web_socket.cc",),
     "archive": ("images/archive.", "net/services_image.", "node/cli/files/unpack."),
     "yaml.h": ("node/cli/lab/yaml_reader.", "node/cli/lab/yaml_writer."),
     "cppconn/": ("node/store/sql/connection.",),

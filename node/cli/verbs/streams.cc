@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/select.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -54,16 +55,25 @@ Result<std::unique_ptr<ByteStream>> OpenStream(ApiClient& client, const std::str
   return client.Open(TRY(client.Call(endpoints::kCreateTicket, {instance}, target)).path);
 }
 
+/// Returns false if `stop` becomes readable first. The poll() of macOS cannot watch a terminal.
+bool AwaitStandardInput(int stop) {
+  if (stop >= FD_SETSIZE) return false;
+  for (;;) {
+    fd_set watched;
+    FD_ZERO(&watched);
+    FD_SET(STDIN_FILENO, &watched);
+    FD_SET(stop, &watched);
+    if (::select(stop + 1, &watched, nullptr, nullptr, nullptr) > 0)
+      return !FD_ISSET(stop, &watched);
+    if (errno != EINTR) return false;
+  }
+}
+
 /// Copies standard input to `socket` until its end, until the escape is typed, or until `stop` is
 /// readable. Returns false if some of it could not be sent.
 bool CopyInput(int socket, int stop, EscapeFilter* escape) {
   std::array<char, kPiece> bytes;
-  for (;;) {
-    std::array<pollfd, 2> inputs = {{{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0},
-                                     {.fd = stop, .events = POLLIN, .revents = 0}}};
-    if (::poll(inputs.data(), inputs.size(), -1) < 0 && errno != EINTR) break;
-    if (inputs[1].revents != 0) break;
-    if (inputs[0].revents == 0) continue;
+  while (AwaitStandardInput(stop)) {
     const ssize_t count = ::read(STDIN_FILENO, bytes.data(), bytes.size());
     if (count <= 0) break;
     const std::string_view typed(bytes.data(), static_cast<std::size_t>(count));
