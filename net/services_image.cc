@@ -90,8 +90,8 @@ std::vector<std::string> ServicesEntrypoint() {
   return {kProgram, ServicesFolder::kInContainer, kDnsmasq};
 }
 
-std::vector<std::string> PingCommand(const NetworkId& network, IpAddress address) {
-  return {kProgram, "ping", ServicesFolder::kInContainer, network.value, ToString(address)};
+std::vector<std::string> PingCommand(const NetworkId& network, const std::string& address) {
+  return {kProgram, "ping", ServicesFolder::kInContainer, network.value, address};
 }
 
 ContainerSpec ServicesContainer(const std::string& image, const std::string& folder) {

@@ -20,7 +20,7 @@ Result<std::string> ServicesImage(const std::string& sf_services, const std::str
 std::vector<std::string> ServicesEntrypoint();
 
 /// Run in the container, it pings `address` from inside `network`, with the output of ping(8).
-std::vector<std::string> PingCommand(const NetworkId& network, IpAddress address);
+std::vector<std::string> PingCommand(const NetworkId& network, const std::string& address);
 
 /// The container that runs `image` with `folder` (net/services_folder.h).
 ContainerSpec ServicesContainer(const std::string& image, const std::string& folder);

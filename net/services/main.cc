@@ -69,8 +69,7 @@ void Wait(int signals, sf::net::Services& services, std::chrono::milliseconds id
 }
 
 sf::Result<std::string> Ping(const char* path, const sf::NetworkId& network,
-                             std::string_view address) {
-  const sf::IpAddress target = TRY(sf::IpAddress::Parse(address));
+                             const std::string& address) {
   const sf::net::ServicesFolder folder(path);
   const auto contents = TRY(folder.Read());
   const auto status = TRY(folder.ReadStatus());
@@ -78,7 +77,7 @@ sf::Result<std::string> Ping(const char* path, const sf::NetworkId& network,
   const int name_space = served == status.networks.end() ? -1 : served->second.name_space;
   const auto inside =
       TRY(sf::net::OpenServed(/*process=*/1, name_space, contents.services.cluster_id, network));
-  return sf::net::Ping(inside, target);
+  return sf::net::Ping(inside, address);
 }
 
 int PingAndPrint(char** arguments) {

@@ -44,13 +44,12 @@ Result<void> Home::EnterNew() {
   return Fail(Code::kInternal, "cannot create a network namespace: {}", Reason());
 }
 
-Result<std::string> Ping(const FileDescriptor& inside, IpAddress address) {
+Result<std::string> Ping(const FileDescriptor& inside, const std::string& address) {
   const FileDescriptor here = TRY(OpenOwnNamespace());
   Home home(here);
   TRY(home.Enter(inside));
-  std::string said =
-      TRY(RunChild({"/usr/bin/ping", "-n", "-c10", "-i0.2", "-W1", ToString(address)},
-                   {.highest_good_status = 1}));
+  std::string said = TRY(RunChild({"/usr/bin/ping", "-n", "-c10", "-i0.2", "-W1", "--", address},
+                                  {.highest_good_status = 1}));
   while (said.ends_with("\n\n")) said.pop_back();
   return said;
 }

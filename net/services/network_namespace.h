@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <string>
+
 #include "node/base/file_descriptor.h"
-#include "node/base/netblock.h"
 #include "node/base/result.h"
 
 namespace sf::net {
@@ -32,6 +33,6 @@ class Home {
 
 /// The output of ping(8) for ten requests from the namespace `inside`. Takes about three seconds. A
 /// missing answer is no error.
-Result<std::string> Ping(const FileDescriptor& inside, IpAddress address);
+Result<std::string> Ping(const FileDescriptor& inside, const std::string& address);
 
 }  // namespace sf::net

@@ -50,7 +50,7 @@ struct ApiOptions {
   std::optional<IpAddress> publish_address = {};  ///< of all published ports
   Wake wake = {};
   /// The output of ping(8) for an address, run on this node inside a network that it serves.
-  std::function<Result<std::vector<std::string>>(const NetworkId&, IpAddress)> ping = {};
+  std::function<Result<std::vector<std::string>>(const NetworkId&, const std::string&)> ping = {};
   Streams::Connect connect = {};  ///< to a guest in a network that this node serves
   const compute::UsageHistory& usage;
   /// Figures of this node's processes, by name.

@@ -35,6 +35,18 @@ void UseNames(ApiClient& client, const View& view, const FieldPath& field, const
   }
 }
 
+/// Adds a column to a table of interfaces, if any of them has an IPv6 address.
+View WithIpv6(View view, const std::string& answer) {
+  const auto ipv4 =
+      std::ranges::find(view.columns, FieldPath(&InterfaceView::ipv4), &Column::field);
+  if (view.kind != View::Kind::kTable || ipv4 == view.columns.end()) return view;
+  const auto interfaces = ParseAnswer<std::vector<InterfaceView>>(answer);
+  if (interfaces &&
+      std::ranges::any_of(*interfaces, [](const auto& one) { return one.ipv6.has_value(); }))
+    view.columns.insert(ipv4 + 1, Column{"IPV6", &InterfaceView::ipv6});
+  return view;
+}
+
 /// Only the `first` answer to a request for a password has it. This adds it to the `last` one.
 Result<void> AddPassword(const std::string& first, View& view, std::string& last) {
   const auto instance = TRY(ParseAnswer<InstanceView>(first));
@@ -64,7 +76,7 @@ Result<std::string> Present(ApiClient& client, const View& view, Style style, st
     UseNames(client, view, &InterfaceView::instance_uuid, endpoints::kListInstances, answer);
   }
   if (view.on_terminal != nullptr) return view.on_terminal(client, answer, style);
-  return Render(view, style, answer);
+  return Render(WithIpv6(view, answer), style, answer);
 }
 
 int ExitCodeOf(Code code) {

@@ -275,12 +275,12 @@ TEST_CASE("Nat: ping asks from inside, and notices when the network is another b
     const int name_space = host.Status().networks.at(network).name_space;
     const auto inside = OpenServed(host.pid(), name_space, kCluster, network);
     REQUIRE(inside);
-    const auto said = Ping(*inside, Ip("10.1.0.10"));
+    const auto said = Ping(*inside, "10.1.0.10");
     REQUIRE(said);
     CHECK_THAT(*said, Catch::StartsWith("PING 10.1.0.10 (10.1.0.10) 56(84) bytes of data.\n64 "
                                         "bytes from 10.1.0.10: icmp_seq="));
     CHECK_THAT(*said, Contains("\n10 packets transmitted, 10 received"));
-    CHECK_THAT(Ping(*inside, Ip("10.1.0.99")).value(), Contains("0 received, 100% packet loss"));
+    CHECK_THAT(Ping(*inside, "10.1.0.99").value(), Contains("0 received, 100% packet loss"));
     for (const int other : {0, name_space + 100}) {
       CHECK(OpenServed(host.pid(), other, kCluster, network).error().code == sf::Code::kNotReady);
     }

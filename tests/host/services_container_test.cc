@@ -53,10 +53,11 @@ void MakeImage(Docker& docker) {
 }
 
 void CheckPing(Docker& docker, const std::string& container, const WantedNetwork& network) {
-  const auto said = docker.Run(container, PingCommand(network.uuid, network.gateway));
+  const auto said = docker.Run(container, PingCommand(network.uuid, ToString(network.gateway)));
   REQUIRE(said);
   CHECK_THAT(*said, Catch::Matchers::Contains("10 packets transmitted, 10 received"));
-  const auto none = docker.Run(container, PingCommand(sf::NetworkId("other"), network.gateway));
+  const auto none =
+      docker.Run(container, PingCommand(sf::NetworkId("other"), ToString(network.gateway)));
   REQUIRE_FALSE(none);
   CHECK(none.error().code == sf::Code::kNotReady);
   CHECK_THAT(none.error().message, Catch::Matchers::Contains("other is not served"));

@@ -131,18 +131,27 @@ Result<void> DeleteDnsRecord(Context& api, const Call& call) {
   return control::DeleteDnsRecord(api.control, network, TRY(control::ParseDnsName(call.body)));
 }
 
-Result<IpAddress> PingedAddress(Context& api, const Call& call) {
-  const Network network = TRY(Resolve(api, call));
-  const auto address = IpAddress::Parse(call.names.at(1));
-  if (!address || !network.netblock.Contains(*address)) {
-    return Fail(Code::kInvalid, "{:.40} is not an address in {}, network {}", call.names.at(1),
-                ToString(network.netblock), network.uuid);
+/// Returns the usual spelling of `text`, an IPv4 or IPv6 address in `network`.
+Result<std::string> AddressIn(const Network& network, const std::string& text) {
+  std::string netblock = ToString(network.netblock);
+  if (const auto ipv4 = IpAddress::Parse(text); ipv4 && network.netblock.Contains(*ipv4))
+    return ToString(*ipv4);
+  if (const auto ipv6 = Ipv6Address::Parse(text); ipv6 && network.netblock6) {
+    if (network.netblock6->Contains(*ipv6)) return ToString(*ipv6);
+    netblock = ToString(*network.netblock6);
   }
+  return Fail(Code::kInvalid, "{:.40} is not an address in {}, network {}", text, netblock,
+              network.uuid);
+}
+
+Result<std::string> PingedAddress(Context& api, const Call& call) {
+  const Network network = TRY(Resolve(api, call));
+  std::string address = TRY(AddressIn(network, call.names.at(1)));
   if (network.state != NetworkState::kCreated || network.vni == 0) {
     return Fail(Code::kConflict, "network {} is {}: nothing in it can be pinged", network.uuid,
                 network.vni == 0 ? "built in" : ToString(network.state));
   }
-  return *address;
+  return address;
 }
 
 Result<Annotated> FindMetadata(Context& api, const Call& call) {

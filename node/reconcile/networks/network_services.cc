@@ -444,7 +444,7 @@ Result<void> ClearEgress(const ServicesSettings& settings) {
 }
 
 Result<std::vector<std::string>> NetworkServices::Ping(const NetworkId& network,
-                                                       IpAddress address) const {
+                                                       const std::string& address) const {
   net::Docker docker(settings_.docker_socket, settings_.mesh.cluster_id);
   const auto said = docker.Run(ContainerOfOurs().name, net::PingCommand(network, address));
   if (!said) {

@@ -85,7 +85,7 @@ class NetworkServices {
 
   /// The output of ping(8) for `address`, run inside `network`. kNotReady if this node does not
   /// serve it. Thread: HTTP (blocks, usually for at most three seconds).
-  Result<std::vector<std::string>> Ping(const NetworkId& network, IpAddress address) const;
+  Result<std::vector<std::string>> Ping(const NetworkId& network, const std::string& address) const;
 
   /// See net::ConnectToGuest(). Thread: HTTP.
   Result<std::unique_ptr<ByteStream>> Connect(const NetworkId& network, IpAddress address,
