@@ -39,8 +39,8 @@ json ExecuteCommand(const std::string& command_line) {
   return {{"command", "execute"}, {"commandline", command_line}, {"block-for-result", true}};
 }
 
-json SetPasswordCommand(const std::string& hash) {
-  json command = ExecuteCommand(CommandToSetPassword(hash));
+json SetPasswordCommand(const std::string& user, const std::string& hash) {
+  json command = ExecuteCommand(ForLoginUser(user, CommandToSetPassword(hash)));
   command["password_hash"] = hash;
   return command;
 }

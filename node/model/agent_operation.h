@@ -37,7 +37,7 @@ nlohmann::json ChmodCommand(const std::string& path, const nlohmann::json& mode)
 nlohmann::json GetFileCommand(const std::string& path);
 nlohmann::json ExecuteCommand(const std::string& command_line);
 /// If it succeeds, the instance has this hash from then on, and passes it to its successor.
-nlohmann::json SetPasswordCommand(const std::string& hash);
+nlohmann::json SetPasswordCommand(const std::string& user, const std::string& hash);
 
 /// The hash of the password that an operation with these `results` has set; empty if there is none.
 std::string PasswordSetBy(const AgentOperation& operation, const nlohmann::json& results);

@@ -52,6 +52,11 @@ std::vector<std::string> FindHostKeys(std::string_view text) {
   return keys;
 }
 
+std::string ForLoginUser(std::string_view user, std::string_view command) {
+  if (!IsLoginUser(user)) return std::string(command);
+  return fmt::format("SF_LOGIN_USER=${{SF_LOGIN_USER:-{}}}\n{}", user, command);
+}
+
 std::string CommandToAddKeys(const std::vector<std::string>& keys) {
   std::string words;
   for (const std::string& key : keys) words += ' ' + ShellQuoted(key);

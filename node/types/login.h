@@ -62,6 +62,9 @@ std::vector<std::string> FindHostKeys(std::string_view text);
 // in the variable SF_LOGIN_USER, which the agent of the config drive sets. Without it, that is the
 // image's first user, or root.
 
+/// Gives `command` the `user` that the instance shows, if any, for agents that set no such
+/// variable.
+std::string ForLoginUser(std::string_view user, std::string_view command);
 std::string CommandToAddKeys(const std::vector<std::string>& keys);
 /// `hash` has the format of /etc/shadow.
 std::string CommandToSetPassword(std::string_view hash);

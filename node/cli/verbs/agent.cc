@@ -20,6 +20,7 @@
 #include "node/cli/ssh/ssh_keys.h"
 #include "node/types/endpoints/agent.h"
 #include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/login.h"
 
 namespace sf::cli {
@@ -216,7 +217,11 @@ Result<void> ExecuteByAgent(ApiClient& client, const std::string& instance,
 Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const std::string& key) {
   std::string lines = key;
   std::erase(lines, '\r');
-  return ExecuteByAgent(client, instance, CommandToAddKeys({lines}));
+  // The guest may name its user only at the end of its boot, and a command waits for that.
+  TRY(ExecuteByAgent(client, instance, "true"));
+  const InstanceView shown = TRY(client.Call(endpoints::kGetInstance, {instance}));
+  const std::string user = shown.login.value_or(LoginView()).user.value_or("");
+  return ExecuteByAgent(client, instance, ForLoginUser(user, CommandToAddKeys({lines})));
 }
 
 std::vector<Verb> AgentVerbs() {

@@ -16,7 +16,7 @@ Result<Instance> TakeMember(Context& context, const Group& group, const TakeRequ
   store::GroupStore::Taken as{.name = request.name, .delete_after_s = member.delete_after_s};
   as.leased = request.lease;
   if (const auto& key = request.ssh_key) {
-    as.commands.push_back(ExecuteCommand(TRY(CommandToAddKeys(*key))));
+    as.command_line = TRY(CommandToAddKeys(*key));
     as.ssh_key = member.ssh_key ? *member.ssh_key + "\n" + *key : *key;
   }
   if (as.leased) TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
@@ -26,7 +26,7 @@ Result<Instance> TakeMember(Context& context, const Group& group, const TakeRequ
     return Because(
         Reason::kNoMemberReady,
         Fail(Code::kUnavailable, "no instance of group {} is ready to be taken{}", group.name,
-             as.commands.empty() ? "" : ", with an agent that could add the key"));
+             as.command_line.empty() ? "" : ", with an agent that could add the key"));
   }
   Instance instance = TRY(context.store.instances.Find(TRY(std::move(taken))));
   context.wake(instance.node);

@@ -105,7 +105,8 @@ Result<PasswordView> SetGuestPassword(Context& context, const Instance& instance
   TRY(CheckAgentIsReady(instance));
   TRY(context.store.nodes.CheckAllKnow(store::kPasswordSchema));
   const Password password = TRY(MakePassword());
-  const AgentOperation made = TRY(AskAgent(context, instance, {SetPasswordCommand(password.hash)}));
+  const AgentOperation made =
+      TRY(AskAgent(context, instance, {SetPasswordCommand(instance.login.user, password.hash)}));
   return PasswordView{password.text, made.uuid.value};
 }
 

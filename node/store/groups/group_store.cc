@@ -115,7 +115,7 @@ Result<std::vector<Row>> LockReady(Session& session, const Group& group, const c
   constexpr int kTries = 50;
   constexpr std::chrono::milliseconds kMoment{10};
   const std::string ready =
-      "SELECT uuid, name FROM instances WHERE group_uuid = ? AND state = 'created'"
+      "SELECT uuid, name, login_user FROM instances WHERE group_uuid = ? AND state = 'created'"
       " AND member_ready AND power_wanted AND power_state = 'on' AND NOT shutdown_requested"
       " AND made_from = ? AND agent_state LIKE ?"
       " AND (boot_state = 'complete' OR NOT login_from_agent) LIMIT 1";
@@ -385,7 +385,7 @@ Result<void> GroupStore::SetComplete(const Group& group) {
 
 Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
   return database_.Transaction<InstanceId>([&](Session& session) -> Result<InstanceId> {
-    const auto rows = TRY(LockReady(session, group, as.commands.empty() ? "%" : "ready%"));
+    const auto rows = TRY(LockReady(session, group, as.command_line.empty() ? "%" : "ready%"));
     if (rows.empty()) return Fail(Code::kNotReady, "no member of group {} is ready", group.name);
     const InstanceId taken(rows[0].Text(0));
     TRY(
@@ -403,12 +403,12 @@ Result<InstanceId> GroupStore::Take(const Group& group, const Taken& as) {
                               .message = fmt::format("instance taken out of its group, where it was"
                                                      " called {}",
                                                      rows[0].Text(1))}));
-    if (!as.commands.empty()) {
+    if (!as.command_line.empty()) {
       AgentOperation operation;
       operation.uuid = AgentOperationId(MakeUuid());
       operation.name_space = group.name_space;
       operation.instance = taken;
-      operation.commands = as.commands;
+      operation.commands.push_back(ExecuteCommand(ForLoginUser(rows[0].Text(2), as.command_line)));
       TRY(InsertAgentOperation(session, operation));
     }
     return taken;

@@ -85,9 +85,9 @@ class GroupStore {
   /// Take() gives the member these settings.
   struct Taken {
     std::string name;
-    nlohmann::json commands = nlohmann::json::array();  ///< for its agent, which must answer
-    std::optional<std::string> ssh_key = {};            ///< all its keys, if `commands` add some
-    std::int64_t delete_after_s = 0;                    ///< 0: it keeps its time
+    std::string command_line = {};  ///< for its agent, which must answer; see ForLoginUser()
+    std::optional<std::string> ssh_key = {};  ///< all its keys, if the command adds some
+    std::int64_t delete_after_s = 0;          ///< 0: it keeps its time
     bool leased = false;
   };
 
