@@ -275,6 +275,7 @@ Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
                         call.endpoint->repeat == endpoints::Repeat::kSafe;
   bool arrived = false;
   std::size_t refusals = 0;
+  untrusted_.reset();
   for (std::size_t attempt = 1;; ++attempt) {
     hurried_ = nodes > 1 && attempt <= nodes;
     auto answer = CallHere(call, arrived);
@@ -286,7 +287,10 @@ Result<std::string> ApiClient::CallOnce(const Outgoing& call) {
     if (answer || answer.error().code != Code::kUnavailable || nodes == 1) return answer;
     const bool stays = arrived && !harmless && (key.empty() || (!token_.empty() && !idempotent_));
     if (!token_.empty() && ++refusals == kPatientAttempts) return answer;
-    if (stays || attempt == nodes + std::min(nodes, kPatientAttempts)) return answer;
+    const bool is_last = attempt == nodes + std::min(nodes, kPatientAttempts);
+    // A node that is off must not hide why the others were of no use.
+    if (is_last && !arrived && untrusted_) return tl::unexpected(*untrusted_);
+    if (stays || is_last) return answer;
     NextNode();
   }
 }
@@ -406,7 +410,7 @@ Result<HttpResponse> ApiClient::Send(const Outgoing& call) {
   if (error.code == Code::kInvalid && !settings_.authorities.empty())
     error.message +=
         "; if the cluster has a new authority, ask for its fingerprint, and log in again";
-  error.code = Code::kUnavailable;
+  if (std::exchange(error.code, Code::kUnavailable) == Code::kInvalid) untrusted_ = error;
   return response;
 }
 

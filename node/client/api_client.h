@@ -184,8 +184,9 @@ class ApiClient {
   bool older_ = false;       ///< the present node has release 0.2.0 or before
   bool lacks_call_ = false;  ///< the present node has no endpoint for the last call
 
-  bool idempotent_ = false;  ///< the present node obeys Idempotency-Key
-  bool hurried_ = false;     ///< other nodes have not been tried yet
+  bool idempotent_ = false;         ///< the present node obeys Idempotency-Key
+  bool hurried_ = false;            ///< other nodes have not been tried yet
+  std::optional<Error> untrusted_;  ///< A node's certificate was rejected during this call.
 };
 
 }  // namespace sf::client
