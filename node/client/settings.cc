@@ -222,8 +222,9 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
     if (other || !login) return other;
     return Fail(Code::kInvalid,
                 "you are logged in to namespace {0}, and have no key for {1}: switch with sf use "
-                "{1}, or log in with sf login {2} --namespace {1}. If {1} trusts you, put "
-                "--namespace after the verb, as in sf instance create --namespace {1}",
+                "{1}, or log in with sf login {2} --namespace {1}. Trust does not let you see "
+                "or change the instances and networks of {1}. It serves only commands with a "
+                "--namespace of their own, such as sf instance create --namespace {1}",
                 login->name_space, WithoutLineEnd(flags.name_space), login->url);
   }
   return ReadGivenOrStored(flags, environment, files);

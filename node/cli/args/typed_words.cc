@@ -191,6 +191,8 @@ std::string DidYouMean(const Words& words, const std::string& unknown) {
   if (first == "resize" || (first == "instance" && second == "resize"))
     return "; to resize an instance and keep its data: " + WayToKeepData("INSTANCE") +
            " --memory 4G --disk-size 40G";
+  if (first == "whoami" || first == "quota" || first == "quotas" || first == "limits")
+    return "; sf namespace show prints your namespace and its quota";
   std::string meant;
   if (unknown.starts_with('-')) {
     meant = NearestOf(FlagsOf(VerbIn(words)), unknown);

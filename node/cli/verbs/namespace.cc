@@ -8,6 +8,7 @@
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/output/terminal_views.h"
+#include "node/cli/perform.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/invitation.h"
 #include "node/client/older_nodes.h"
@@ -34,6 +35,20 @@ View NamespaceRecord() {
                             {"Public ports", &NamespaceView::public_ports},
                             {"Used", &NamespaceView::used},
                             {"Metadata", &NamespaceView::metadata}}));
+}
+
+Result<Outcome> ShowNamespace(ApiClient& client, const Arguments& given, Style style) {
+  const std::string name = Has(given, "namespace") ? Text(given, "namespace") : client.name_space();
+  std::string answer = TRY(client.CallForText(endpoints::kGetNamespace, {name}, nullptr));
+  return Outcome{TRY(Present(client, NamespaceRecord(), style, std::move(answer)))};
+}
+
+Verb ShowNamespaceVerb() {
+  Verb verb =
+      MakeVerb("show", endpoints::kGetNamespace, "Show a namespace, with its quota and usage.",
+               "show team1", NamespaceRecord(), {{"[namespace]", "its name (default: your own)"}});
+  verb.run = &ShowNamespace;
+  return verb;
 }
 
 /// `name_field`: empty if the path has the name.
@@ -235,8 +250,7 @@ Noun NamespaceNoun() {
                        {"STATE", &NamespaceView::state},
                        {"KEYS", &NamespaceView::keys},
                        {"TRUSTS", {&NamespaceView::trust, &TrustView::full}}})),
-       MakeVerb("show", endpoints::kGetNamespace, "Show a namespace.", "show team1",
-                NamespaceRecord(), {kNamespace}),
+       ShowNamespaceVerb(),
        MakeVerb("create", endpoints::kCreateNamespace, "Create a namespace; for administrators.",
                 "create team1", NamespaceRecord(),
                 {{"namespace", "its name", &NamespaceCreate::name_space}}),
