@@ -101,6 +101,10 @@ ordered_json Schemas::DefineObject(const Shape& shape, Direction direction) {
     if (direction == Direction::kRequest ? field.rules.required : !field.rules.omitted_if_unset)
       schema["required"].push_back(field.key);
   }
+  if (shape.has_dry_run_answer) {
+    schema["properties"]["dry_run"]["description"].get_ref<std::string&>() +=
+        ". A generated client cannot parse that answer; POST /dry-run has a typed one";
+  }
   return schema;
 }
 

@@ -33,6 +33,8 @@ struct Shape {
   Kind kind = Kind::kAny;
   std::string_view schema_name;  ///< Without a name, the schema stands where it is used.
   std::string_view example;
+  bool has_dry_run_answer =
+      false;  ///< With dry_run, the response to this request has another type.
   std::vector<std::string_view> values;  ///< An enum has these names.
   std::vector<const Shape*> parts;       ///< Holds the choices, or the entry of a list or a map.
   std::vector<FieldShape> fields;
@@ -75,6 +77,7 @@ Shape MakeShape() {
   Shape shape;
   if constexpr (requires { T::kSchema; }) shape.schema_name = T::kSchema;
   if constexpr (requires { T::kExample; }) shape.example = T::kExample;
+  shape.has_dry_run_answer = requires { typename T::DryRunAnswer; };
   if constexpr (std::is_void_v<T>) {
     shape.kind = Kind::kNull;
   } else if constexpr (ApiType<T>) {
