@@ -53,7 +53,9 @@ sf_library(sf_api
   routes/client.cc
   routes/client_file.cc
   auth/key_watch.cc
-  routes/conditions.cc)
+  routes/conditions.cc
+  query_options.cc
+  waits.cc)
 target_include_directories(sf_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_api
   PUBLIC sf_control sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base

@@ -18,6 +18,7 @@
 #include "node/api/forwarding/streams.h"
 #include "node/api/router.h"
 #include "node/api/routes/health.h"
+#include "node/api/waits.h"
 #include "node/base/published.h"
 
 namespace sf::api {
@@ -86,8 +87,11 @@ std::vector<Route> AllRoutes();
 struct Api {
   explicit Api(ApiOptions options);
 
+  http::Response Handle(const http::Request& request) { return waits.Handle(request); }
+
   Context context;
   Router router;
+  Waits waits{router, context.rows, context.store.agent_operations, context.metrics};
 };
 
 }  // namespace sf::api

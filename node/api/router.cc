@@ -13,6 +13,7 @@
 #include "node/api/auth/local_root.h"
 #include "node/api/body.h"
 #include "node/api/openapi/unknown_fields.h"
+#include "node/api/query_options.h"
 #include "node/api/rows.h"
 #include "node/api/units.h"
 #include "node/base/log.h"
@@ -98,21 +99,31 @@ void Router::Add(const Route& route, Handler handler) {
 }
 
 http::Response Router::Handle(const http::Request& request) const {
+  Routing routing;
+  return HandleAndReport(request, routing);
+}
+
+http::Response Router::HandleAs(const Caller& caller, const http::Request& request) const {
+  Routing routing{.caller = caller};
+  Result<http::Response> result = Dispatch(request, routing);
+  return result ? *std::move(result) : Refuse(request, result.error());
+}
+
+http::Response Router::HandleAndReport(const http::Request& request, Routing& routing) const {
   const auto begun = std::chrono::steady_clock::now();
-  const Entry* entry = nullptr;
-  Result<http::Response> result = Dispatch(request, entry);
+  Result<http::Response> result = Dispatch(request, routing);
   http::Response response = result ? *std::move(result)  // Some are megabytes.
                                    : Refuse(request, result.error());
-  NoteAnswer(entry, request, response.status, std::chrono::steady_clock::now() - begun);
+  NoteAnswer(routing.route, request, response.status, std::chrono::steady_clock::now() - begun);
   return response;
 }
 
 // Labels only have values from the route table. With values from requests, clients could create any
 // number of time series.
-void Router::NoteAnswer(const Entry* entry, const http::Request& request, int status,
+void Router::NoteAnswer(const Route* matched, const http::Request& request, int status,
                         std::chrono::nanoseconds took) const {
-  const std::string route(entry == nullptr ? "unknown" : entry->route.endpoint.path);
-  const bool fits = entry != nullptr && entry->route.endpoint.method == request.method;
+  const std::string route(matched == nullptr ? "unknown" : matched->endpoint.path);
+  const bool fits = matched != nullptr && matched->endpoint.method == request.method;
   const std::string method = fits ? request.method : "other";
   ++answers_[{{"method", method}, {"route", route}, {"status", std::to_string(status)}}];
   took_[{{"method", method}, {"route", route}}].Observe(took);
@@ -143,21 +154,22 @@ bool Router::StreamsBody(const http::Request& request) const {
          });
 }
 
-Result<http::Response> Router::Dispatch(const http::Request& request, const Entry*& entry) const {
+Result<http::Response> Router::Dispatch(const http::Request& request, Routing& routing) const {
   const std::vector<std::string> path = TRY(SplitPath(request.path));
   std::set<std::string_view> allowed;
-  for (const Entry& each : entries_) {
-    const auto& [route, segments, handler] = each;
+  for (const auto& [route, segments, handler] : entries_) {
     const bool raw = route.endpoint.form == Form::kBytes;
     auto names = Match(segments, path, route.endpoint.form == Form::kFolder);
     if (!names) continue;
-    entry = &each;
+    routing.route = &route;
     if (route.endpoint.method != request.method) {
       allowed.insert(route.endpoint.method);
       continue;
     }
     // The caller is checked before the body is parsed.
-    Caller caller = TRY(Identify(route.endpoint.access, request));
+    if (!routing.caller) routing.caller = TRY(Identify(route.endpoint.access, request));
+    Caller caller = *routing.caller;
+    const QueryOptions options = TRY(ReadQueryOptions(route, request));
     if (route.is_delegable && delegate_ && caller.via.empty() && !caller.read_only) {
       auto delegated = delegate_(route, request, caller);
       if (!delegated || delegated->has_value()) rows_.Invalidate();
@@ -174,6 +186,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
     const bool reads = route.endpoint.method == "GET" || route.endpoint.form == Form::kRead;
     if (uses_rows && reads) call.rows = rows_.Read();
     auto answer = handler(call);
+    if (answer && !options.shows_deleted) answer = WithoutDeleted(call, *std::move(answer));
     http::Response response = answer ? *std::move(answer) : Refuse(request, answer.error());
     const bool dry_run =
         route.request->Find("dry_run") != nullptr && ReadField<bool>(call.body, "dry_run") == true;
@@ -187,7 +200,7 @@ Result<http::Response> Router::Dispatch(const http::Request& request, const Entr
       response.headers.emplace_back("Warning", ToWarningHeader(call.warnings));
     return response;
   }
-  if (entry != nullptr) {
+  if (routing.route != nullptr) {
     if (allowed.contains("GET")) allowed.insert("HEAD");
     auto refusal = http::ErrorResponse(405, fmt::format("{} is not possible here", request.method));
     refusal.headers.emplace_back("Allow", fmt::format("{}", fmt::join(allowed, ", ")));

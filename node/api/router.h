@@ -31,6 +31,12 @@ class Router {
   using Delegate = std::function<Result<std::optional<http::Response>>(
       const Route&, const http::Request&, const Caller&)>;
 
+  /// Tells how far a request came.
+  struct Routing {
+    const Route* route = nullptr;  ///< It has the path and, if there is a caller, the method.
+    std::optional<Caller> caller = {};
+  };
+
   Router(Auth& auth, NodeTokens& node_tokens, store::CurrentPicture& rows, Metrics& metrics);
 
   /// `handler` is that of the route, with its context.
@@ -39,6 +45,10 @@ class Router {
 
   /// The handler's answer, or its error in the JSON format of the API.
   http::Response Handle(const http::Request& request) const;
+  http::Response HandleAndReport(const http::Request& request, Routing& routing) const;
+  /// Continues an earlier request of `caller`. It checks their rights again, and counts in no
+  /// metric.
+  http::Response HandleAs(const Caller& caller, const http::Request& request) const;
 
   /// Whether the route of this request takes the body as bytes, in pieces.
   bool StreamsBody(const http::Request& request) const;
@@ -55,10 +65,10 @@ class Router {
     Handler handler;
   };
 
-  /// Sets `entry` to one with this path and, if there is any, this method.
-  Result<http::Response> Dispatch(const http::Request& request, const Entry*& entry) const;
+  /// Fills in `routing`, but keeps a caller that it has already.
+  Result<http::Response> Dispatch(const http::Request& request, Routing& routing) const;
   static http::Response Refuse(const http::Request& request, const Error& error);
-  void NoteAnswer(const Entry* entry, const http::Request& request, int status,
+  void NoteAnswer(const Route* matched, const http::Request& request, int status,
                   std::chrono::nanoseconds took) const;
   /// Finds the caller without waiting for the rows. Their key may be gone by now.
   Result<Caller> Identify(Access access, const http::Request& request) const;

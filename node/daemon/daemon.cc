@@ -70,13 +70,13 @@ Result<Ground> PrepareGround(const Config& config) {
 
 /// Returns null if the socket cannot be made, as on some file systems. The node works without it.
 /// The lock on STORAGE_PATH ensures that the socket of a running daemon is never replaced.
-std::unique_ptr<http::LocalServer> ServeLocally(const Config& config, const api::Router& router) {
-  auto server =
-      http::LocalServer::Start({.socket = LocalSocketPath(config.storage_path),
-                                .max_body = config.max_body,
-                                .streams_body = std::bind_front(&api::Router::StreamsBody, &router),
-                                .patience = config.api_timeout},
-                               std::bind_front(&api::Router::Handle, &router));
+std::unique_ptr<http::LocalServer> ServeLocally(const Config& config, api::Api& api) {
+  auto server = http::LocalServer::Start(
+      {.socket = LocalSocketPath(config.storage_path),
+       .max_body = config.max_body,
+       .streams_body = std::bind_front(&api::Router::StreamsBody, &api.router),
+       .patience = config.api_timeout},
+      std::bind_front(&api::Api::Handle, &api));
   if (server) return *std::move(server);
   log::Warn("sf --local will not work error={}", server.error().message);
   return nullptr;
@@ -227,7 +227,7 @@ Result<void> Daemon::Run() {
   core_.certificates->Report(/*fresh=*/true);
   front_.api.context.health.Sample();
   Schedule();  // A signal may follow the first answer.
-  auto local_server = ServeLocally(core_.config, front_.api.router);
+  auto local_server = ServeLocally(core_.config, front_.api);
   front_.server.Start();
   TestPoint("daemon", "serve");
   log::Info("ready node={} port={} gossip_port={} virt_type={}", core_.config.node_name,

@@ -53,6 +53,7 @@ Wait Connection::Advance() {
     case Phase::kGreet: return Greet();
     case Phase::kHead: return ReadHead();
     case Phase::kBody: return ReadBody();
+    case Phase::kDeferred: return Resume();
     case Phase::kAnswer: return SendAnswer();
     case Phase::kLinger: return Linger();
   }
@@ -104,7 +105,7 @@ Wait Connection::ReadBody() {
   const auto whole = reader_.ReadBody(request_.body, limits_.body);
   if (!whole) return Refuse(whole.error(), 413);
   if (!*whole) return AwaitRest();
-  return Handle();
+  return Handle(handler_);
 }
 
 Wait Connection::AwaitRest() {
@@ -127,13 +128,27 @@ Wait Connection::HandleStream() {
   return Send(reply.bytes, /*keep_alive=*/false, /*linger=*/body_left);
 }
 
-Wait Connection::Handle() {
+Wait Connection::Handle(const Handler& handler) {
   const Request request = std::exchange(request_, {});
-  Reply reply = Answer(request, without_body_, head_.keep_alive && !last_, handler_);
+  Reply reply = Answer(request, without_body_, head_.keep_alive && !last_, handler);
+  deferred_ = std::move(reply.deferred);
+  if (deferred_) {
+    phase_ = Phase::kDeferred;
+    request_.method = request.method;
+    request_.path = request.path;
+    request_.request_id = request.request_id;
+    return {Wait::For::kWake, deferred_->deadline()};
+  }
   if (reply.tunnel) return OpenTunnel(reply);
   if (reply.stream) return SendStream(reply);
   parts_ = std::move(reply.parts);
   return Send(std::move(reply.bytes), reply.keep_alive, /*linger=*/false);
+}
+
+// Without a wake, the server advances this connection only to end the wait.
+Wait Connection::Resume() {
+  const bool is_last = !deferred_->TakeWake() || last_ || Clock::now() >= deferred_->deadline();
+  return Handle([this, is_last](const Request&) { return deferred_->Resume(is_last); });
 }
 
 Wait Connection::OpenTunnel(const Reply& reply) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "node/base/address_block.h"
+#include "node/http/deferred.h"
 #include "node/http/exchange.h"
 #include "node/http/figures.h"
 #include "node/http/message.h"
@@ -43,6 +44,7 @@ struct Wait {
     kRequest,  ///< the first byte of a request, or more of a handshake
     kInput,    ///< more of a request, until `until`
     kRoom,     ///< that the client reads more of its answer, until `until`
+    kWake,     ///< that its deferred response is woken, until `until`
     kTunnel,   ///< nothing: it is no longer HTTP, see LeaveTo()
     kEnd,      ///< nothing: it can be closed
   };
@@ -84,23 +86,28 @@ class Connection {
   /// Gives the connection to `tunnels`, after Wait::For::kTunnel. Only its destructor may follow.
   void LeaveTo(Tunnels& tunnels);
 
+  /// See Deferred::OnWake(). Call it after Wait::For::kWake.
+  void OnWake(std::function<void()> listener) { deferred_->OnWake(std::move(listener)); }
+
   int descriptor() const { return socket_->descriptor(); }
   /// The client of the last request; before the first one, the peer.
   const std::string& client_address() const { return client_address_; }
   /// Bytes of memory that are used while waiting for the peer.
   std::size_t held() const {
-    return reader_.buffered() + request_.body.capacity() + out_.capacity();
+    return reader_.buffered() + request_.body.capacity() + out_.capacity() +
+           (deferred_ ? deferred_->held() : 0);
   }
 
  private:
-  enum class Phase { kGreet, kHead, kBody, kAnswer, kLinger };
+  enum class Phase { kGreet, kHead, kBody, kDeferred, kAnswer, kLinger };
 
   Wait Greet();
   Wait ReadHead();
   Wait ReadBody();
   /// Waits for the rest of a request, or refuses it if its time is over.
   Wait AwaitRest();
-  Wait Handle();
+  Wait Handle(const Handler& handler);
+  Wait Resume();
   Wait HandleStream();
   Wait SendAnswer();
   Wait Linger();
@@ -138,6 +145,7 @@ class Connection {
   bool keep_alive_ = false;
   bool linger_ = false;
   std::shared_ptr<Tunnel> tunnel_;
+  std::shared_ptr<Deferred> deferred_;
 };
 
 }  // namespace sf::http

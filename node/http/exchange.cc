@@ -102,6 +102,7 @@ Response Respond(const Request& request, const Handler& handler) {
 
 Reply Answer(const Request& request, bool without_body, bool keep_alive, const Handler& handler) {
   Response response = Respond(request, handler);
+  if (response.deferred) return {.bytes = {}, .deferred = std::move(response.deferred)};
   if (response.compressible) Compress(request, response);
   return ToReply(std::move(response), request.request_id, without_body, keep_alive);
 }

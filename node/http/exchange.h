@@ -15,9 +15,10 @@ namespace sf::http {
 struct Reply {
   std::string bytes;  ///< status line, headers and body, as sent
   bool keep_alive = false;
-  std::optional<BodyParts> parts = {};    ///< follow `bytes`
-  std::optional<BodyStream> stream = {};  ///< follows `bytes`
-  std::shared_ptr<Tunnel> tunnel = {};    ///< the same
+  std::optional<BodyParts> parts = {};      ///< follow `bytes`
+  std::optional<BodyStream> stream = {};    ///< follows `bytes`
+  std::shared_ptr<Tunnel> tunnel = {};      ///< the same
+  std::shared_ptr<Deferred> deferred = {};  ///< instead of all else
 };
 
 /// Converts a request of `peer` for a handler, without its body. Moves the texts out of `head`.

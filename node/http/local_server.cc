@@ -14,6 +14,7 @@
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/http/begun_stream.h"
+#include "node/http/deferred.h"
 #include "node/http/exchange.h"
 #include "node/http/status.h"
 #include "node/protocols/unix_address.h"
@@ -111,8 +112,21 @@ class LocalServer::Implementation {
     Request request = ToLocalRequest(in);
     out.set_header("X-Request-ID", request.request_id);
     auto response = Handle(in, reader, request);
+    while (response && response->deferred) response = Await(request, *response->deferred);
     Fill(out, response ? *std::move(response) : ToErrorResponse(response.error()),
          /*without_body=*/in.method == "HEAD");
+  }
+
+  /// A wait holds a thread here, so half of the threads stay free for other requests.
+  Response Await(const Request& request, Deferred& deferred) const {
+    const bool may_wait = ++waiting_ <= kLocalThreads / 2;
+    const auto is_last = [&] {
+      return !may_wait || stopping_ || std::chrono::steady_clock::now() >= deferred.deadline();
+    };
+    while (!is_last() && !deferred.TakeWake())
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    --waiting_;
+    return Respond(request, [&](const Request&) { return deferred.Resume(is_last()); });
   }
 
   Result<Response> Handle(const httplib::Request& in, const httplib::ContentReader* reader,
@@ -203,6 +217,7 @@ class LocalServer::Implementation {
   int listener_ = -1;  // The library owns it.
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> ended_ = false;
+  mutable std::atomic<std::size_t> waiting_ = 0;
   std::thread thread_;
 };
 

@@ -66,6 +66,8 @@ struct Tunnel {
   std::shared_ptr<void> held = {};  ///< destroyed when the connection ends
 };
 
+class Deferred;
+
 struct Response {
   int status = 200;
   std::string body = {};
@@ -76,6 +78,7 @@ struct Response {
   std::shared_ptr<Tunnel> tunnel = {};    ///< with status 101 only
   /// `body` is sent with gzip if the client takes that. Not for secrets, whose length would tell.
   bool compressible = false;
+  std::shared_ptr<Deferred> deferred = {};  ///< instead of all else; not for uploads
 };
 
 using Handler = std::function<Response(const Request&)>;

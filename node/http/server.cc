@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "node/base/check.h"
@@ -164,7 +165,8 @@ void Server::Leave(Entry& entry) {
 
 // Closes a connection of the address that has the most: the one that has waited longest for its
 // client or, if all have work, a queued one. For a newcomer of the same address, only a connection
-// that has been idle for a while is closed.
+// that has been idle for a while is closed. A deferred response is sent first, so that its client
+// does not repeat a change.
 bool Server::TurnOut(Key newcomer) {
   const auto most = std::max_element(
       sources_.begin(), sources_.end(),
@@ -172,12 +174,14 @@ bool Server::TurnOut(Key newcomer) {
   const Source& own = connections_.at(newcomer).source->second;
   const bool is_own = own.connections >= most->second.connections;
   const auto rank = [](const Connections::value_type& item) {
-    return std::pair(item.second.state != State::kParked, item.second.parked);
+    return std::tuple(item.second.state != State::kParked,
+                      item.second.wait.what == Wait::For::kWake, item.second.parked);
   };
   auto chosen = connections_.end();
   for (auto at = connections_.begin(); at != connections_.end(); ++at) {
     const auto& [key, entry] = *at;
     if (entry.state == State::kRunning || key == newcomer) continue;
+    if (entry.state == State::kInLine && entry.wait.what == Wait::For::kWake) continue;
     const bool is_quiet = entry.state == State::kParked && Clock::now() - entry.parked > kQuiet;
     const bool gives_way = is_own ? is_quiet && entry.source->second.connections >= own.connections
                                   : entry.source == most;
@@ -185,6 +189,10 @@ bool Server::TurnOut(Key newcomer) {
     if (chosen == connections_.end() || rank(*at) < rank(*chosen)) chosen = at;
   }
   if (chosen == connections_.end()) return false;
+  if (chosen->second.wait.what == Wait::For::kWake) {
+    StandInLine(chosen->first, chosen->second);
+    return false;
+  }
   ++figures_.turned_out_full;
   Remove(chosen);
   return true;
@@ -250,7 +258,11 @@ void Server::Park(Key key, Entry& entry, const Wait& wait) {
   entry.parked = Clock::now();
   if (wait.what == Wait::For::kRequest) entry.wait.until = entry.parked + options_.idle;
   SetHeld(entry, entry.connection->held());
-  const std::uint32_t events = wait.what == Wait::For::kRoom ? EPOLLOUT : EPOLLIN;
+  std::uint32_t events = wait.what == Wait::For::kRoom ? EPOLLOUT : EPOLLIN;
+  if (wait.what == Wait::For::kWake) {
+    events = EPOLLRDHUP;  // A pipelined request must not end the wait.
+    entry.connection->OnWake([this, key] { Wake(key); });
+  }
   Register(epoll_, EPOLL_CTL_MOD, entry.connection->descriptor(), key, events | EPOLLONESHOT);
 }
 
@@ -264,9 +276,16 @@ void Server::TakeFinished() {
   eventfd_t ignored;
   ::eventfd_read(wake_.get(), &ignored);
   std::vector<Finished> finished;
+  std::vector<Key> woken;
   {
     const std::lock_guard lock(mutex_);
     finished.swap(finished_);
+    woken.swap(woken_);
+  }
+  // These come first, so that a late wake cannot end the next wait of its connection.
+  for (const Key key : woken) {
+    if (const auto found = connections_.find(key); found != connections_.end())
+      StandInLine(key, found->second);
   }
   for (const auto& [key, wait] : finished) {
     --running_;
@@ -300,11 +319,13 @@ void Server::Sweep() {
   for (auto at = connections_.begin(); at != connections_.end();) {
     const auto here = at++;
     Entry& entry = here->second;
-    if (entry.state != State::kParked || now < entry.wait.until) continue;
+    const bool is_due =
+        now >= entry.wait.until || (stopping_ && entry.wait.what == Wait::For::kWake);
+    if (entry.state != State::kParked || !is_due) continue;
     if (entry.wait.what == Wait::For::kRequest) {
       Remove(here);
     } else {
-      StandInLine(here->first, entry);  // so that it gets an error
+      StandInLine(here->first, entry);  // so that it gets an error, or its deferred response
     }
   }
   if (listening_ || now < listen_again_) return;
@@ -327,7 +348,7 @@ void Server::Drain() {
     const Entry& entry = here->second;
     if (entry.state == State::kRunning) {
       entry.connection->Interrupt();
-    } else if (entry.wait.what != Wait::For::kRoom) {
+    } else if (entry.wait.what != Wait::For::kRoom && entry.wait.what != Wait::For::kWake) {
       Remove(here);
     }
   }
@@ -337,6 +358,14 @@ void Server::Finish(Key key, Wait wait) {
   {
     const std::lock_guard lock(mutex_);
     finished_.push_back({key, wait});
+  }
+  ::eventfd_write(wake_.get(), 1);
+}
+
+void Server::Wake(Key key) {
+  {
+    const std::lock_guard lock(mutex_);
+    woken_.push_back(key);
   }
   ::eventfd_write(wake_.get(), 1);
 }

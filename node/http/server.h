@@ -60,7 +60,7 @@ class Server {
 
   /// Accepts no more connections, and waits for answers in progress. Connected clients have one
   /// second for one more request, which may be on its way. So no client is cut off that was told
-  /// that it may continue, or that has just connected.
+  /// that it may continue, or that has just connected. Deferred responses are made at once.
   void Stop();
 
   int port() const { return port_; }
@@ -121,13 +121,15 @@ class Server {
   void Drain();
   /// Called on a thread of the pool.
   void Finish(Key key, Wait wait);
+  /// Called on any thread, for a connection whose deferred response is woken.
+  void Wake(Key key);
 
   const Options options_;
   const Handler handler_;
   Figures figures_;
   int port_ = 0;
   FileDescriptor epoll_;
-  FileDescriptor wake_;  // an eventfd: finished_ has an entry, or stopping_ is set
+  FileDescriptor wake_;  // an eventfd: finished_ or woken_ has an entry, or stopping_ is set
   std::vector<FileDescriptor> listeners_;
   bool listening_ = true;
   Time listen_again_;
@@ -142,8 +144,9 @@ class Server {
   std::atomic<bool> stopping_ = false;
   Time drain_at_;  // set when listeners_ is cleared
 
-  std::mutex mutex_;  // protects finished_
+  std::mutex mutex_;  // protects finished_ and woken_
   std::vector<Finished> finished_;
+  std::vector<Key> woken_;
 
   std::unique_ptr<WorkerPool> pool_;
   std::thread watcher_;

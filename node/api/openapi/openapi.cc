@@ -8,6 +8,7 @@
 #include "node/api/openapi/frozen_schemas.h"
 #include "node/api/openapi/schemas.h"
 #include "node/api/openapi/texts.h"
+#include "node/api/query_options.h"
 #include "node/base/text.h"
 
 namespace sf::api {
@@ -39,6 +40,13 @@ ordered_json Parameters(const Route& route, Schemas& schemas) {
       parameters.push_back({{"name", field.key},
                             {"in", "query"},
                             {"schema", schemas.Of(field, Direction::kRequest)}});
+  }
+  for (const auto& [name, type, description] : kQueryOptions) {
+    if (!IsQueryOption(route, name)) continue;
+    parameters.push_back({{"name", name},
+                          {"in", "query"},
+                          {"description", description},
+                          {"schema", {{"type", type}}}});
   }
   if (route.endpoint.has_etag)
     parameters.push_back({{"name", "If-None-Match"}, {"in", "header"}, {"schema", text}});

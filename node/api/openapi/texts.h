@@ -13,9 +13,22 @@ inline constexpr std::string_view kIntroduction =
     "Clients that cannot do this can send the namespace and its key with each call, as HTTP Basic "
     "authentication. Any node answers any call. Bodies are JSON objects, also those of DELETE. "
     "Unknown fields are ignored. A successful call returns 200, with `null` if there is nothing to "
-    "return. Calls that change something return at once: read the object until its `state` is what "
-    "you want. Objects of other namespaces are 404. While the database is away, answers to reads "
+    "return. Calls that change something return at once, unless they have the parameter `wait`. "
+    "Objects of other namespaces are 404. While the database is away, answers to reads "
     "come from a cache and have the header `Warning: 110`.";
+
+struct QueryOption {
+  std::string_view name;
+  std::string_view type;
+  std::string_view description;
+};
+
+inline constexpr auto kQueryOptions = std::to_array<QueryOption>({
+    {"wait", "number",
+     "Respond when the work has ended, or after so many seconds, at most 3600. The response is a "
+     "200 also after a failure or a timeout, so read its state."},
+    {"deleted", "boolean", "With false, a deleted object is a 404."},
+});
 
 /// An endpoint has the first tag with whose prefix its path begins.
 struct Tag {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "node/api/query_options.h"
 #include "node/base/text.h"
 #include "node/base/typed_value.h"
 #include "node/types/error.h"
@@ -98,8 +99,16 @@ Result<void> CheckFieldNames(const Route& route, Call& call) {
   for (const char* const field : {"read_only", "dry_run"}) {
     if (known.Find(field) != nullptr) Respell(field, call.body);
   }
+  bool has_query_fields = false;
+  for (const auto& [name, value] : call.request.query) {
+    if (!IsQueryOption(route, name)) {
+      has_query_fields = true;
+    } else if (call.request.method == "GET") {
+      call.body.erase(name);
+    }
+  }
   WarnOfUnknown(known, call.body, "", call, route.endpoint.TakesNamespace());
-  if (call.request.method != "GET" && !call.request.query.empty()) {
+  if (call.request.method != "GET" && has_query_fields) {
     call.warnings.emplace_back("the query has no effect: send its fields in the body");
   }
   return {};

@@ -122,6 +122,14 @@ Result<std::vector<AgentOperation>> AgentOperationStore::NextOn(const NodeId& no
                 node.value);
 }
 
+Result<std::set<AgentOperationId>> AgentOperationStore::Unfinished() const {
+  const auto rows = TRY(
+      database_.Query(fmt::format("SELECT o.uuid FROM agent_operations o WHERE {}", kUnfinished)));
+  std::set<AgentOperationId> found;
+  for (const Row& row : rows) found.emplace(row.Text(0));
+  return found;
+}
+
 Result<void> AgentOperationStore::BeginPreflight(const AgentOperationId& id) {
   const auto changed = TRY(database_.Execute(
       "UPDATE agent_operations SET state = 'preflight', version = version + 1,"

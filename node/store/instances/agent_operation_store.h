@@ -2,6 +2,7 @@
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,7 @@ class AgentOperationStore {
   Result<std::vector<AgentOperation>> List(const InstanceId& instance, bool all) const;
   /// The first unfinished operation of each instance on `node`.
   Result<std::vector<AgentOperation>> NextOn(const NodeId& node) const;
+  Result<std::set<AgentOperationId>> Unfinished() const;  ///< of all instances
 
   /// These two return kConflict if the operation is in another state: it has ended or was deleted.
   Result<void> BeginPreflight(const AgentOperationId& id);  ///< queued or preflight -> preflight

@@ -15,14 +15,16 @@ inline constexpr Endpoint<PutFileRequest, AgentOperationView> kPutGuestFile = {
      .summary = "Have the agent write a file. Its content is a blob that was uploaded, or that is "
                 "the result of an agent operation. 400 while agent_state does not begin with "
                 "ready; 406 if the mode is invalid.",
-     .errors = {406, 507}}};
+     .errors = {406, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<GetFileRequest, AgentOperationView> kGetGuestFile = {
     {.id = "getGuestFile",
      .method = kPost,
      .path = "/instances/{ref}/agent/get",
      .summary = "Have the agent read a file. It becomes the content_blob of the result.",
-     .errors = {507}}};
+     .errors = {507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<ExecuteRequest, AgentOperationView> kExecuteInGuest = {
     {.id = "executeInGuest",
@@ -30,7 +32,8 @@ inline constexpr Endpoint<ExecuteRequest, AgentOperationView> kExecuteInGuest = 
      .path = "/instances/{ref}/agent/execute",
      .summary = "Have the agent execute a shell command. The result has return-code, stdout and "
                 "stderr; output of more than 10 KiB is in stdout_blob or stderr_blob instead.",
-     .errors = {507}}};
+     .errors = {507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<Empty, PasswordView> kSetPassword = {
     {.id = "setPassword",
@@ -51,7 +54,8 @@ inline constexpr Endpoint<Empty, AgentOperationView> kGetAgentOperation = {
     {.id = "getAgentOperation",
      .method = kGet,
      .path = "/agentoperations/{uuid}",
-     .summary = "An agent operation"}};
+     .summary = "An agent operation",
+     .can_wait = true}};
 
 inline constexpr Endpoint<Empty, AgentOperationView> kDeleteAgentOperation = {
     {.id = "deleteAgentOperation",

@@ -55,6 +55,7 @@ struct Operation {
   std::array<int, 5> errors = {};    ///< It has these statuses besides those of all endpoints.
   std::string_view media_type = {};  ///< Only an answer of Bytes has one.
   std::string_view example = {};     ///< This is an answer in JSON, if its type has no example.
+  bool can_wait = false;             ///< It takes ?wait=SECONDS: see node/api/waits.h.
 
   /// A {ref} may be a name, so such a call is always scoped.
   constexpr bool TakesNamespace() const {

@@ -33,7 +33,8 @@ inline constexpr Endpoint<NewInstanceRequest, InstanceView> kCreateInstance = {
                 "be unique: send an Idempotency-Key header to repeat the call safely.",
      .repeat = Repeat::kWithKey,
      .is_scoped = true,
-     .errors = {404, 406, 409, 507}}};
+     .errors = {404, 406, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<DeleteAllRequest, std::vector<std::string>> kDeleteAllInstances = {
     {.id = "deleteAllInstances",
@@ -47,13 +48,15 @@ inline constexpr Endpoint<Scope, InstanceView> kGetInstance = {
     {.id = "getInstance",
      .method = kGet,
      .path = "/instances/{ref}",
-     .summary = "An instance. A deleted one can be read by its UUID for an hour."}};
+     .summary = "An instance. A deleted one can be read by its UUID for an hour.",
+     .can_wait = true}};
 
 inline constexpr Endpoint<Scope, InstanceView> kDeleteInstance = {
     {.id = "deleteInstance",
      .method = kDelete,
      .path = "/instances/{ref}",
-     .summary = "Delete an instance, its disks and its addresses"}};
+     .summary = "Delete an instance, its disks and its addresses",
+     .can_wait = true}};
 
 inline constexpr Endpoint<DeadlineRequest, InstanceView> kSetDeleteAfter = {
     {.id = "setDeleteAfter",

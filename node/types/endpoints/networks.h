@@ -28,7 +28,8 @@ inline constexpr Endpoint<NetworkCreate, NetworkView> kCreateNetwork = {
      .path = "/networks",
      .summary = "Make a network",
      .is_scoped = true,
-     .errors = {404, 409, 507}}};
+     .errors = {404, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<DeleteNetworksRequest, std::vector<std::string>> kDeleteAllNetworks = {
     {.id = "deleteAllNetworks",
@@ -58,7 +59,8 @@ inline constexpr Endpoint<Scope, NetworkView> kGetNetwork = {
     {.id = "getNetwork",
      .method = kGet,
      .path = "/networks/{ref}",
-     .summary = "A network. A deleted one can be read by its UUID for an hour."}};
+     .summary = "A network. A deleted one can be read by its UUID for an hour.",
+     .can_wait = true}};
 
 inline constexpr Endpoint<Scope, NetworkView> kDeleteNetwork = {
     {.id = "deleteNetwork",
@@ -66,7 +68,8 @@ inline constexpr Endpoint<Scope, NetworkView> kDeleteNetwork = {
      .path = "/networks/{ref}",
      .summary = "Delete a network. If instances use it, its state is delete-wait until the last of "
                 "them is deleted; waits_for names them.",
-     .errors = {403}}};
+     .errors = {403},
+     .can_wait = true}};
 
 inline constexpr Endpoint<Empty, NetworkView> kUndeleteNetwork = {
     {.id = "undeleteNetwork",
