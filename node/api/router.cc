@@ -136,7 +136,8 @@ http::Response Router::Refuse(const http::Request& request, const Error& error) 
                error.message);
   }
   http::Response failure = http::ErrorResponse(status, error);
-  if (error.code == Code::kUnavailable) failure.headers.emplace_back("Retry-After", "5");
+  if (error.code == Code::kUnavailable && !error.outcome_unknown)
+    failure.headers.emplace_back("Retry-After", "5");
   const bool is_early = error.reason == Reason::kAgentNotReady ||
                         (error.code == Code::kNotReady && error.reason != Reason::kInError);
   if (is_early) failure.headers.emplace_back("Retry-After", "1");

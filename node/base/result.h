@@ -38,9 +38,10 @@ enum class Shortage : std::uint8_t;
 struct Error {
   Code code = Code::kInternal;
   std::string message;
-  Reason reason = {};      ///< unset: the general one for `code`
-  std::string field = {};  ///< of the request, if one is at fault: "disk[0].bus"
-  Shortage shortage = {};  ///< whether waiting for a resource can help
+  Reason reason = {};            ///< unset: the general one for `code`
+  std::string field = {};        ///< of the request, if one is at fault: "disk[0].bus"
+  Shortage shortage = {};        ///< whether waiting for a resource can help
+  bool outcome_unknown = false;  ///< The change may have been made, so a retry could repeat it.
 };
 
 /// A T or an Error. A class of its own only because tl::expected is not [[nodiscard]].
@@ -53,6 +54,11 @@ class [[nodiscard]] Result : public tl::expected<T, Error> {
 template <class... Args>
 tl::unexpected<Error> Fail(Code code, fmt::format_string<Args...> format, Args&&... args) {
   return tl::unexpected(Error{code, fmt::format(format, std::forward<Args>(args)...)});
+}
+
+inline tl::unexpected<Error> WithUnknownOutcome(tl::unexpected<Error> failure) {
+  failure.value().outcome_unknown = true;
+  return failure;
 }
 
 template <class T>

@@ -177,7 +177,10 @@ Result<HttpRequest> Forward::Onward(const NodeId& node, const http::Request& req
 
 Result<http::Response> Forward::To(const NodeId& node, const Call& call) {
   const HttpRequest onward = TRY(Onward(node, call.request, call.caller));
-  HttpResponse answer = TRY(AskNode(node, free_, [&] { return HttpClient().Request(onward); }));
+  HttpClient client;
+  auto asked = AskNode(node, free_, [&] { return client.Request(onward); });
+  if (!asked) asked.error().outcome_unknown = client.WasSent() && onward.method != "GET";
+  HttpResponse answer = TRY(std::move(asked));
   // With a 401, the caller would log in again, which does not help here.
   if (answer.head.status == kUnauthorizedStatus) {
     return Fail(Code::kUnavailable, "node {} rejected this node's credentials: {}", node,

@@ -45,6 +45,7 @@ inline constexpr auto kTags = std::to_array<Tag>({
     {"/groups", "groups", "Instances that are kept at a number."},
     {"/networks", "networks", "Virtual networks over all nodes."},
     {"/images", "artifacts"},
+    {"/named-snapshots", "instances"},
     {"/usage", "instances"},
     {"/streams", "instances"},
     {"/interfaces", "interfaces", "The NICs of instances."},
@@ -91,7 +92,7 @@ inline constexpr auto kStatuses = std::to_array<std::pair<int, std::string_view>
     {426, "This path only speaks WebSocket."},
     {503,
      "The database or a node does not answer; the message names it. `Retry-After` says when to try "
-     "again."},
+     "again. It is absent if the change may have been made."},
     {507, "No node has room, or no address is free."},
 });
 

@@ -367,8 +367,9 @@ Result<void> Session::Connection::Commit() {
   // The server may have committed before the connection broke. So the commit is not retried, and
   // the caller has to read the row, as after a crash.
   last_failure = Failure::kOther;
-  return Fail(Code::kUnavailable,
-              "the database was lost during a commit; the change may or may not have been made");
+  return WithUnknownOutcome(
+      Fail(Code::kUnavailable,
+           "the database was lost during a commit; the change may or may not have been made"));
 }
 
 void Session::Connection::Rollback() {
