@@ -55,6 +55,12 @@ struct ImageView {
   bool missing = false;
 };
 
+/// Lists for people begin with their own images. Shared ones follow, and then those of vendors.
+inline int ListingRank(const ImageView& image) {
+  if (image.kind == ImageKind::kShortName) return 2;
+  return image.shared ? 1 : 0;
+}
+
 void ListApiFields(ImageView& image, auto field) {
   field("name", image.name, {.about = "The shortest text that means it as the base of a disk"});
   field("url", image.url, {.about = "Its full name, or the URL of a short name"});

@@ -173,10 +173,11 @@ void AddUsers(NamedImage& image, const store::Picture& rows, const NamespaceId& 
 }
 
 /// Lists the bare names that are most like `text`, or the first names if none is similar.
-std::string NearNames(const std::vector<ImageView>& images, const std::string& text) {
+std::string NearNames(std::vector<ImageView> images, const std::string& text) {
   constexpr std::size_t kMostMistakes = 2;
   constexpr std::size_t kMostNames = 10;
   const std::string typed = Lowered(text);
+  std::ranges::stable_sort(images, {}, ListingRank);
   std::vector<std::string> all;
   std::vector<std::string> near;
   for (const ImageView& image : images) {
