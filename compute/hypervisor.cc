@@ -213,6 +213,14 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
   return link_->CallToStart(id, start);
 }
 
+Result<void> Hypervisor::Define(const InstanceId& id, const std::string& xml) {
+  return link_->CallToStart(id, [id, xml](virConnectPtr connection) -> Result<void> {
+    const DomainHandle domain(virDomainDefineXML(connection, WithDisplay(xml).c_str()));
+    if (!domain) return LibvirtFailure("instance {} could not be defined", id);
+    return {};
+  });
+}
+
 Result<void> Hypervisor::Remove(const InstanceId& id, bool keep_nvram) {
   const unsigned nvram = keep_nvram ? VIR_DOMAIN_UNDEFINE_KEEP_NVRAM : VIR_DOMAIN_UNDEFINE_NVRAM;
   // First, because a call to a QEMU that hangs holds the lock of the domain.

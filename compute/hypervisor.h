@@ -77,6 +77,8 @@ class Hypervisor {
   /// Defines and starts the domain that `xml` describes. A domain that is off is defined again, and
   /// a running one is left alone. After a failure, the domain may remain defined: call Remove().
   Result<StartTimes> Start(const InstanceId& id, const std::string& xml);
+  /// Defines the domain, and leaves it off.
+  Result<void> Define(const InstanceId& id, const std::string& xml);
   /// Stops and undefines the domain. Nothing remains in libvirt. Deletes no files except nvram.
   Result<void> Remove(const InstanceId& id, bool keep_nvram = false);
 

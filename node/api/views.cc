@@ -245,7 +245,8 @@ SnapshotView View(const Snapshot& snapshot) {
           .source_url = SnapshotUrl(snapshot.instance, snapshot.device),
           .device = snapshot.device,
           .created = snapshot.created_at,
-          .progress = {snapshot.bytes, snapshot.total_bytes}};
+          .progress = {snapshot.bytes, snapshot.total_bytes},
+          .flushed = snapshot.flushed};
 }
 
 NamespaceView View(const Namespace& space) {

@@ -104,9 +104,9 @@ struct GuestParts {
   compute::UsageHistory usage;
   const HostHardware hardware;
   const reconcile::HostSettings host;
+  reconcile::Agents agents;
   reconcile::InstanceBuilder builder;
   reconcile::SnapshotTaker snapshot_taker;
-  reconcile::Agents agents;
   reconcile::BuildCheck build_check;
   reconcile::Reconciler reconciler;
   api::LocalInstances local;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ struct Blob {
   Inspection inspection = Inspection::kPending;
   std::string inspection_error = {};  ///< for kNoDisk and kFailed
   bool is_missing = false;            ///< No node has its stored file, or one that it depends on.
+  /// Of a snapshot: false if the guest ran, and did not flush its file systems. Older releases
+  /// left it unset.
+  std::optional<bool> flushed = {};
 };
 
 inline constexpr const char* kMissingFile = "its file is missing: no node has it";

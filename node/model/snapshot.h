@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "node/base/id.h"
@@ -29,7 +30,8 @@ struct Snapshot {
   std::int64_t bytes = 0;
   std::int64_t total_bytes = 0;
   double created_at = 0;
-  bool is_named = false;  ///< It is a part of the NamedSnapshot `artifact`.
+  bool is_named = false;             ///< It is a part of the NamedSnapshot `artifact`.
+  std::optional<bool> flushed = {};  ///< see Blob::flushed
 
   bool is_disk() const { return device != kNvramDevice && device != kTpmDevice; }
 };
@@ -47,6 +49,18 @@ struct NamedSnapshot {
   std::map<std::string, Blob> parts;  ///< by device; empty until it is created
   std::int64_t copied_bytes = 0;
   std::int64_t total_bytes = 0;
+  /// The last reported progress of a disk between two nodes.
+  std::int64_t transfer_bytes = 0;
+  std::int64_t transfer_total_bytes = 0;
+
+  std::optional<bool> flushed() const {
+    if (parts.empty()) return std::nullopt;
+    return parts.begin()->second.flushed.value_or(!MayRun(instance));
+  }
+  /// Such a snapshot lacks the metadata of its instance.
+  bool is_from_older_release() const {
+    return !parts.empty() && !parts.begin()->second.flushed.has_value();
+  }
 };
 
 /// The source URL of the artifact whose versions are the snapshots of this disk.

@@ -41,6 +41,7 @@ sf_library(sf_reconcile
   networks/services_heartbeat.cc
   images/blob_shelf_damage.cc
   images/damage_events.cc
-  images/replica_repair.cc)
+  images/replica_repair.cc
+  agents/guest_flush.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

@@ -45,5 +45,7 @@ inline constexpr int kIpv6Schema = 39;
 inline constexpr int kVerifySchema = 40;
 /// Networks on a LAN.
 inline constexpr int kLanSchema = 43;
+/// Nodes build a restored instance without starting it.
+inline constexpr int kStoppedRestoreSchema = 44;
 
 }  // namespace sf::store

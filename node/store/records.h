@@ -278,6 +278,7 @@ void ListFields(Blob& blob, auto field) {
         " 'disk', b.inspection)");
   field("inspection_error", blob.inspection_error);
   field("is_missing", blob.is_missing, BlobIsMissing());
+  field("flushed", blob.flushed);
 }
 
 void ListFields(Artifact& artifact, auto field) {
@@ -322,6 +323,7 @@ void ListFields(Snapshot& snapshot, auto field) {
   field("created_at", snapshot.created_at);
   field("thin", snapshot.thin);
   field("is_named", snapshot.is_named);
+  field("flushed", snapshot.flushed, "(SELECT flushed FROM blobs WHERE uuid = s.blob_uuid)");
 }
 
 void ListFields(Upload& upload, auto field) {

@@ -61,6 +61,7 @@ struct SnapshotView {
   std::string device = {};
   double created = 0;
   ByteProgress progress = {};
+  std::optional<bool> flushed = {};
 };
 
 void ListApiFields(SnapshotView& view, auto field) {
@@ -72,6 +73,7 @@ void ListApiFields(SnapshotView& view, auto field) {
   field("device", view.device, {.about = "The name of the disk in the guest"});
   field("created", view.created, {});
   field("progress", view.progress, {});
+  field("flushed", view.flushed, {.about = kAboutFlushed});
 }
 
 }  // namespace sf

@@ -8,12 +8,14 @@
 #include <string_view>
 #include <vector>
 
+#include "node/types/artifact.h"
 #include "node/types/change.h"
 #include "node/types/enum_names.h"
 #include "node/types/field.h"
 #include "node/types/instance.h"
+#include "node/types/scope.h"
 
-// These types belong to named snapshots, and to the two rebuilds that keep data.
+// These types belong to named snapshots, and to restores, clones and undos.
 namespace sf {
 
 struct NamedSnapshotCreate {
@@ -53,6 +55,22 @@ void ListApiFields(SnapshotDiskView& disk, auto field) {
   field("disk_size", disk.disk_size, {.about = "As the guest sees it, in bytes"});
 }
 
+inline constexpr char kAboutFlushed[] =
+    "False if the guest ran and did not flush its file systems, so that its last writes may be "
+    "missing; null if that is not known";
+inline constexpr char kNotFlushed[] =
+    "may lack the last writes, because no agent has flushed the guest's file systems";
+
+struct NamedSnapshotQuery : Scope {
+  std::optional<std::string> instance = {};
+};
+
+void ListApiFields(NamedSnapshotQuery& request, auto field) {
+  ListApiFields(static_cast<Scope&>(request), field);
+  field("instance", request.instance,
+        {.about = "Only those of the instance with this name or UUID, which may be deleted"});
+}
+
 struct NamedSnapshotView {
   static constexpr std::string_view kSchema = "NamedSnapshot";
   static constexpr std::string_view kExample =
@@ -72,6 +90,11 @@ struct NamedSnapshotView {
   bool has_run_since = true;
   std::int64_t copied_bytes = 0;
   std::int64_t total_bytes = 0;
+  std::string instance_name;
+  std::string name_space;
+  std::optional<std::string> current_instance_uuid;
+  std::optional<bool> flushed;
+  ByteProgress transfer;
 };
 
 void ListApiFields(NamedSnapshotView& view, auto field) {
@@ -88,9 +111,15 @@ void ListApiFields(NamedSnapshotView& view, auto field) {
   field("has_tpm", view.has_tpm, {});
   field("has_run_since", view.has_run_since,
         {.about = "False if the instance was off, and has stayed off"});
-  field("copied_bytes", view.copied_bytes,
-        {.about = "The progress while a running guest is copied"});
+  field("copied_bytes", view.copied_bytes, {.about = "The progress while the disks are copied"});
   field("total_bytes", view.total_bytes, {.about = "The end of that progress; 0 if unknown"});
+  field("instance_name", view.instance_name, {});
+  field("namespace", view.name_space, {});
+  field("current_instance_uuid", view.current_instance_uuid,
+        {.about = "The UUID that the instance has now; null if it is deleted"});
+  field("flushed", view.flushed, {.about = kAboutFlushed});
+  field("transfer", view.transfer,
+        {.about = "The last reported progress of a disk between two nodes, as for a restore"});
 }
 
 struct InstanceUndo {
@@ -107,32 +136,85 @@ void ListApiFields(InstanceUndo& request, auto field) {
       {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
 }
 
-struct InstanceRestore {
-  static constexpr std::string_view kSchema = "InstanceRestore";
-  static constexpr std::string_view kExample = R"({"snapshot": "before", "memory": 4096})";
-  using DryRunAnswer = ChangeView;
-
-  std::string snapshot;
+/// What may differ in an instance that is made from a snapshot.
+struct RestoreOverrides {
   std::optional<std::int64_t> cpus;
   std::optional<std::int64_t> memory_mb;
   std::optional<std::int64_t> disk_size_gb;
   std::optional<std::string> placed_on;
-  bool dry_run = false;
 };
 
-void ListApiFields(InstanceRestore& request, auto field) {
-  field("snapshot", request.snapshot, {.about = "Its name", .required = true});
-  field("cpus", request.cpus, {.about = "Default: as now", .least = 1, .most = kMaxCpus});
+void ListApiFields(RestoreOverrides& request, auto field) {
+  field("cpus", request.cpus, {.about = "Default: unchanged", .least = 1, .most = kMaxCpus});
   field("memory", request.memory_mb,
-        {.about = "In MB; default: as now", .least = kLeastMemoryMb, .most = kMaxMemoryMb});
+        {.about = "In MB; default: unchanged", .least = kLeastMemoryMb, .most = kMaxMemoryMb});
   field("disk_size", request.disk_size_gb,
         {.about = "Of the first disk, in GB; default: as in the snapshot",
          .least = 1,
          .most = kMaxDiskGb});
   field("placed_on", request.placed_on, {.about = "The name of a node"});
+}
+
+struct InstanceRestore : RestoreOverrides {
+  static constexpr std::string_view kSchema = "InstanceRestore";
+  static constexpr std::string_view kExample = R"({"snapshot": "before", "memory": 4096})";
+  using DryRunAnswer = ChangeView;
+
+  std::string snapshot;
+  bool dry_run = false;
+};
+
+void ListApiFields(InstanceRestore& request, auto field) {
+  field("snapshot", request.snapshot, {.about = "Its name", .required = true});
+  ListApiFields(static_cast<RestoreOverrides&>(request), field);
   field(
       "dry_run", request.dry_run,
       {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
+}
+
+struct SnapshotRestore : RestoreOverrides {
+  static constexpr std::string_view kSchema = "SnapshotRestore";
+  static constexpr std::string_view kExample = R"({"replace": true, "memory": 4096})";
+  using DryRunAnswer = ChangeView;
+
+  bool replace = false;
+  std::optional<std::string> name;
+  bool stopped = false;
+  bool dry_run = false;
+};
+
+void ListApiFields(SnapshotRestore& request, auto field) {
+  field("replace", request.replace, {.about = "Allow the restore if the instance exists"});
+  field("name", request.name, {.about = "Another name for an instance that was deleted"});
+  field("stopped", request.stopped, {.about = "Leave the instance switched off"});
+  ListApiFields(static_cast<RestoreOverrides&>(request), field);
+  field(
+      "dry_run", request.dry_run,
+      {.about = "Check all that the real call checks, and change nothing. The answer is a Change"});
+}
+
+struct SnapshotClone : RestoreOverrides {
+  static constexpr std::string_view kSchema = "SnapshotClone";
+  static constexpr std::string_view kExample = R"({"name": "copy"})";
+
+  std::string name;
+  std::optional<std::string> ssh_key;
+  bool password = false;
+  std::vector<InterfaceCreate> interfaces;
+  std::int64_t delete_after_s = 0;
+};
+
+void ListApiFields(SnapshotClone& request, auto field) {
+  field("name", request.name, {.about = "Of the new instance", .required = true});
+  field("ssh_key", request.ssh_key, {.about = "Public keys besides those of the source"});
+  field("password", request.password, {.about = "Make a new password, and return it once"});
+  field("network", request.interfaces,
+        {.about = "Default: the networks of the source", .most_entries = kMaxInterfaces});
+  field("delete_after", request.delete_after_s,
+        {.about = "Delete it after this many seconds; 0: never",
+         .least = 0,
+         .most = kLongestLifetimeS});
+  ListApiFields(static_cast<RestoreOverrides&>(request), field);
 }
 
 }  // namespace sf

@@ -162,6 +162,12 @@ void AgentTalk::Tick(Time now, bool busy) {
   }
 }
 
+bool AgentTalk::MayAnswer() const {
+  const std::string& state = facts_.state;
+  return power_ == Power::kRunning && (heard_ || facts_.ready()) && state != kStopped &&
+         state != kTooOld && state != kUnresponsive;
+}
+
 void AgentTalk::Ask(const char* command, Time now) {
   replies_.push_back({{"command", command}, {"unique", std::string(command) + " of the node"}});
   asked_ = last_ = now;

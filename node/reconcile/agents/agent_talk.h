@@ -47,6 +47,8 @@ class AgentTalk {
   const AgentFacts& facts() const { return facts_; }
   /// Whether the agent has reported that itself, on this connection.
   bool ready() const { return heard_ && facts_.ready(); }
+  /// Whether a request is worth a wait. An agent also answers while its system still boots.
+  bool MayAnswer() const;
 
  private:
   void Ask(const char* command, Time now);

@@ -2,6 +2,7 @@
 #include "node/reconcile/agents/agents.h"
 
 #include <algorithm>
+#include <future>
 #include <set>
 
 #include "compute/instance_files.h"
@@ -29,13 +30,17 @@ AgentTalk::Power PowerOf(const InstanceId& id, const Actual& actual) {
                                                 : AgentTalk::Power::kRunning;
 }
 
+tl::unexpected<Error> NoAgent() { return Fail(Code::kNotReady, "no agent answers in the guest"); }
+
 }  // namespace
 
 std::vector<AgentGuest> AgentGuests(const Desired& desired, const Actual& actual,
                                     const std::filesystem::path& instances_folder) {
   std::vector<AgentGuest> guests;
+  auto ending = actual.domains;
   for (const Instance& instance : desired.instances) {
     if (instance.state != InstanceState::kCreated) continue;
+    ending.erase(instance.uuid);
     const compute::InstanceFiles files(instances_folder, instance.uuid);
     const bool has_port = HasAgentChannel(instance.spec.side_channels);
     guests.push_back({.id = instance.uuid,
@@ -45,6 +50,8 @@ std::vector<AgentGuest> AgentGuests(const Desired& desired, const Actual& actual
                       .known = instance.agent,
                       .known_login = instance.login});
   }
+  for (const auto& [id, domain] : ending)
+    guests.push_back({.id = id, .power = PowerOf(id, actual), .is_ending = true});
   return guests;
 }
 
@@ -98,6 +105,33 @@ void Agents::EndBoot(const InstanceId& id, BootState next) {
   });
 }
 
+Result<void> Agents::Flush(const InstanceId& id) {
+  const auto promise = std::make_shared<std::promise<Result<void>>>();
+  auto result = promise->get_future();
+  loop_.Post([this, id, promise] {
+    Session* const session = Find(id);
+    if (session == nullptr) return promise->set_value(NoAgent());
+    session->flush.Begin([promise](const Result<void>& done) { promise->set_value(done); },
+                         session->is_ending, Clock::now());
+    ContinueFlush(*session);
+  });
+  // The loop may be stuck in a file of an operation.
+  const auto deadline = Clock::now() + GuestFlush::kTimeout + 5 * kTick;
+  while (result.wait_for(kTick) != std::future_status::ready) {
+    if (stop_.stop_requested() || Clock::now() > deadline)
+      return Fail(Code::kTimeout, "node {} has stopped waiting for the agent", self_);
+  }
+  return result.get();
+}
+
+void Agents::ContinueFlush(Session& session) {
+  if (!session.talk.MayAnswer()) return session.flush.End(NoAgent());
+  session.flush.Tick(Clock::now());
+  if (!session.channel) return;
+  // If the agent does not read, the flush times out.
+  if (const auto request = session.flush.TakeRequest()) (void)session.channel->Send(*request);
+}
+
 Agents::Session* Agents::Find(const InstanceId& id) {
   const auto found = sessions_.find(id);
   return found == sessions_.end() ? nullptr : found->second.get();
@@ -117,15 +151,18 @@ bool Agents::SubmitShort(std::function<void()> job) {
 void Agents::OnGuests(const std::vector<AgentGuest>& guests) {
   std::set<InstanceId> here;
   for (const AgentGuest& guest : guests) {
+    if (guest.is_ending && !sessions_.contains(guest.id)) continue;
     here.insert(guest.id);
     auto& session = sessions_[guest.id];
     if (!session) session = std::make_unique<Session>(guest);
     if (session->power != guest.power && guest.power == AgentTalk::Power::kOff) OnReset(*session);
     session->power = guest.power;
+    session->is_ending = guest.is_ending;
     if (!session->socket.empty()) session->talk.SetPower(guest.power, Clock::now());
   }
   for (const auto& [id, session] : sessions_) {
-    if (here.contains(id) || !session->run) continue;
+    if (!here.contains(id)) session->flush.End(NoAgent());
+    if ((here.contains(id) && !session->is_ending) || !session->run) continue;
     session->run->Stop("the instance is gone");
     EndRun(*session);
   }
@@ -140,6 +177,7 @@ void Agents::Sweep() {
     if (session->channel) session->channel->Refill();
     session->talk.Tick(now, session->run != nullptr);
     Say(*session);
+    ContinueFlush(*session);
     if (session->power != AgentTalk::Power::kOff)
       session->boot.ReadConsole(session->console.Read(), now);
     session->boot.Tick(now);
@@ -176,6 +214,7 @@ void Agents::OnPacket(Session& session, const Result<json>& packet) {
   const bool was_ready = session.talk.ready();
   const bool of_itself = packet && session.talk.Hear(*packet, Clock::now(), images::UnixNow());
   Say(session);
+  if (packet) session.flush.Hear(*packet);
   if (of_itself) {
     session.boot.Hear(*packet, Clock::now());
     Record(session);
@@ -208,6 +247,7 @@ void Agents::OnReset(Session& session) {
 
 // The login comes first, so that the user is known when the agent is ready.
 void Agents::Record(Session& session) {
+  if (session.is_ending) return;
   const AgentFacts facts = session.talk.facts();
   const LoginFacts login = session.boot.facts();
   const bool has_new_login = login != session.recorded_login;
@@ -269,6 +309,7 @@ void Agents::OnNext(const AgentOperation& operation) {
     return;
   }
   if (session == nullptr || !session->operation.empty() || !session->talk.ready()) return;
+  if (session->is_ending) return;
   if (session->boot.facts().boot == BootState::kStopping) return;  // It waits for the next boot.
   Begin(*session, operation);
 }
@@ -293,7 +334,7 @@ void Agents::OnBegun(const AgentOperation& operation, Result<std::unique_ptr<Age
   }
   session->run = *std::move(run);
   session->run_began = Clock::now();
-  if (!session->channel || session->channel->closed()) {
+  if (!session->channel || session->channel->closed() || session->is_ending) {
     session->run->Stop("the connection to the guest was lost");
   }
   Continue(*session);

@@ -21,6 +21,7 @@
 #include "node/reconcile/agents/agent_run.h"
 #include "node/reconcile/agents/agent_talk.h"
 #include "node/reconcile/agents/boot_watch.h"
+#include "node/reconcile/agents/guest_flush.h"
 #include "node/reconcile/plan.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/store.h"
@@ -30,11 +31,13 @@ namespace sf::reconcile {
 /// An instance here that was built.
 struct AgentGuest {
   InstanceId id;
-  std::filesystem::path socket;  ///< Empty if it has no port for an agent.
-  std::filesystem::path console_log;
+  std::filesystem::path socket = {};  ///< Empty if it has no port for an agent.
+  std::filesystem::path console_log = {};
   AgentTalk::Power power = AgentTalk::Power::kOff;
-  AgentFacts known;  ///< according to its row
-  LoginFacts known_login;
+  AgentFacts known = {};  ///< according to its row
+  LoginFacts known_login = {};
+  /// Only its domain is left. Its connection stays for a last flush.
+  bool is_ending = false;
 };
 
 /// The guests that a pass has found.
@@ -79,6 +82,9 @@ class Agents {
   void Follow(std::vector<AgentGuest> guests);
   /// A power call has ended the boot of a guest: at once (kUnknown), or by a request (kStopping).
   void EndBoot(const InstanceId& id, BootState next);
+  /// Has the guest write its caches to its disks, and blocks for about GuestFlush::kTimeout at
+  /// most. kNotReady: it has no agent to ask. Call it on a worker.
+  Result<void> Flush(const InstanceId& id);
   /// There may be a new operation.
   void Wake() { looking_.Wake(); }
   PeriodicJob& job() { return looking_; }
@@ -100,6 +106,8 @@ class Agents {
     AgentTalk::Power power = AgentTalk::Power::kRunning;
     AgentTalk talk;
     BootWatch boot;
+    GuestFlush flush;
+    bool is_ending = false;
     compute::ConsoleTail console;
     std::unique_ptr<compute::AgentChannel> channel;
     AgentFacts recorded;  ///< what its row says
@@ -115,6 +123,7 @@ class Agents {
   void Sweep();
   void Connect(Session& session);
   void Say(Session& session);
+  static void ContinueFlush(Session& session);
   void OnPacket(Session& session, const Result<nlohmann::json>& packet);
   void OnClosed(Session& session);
   void OnReset(Session& session);

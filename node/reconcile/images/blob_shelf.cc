@@ -140,7 +140,15 @@ Result<images::BlobFile> BlobShelf::Copy(const Blob& blob, const std::stop_token
   TRY(EnsureRoom(bytes));
   auto holders = TRY(store_.image_sources.Holders(blob.uuid));
   const auto part = files_.NewPart();
-  const auto from = copier_.Copy(blob.uuid, std::move(holders), part, {}, stop);
+  auto recorded = std::chrono::steady_clock::now();
+  const auto record = [&](const NodeId& /*from*/, std::uint64_t done, std::uint64_t /*total*/) {
+    constexpr std::chrono::seconds kPeriod{2};
+    if (std::chrono::steady_clock::now() - recorded < kPeriod || rows_.away()) return;
+    (void)store_.named_snapshots.RecordTransfer(blob.uuid, static_cast<std::int64_t>(done),
+                                                blob.size);
+    recorded = std::chrono::steady_clock::now();
+  };
+  const auto from = copier_.Copy(blob.uuid, std::move(holders), part, record, stop);
   if (!from) {
     std::error_code ignored;
     std::filesystem::remove(part, ignored);

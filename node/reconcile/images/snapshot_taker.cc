@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fstream>
 #include <functional>
+#include <future>
 #include <system_error>
 #include <utility>
 
@@ -23,6 +24,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::seconds;
 
+constexpr auto kFirstPoll = std::chrono::milliseconds(25);
 constexpr auto kPollPeriod = std::chrono::milliseconds(200);
 constexpr auto kTellPeriod = seconds(1);
 /// A copy is cancelled if it makes no progress for this long, or if libvirtd reports nothing.
@@ -124,6 +126,9 @@ std::vector<SnapshotTaker::Copy> SnapshotTaker::CopiesOf(
 Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> copies,
                                     bool running, Steps& steps, const std::stop_token& stop) {
   const InstanceId& id = instance.uuid;
+  // It comes first, because the guest may stop meanwhile, and its disks grow.
+  const auto flushed = running ? steps.Run("flush", [&] { return flush_(id); }) : Result<void>();
+  for (Copy& copy : copies) copy.snapshot.flushed = flushed.has_value();
   const auto state = hypervisor_.State(id);
   if (!state && state.error().code != Code::kNotFound) return tl::unexpected(state.error());
   const bool runs = state && !IsOff(*state);
@@ -131,13 +136,17 @@ Result<void> SnapshotTaker::TakeAll(const Instance& instance, std::vector<Copy> 
     return Fail(Code::kNotReady,
                 "instance {} was started or stopped meanwhile; the snapshot will be retried", id);
   TRY(steps.Run("bases", [&] { return FindBases(copies, running); }));
-  TRY(steps.Run("room", [&] { return CheckRoom(copies); }));
+  const std::uint64_t total_bytes = TRY(steps.Run("room", [&] { return CheckRoom(copies); }));
   TRY(steps.Run("claim", [&] { return store_.snapshots.Claim(id); }));
+  if (!flushed && flushed.error().code != Code::kNotReady) {
+    (void)store_.events.Add(
+        {.object_type = "instance",
+         .object = id.value,
+         .message = "the snapshot may lack the last writes: " + flushed.error().message});
+  }
   TRY(steps.Run("copy", [&]() -> Result<void> {
     for (const Copy& copy : copies) Remove(copy.file);
-    if (running) return CopyRunning(id, copies, stop);
-    for (const Copy& copy : copies) TRY(CopyStopped(copy, stop));
-    return {};
+    return running ? CopyRunning(id, copies, stop) : CopyStopped(id, copies, total_bytes, stop);
   }));
   return steps.Run("keep", [&]() -> Result<void> {
     if (copies.front().snapshot.is_named) return KeepNamed(instance, copies, steps, stop);
@@ -159,7 +168,7 @@ Result<void> SnapshotTaker::FindBases(std::vector<Copy>& copies, bool running) {
   return {};
 }
 
-Result<void> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
+Result<std::uint64_t> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
   std::uint64_t needed = 0;
   for (const Copy& copy : copies) {
     if (!copy.snapshot.is_disk()) continue;
@@ -169,12 +178,31 @@ Result<void> SnapshotTaker::CheckRoom(const std::vector<Copy>& copies) const {
   (void)shelf_.MakeRoom(needed);  // An error there is not one here, if there is room.
   const std::uint64_t free = TRY(compute::ReadDiskSpace(settings_.instances_folder)).free_bytes;
   const std::uint64_t kept = shelf_.KeptFree();
-  if (free >= needed + kept) return {};
+  if (free >= needed + kept) return needed;
   return Fail(Code::kNoCapacity, "it needs {} bytes, and node {} has {} free, of which it keeps {}",
               needed, settings_.self, free, kept);
 }
 
-Result<void> SnapshotTaker::CopyStopped(const Copy& copy, const std::stop_token& stop) {
+Result<void> SnapshotTaker::CopyStopped(const InstanceId& id, const std::vector<Copy>& copies,
+                                        std::uint64_t total_bytes, const std::stop_token& stop) {
+  auto copied = std::async(std::launch::async, [&]() -> Result<void> {
+    for (const Copy& copy : copies) TRY(CopyStoppedDisk(copy, stop));
+    return {};
+  });
+  while (copied.wait_for(kTellPeriod) != std::future_status::ready) {
+    std::uint64_t bytes = 0;
+    for (const Copy& copy : copies) {
+      std::error_code not_begun;
+      const auto size = std::filesystem::file_size(copy.file, not_begun);
+      if (!not_begun) bytes += size;
+    }
+    (void)store_.snapshots.RecordProgress(id, static_cast<std::int64_t>(bytes),
+                                          static_cast<std::int64_t>(std::max(bytes, total_bytes)));
+  }
+  return copied.get();
+}
+
+Result<void> SnapshotTaker::CopyStoppedDisk(const Copy& copy, const std::stop_token& stop) {
   if (!copy.snapshot.is_disk()) return CopyFile(copy.disk, copy.file);
   if (copy.base.empty()) {
     return images::QemuImgConvert(copy.disk, images::DiskFormat::kQcow2, copy.file,
@@ -216,7 +244,7 @@ Result<void> SnapshotTaker::Follow(const InstanceId& id, const std::stop_token& 
   compute::CopyProgress last;
   Clock::time_point moved = Clock::now();
   Clock::time_point told = moved;
-  while (Pause(kPollPeriod, stop)) {
+  for (auto period = kFirstPoll; Pause(period, stop); period = std::min(2 * period, kPollPeriod)) {
     const auto progress = hypervisor_.FollowCopy(id);
     // libvirtd may be restarting. QEMU makes the copy, and continues.
     if (!progress && progress.error().code != Code::kUnavailable) {
@@ -246,6 +274,7 @@ Result<Blob> SnapshotTaker::Describe(const Copy& copy) {
   blob.uuid = copy.snapshot.blob;
   blob.fetched_at = images::UnixNow();
   blob.depends_on = copy.base;
+  blob.flushed = copy.snapshot.flushed;
   if (!copy.snapshot.is_disk()) return blob;
   std::uint64_t bytes = 0;
   if (copy.base.empty()) {

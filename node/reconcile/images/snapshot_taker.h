@@ -21,8 +21,8 @@
 namespace sf::reconcile {
 
 /// Takes the requested snapshots of an instance: copies its disks, keeps the copies as stored
-/// blobs, and publishes them. If the guest runs, libvirt copies all disks as of one moment, while
-/// it runs on. Otherwise, qemu-img copies them.
+/// blobs, and publishes them. If the guest runs, its agent flushes its file systems, and libvirt
+/// copies all disks as of one moment, while it runs on. Otherwise, qemu-img copies them.
 ///
 /// A copy is complete in itself, or thin: then it has only what the disk has besides its image,
 /// which the cluster then stores, too. A failed copy leaves nothing. After a crash, the node does
@@ -37,6 +37,7 @@ class SnapshotTaker {
     store::Store& store;
     compute::Hypervisor& hypervisor;
     images::BlobFiles& blobs;
+    FlushGuest flush;
     const Templates& templates;
     Metrics& metrics;
   };
@@ -47,6 +48,7 @@ class SnapshotTaker {
         store_(options.store),
         hypervisor_(options.hypervisor),
         blobs_(options.blobs),
+        flush_(std::move(options.flush)),
         templates_(options.templates),
         metrics_(options.metrics) {}
 
@@ -68,8 +70,11 @@ class SnapshotTaker {
   Result<void> FindBases(std::vector<Copy>& copies, bool running);
   std::vector<Copy> CopiesOf(const Instance& instance,
                              const std::vector<Snapshot>& snapshots) const;
-  Result<void> CheckRoom(const std::vector<Copy>& copies) const;
-  static Result<void> CopyStopped(const Copy& copy, const std::stop_token& stop);
+  /// Returns the bytes that the copies need.
+  Result<std::uint64_t> CheckRoom(const std::vector<Copy>& copies) const;
+  static Result<void> CopyStoppedDisk(const Copy& copy, const std::stop_token& stop);
+  Result<void> CopyStopped(const InstanceId& id, const std::vector<Copy>& copies,
+                           std::uint64_t total_bytes, const std::stop_token& stop);
   Result<void> CopyRunning(const InstanceId& id, const std::vector<Copy>& copies,
                            const std::stop_token& stop);
   Result<void> Follow(const InstanceId& id, const std::stop_token& stop);
@@ -87,6 +92,7 @@ class SnapshotTaker {
   store::Store& store_;
   compute::Hypervisor& hypervisor_;
   images::BlobFiles& blobs_;
+  const FlushGuest flush_;
   const Templates& templates_;
   Metrics& metrics_;
 };

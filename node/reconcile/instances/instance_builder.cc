@@ -164,6 +164,10 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   if (instance.spec.has_config_drive()) {
     TRY(steps.Run("config_drive", [&] { return WriteConfigDrive(instance, nics); }));
   }
+  if (!instance.power_wanted) {
+    const compute::DomainSpec domain = TRY(ToDomainSpec(instance, nics));
+    return hypervisor_.Define(instance.uuid, TRY(compute::DomainXml(domain, templates_)));
+  }
   TRY(Start(instance, nics, steps));
   // libvirt makes the file at the first start.
   if (!instance.spec.secure_boot || !compute::HasOnlyOldCertificates(files.nvram())) return {};

@@ -18,6 +18,7 @@
 #include "node/base/metrics.h"
 #include "node/model/instance.h"
 #include "node/model/network.h"
+#include "node/reconcile/agents/guest_flush.h"
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/images/blob_shelf.h"
 #include "node/reconcile/steps.h"
@@ -67,6 +68,7 @@ class InstanceBuilder {
     Disposal& disposal;
     compute::Hypervisor& hypervisor;
     Plugs plugs;
+    FlushGuest flush;
     const Templates& templates;
     Metrics& metrics;
   };
@@ -80,6 +82,7 @@ class InstanceBuilder {
         disposal_(options.disposal),
         hypervisor_(options.hypervisor),
         plugs_(std::move(options.plugs)),
+        flush_(std::move(options.flush)),
         templates_(options.templates),
         metrics_(options.metrics) {}
 
@@ -150,6 +153,7 @@ class InstanceBuilder {
   Result<std::vector<PciDevice>> DevicesOf(const Instance& instance) const;
   /// Like Disposal::Decide(), but silences the guest while a snapshot holds its ending back.
   Result<DiskFate> AwaitSnapshots(const InstanceId& id, Ending ending);
+  void FlushForUndo(const InstanceId& id, const InstanceId& successor);
   /// If its disks are set aside, its UEFI variables and the state of its TPM stay with them.
   Result<void> RemoveDomain(const DiskFate& fate);
   Result<void> RemoveFromHost(const InstanceId& id, Ending ending, Steps& steps);
@@ -170,6 +174,7 @@ class InstanceBuilder {
   Disposal& disposal_;
   compute::Hypervisor& hypervisor_;
   const Plugs plugs_;
+  const FlushGuest flush_;
   const Templates& templates_;
   Metrics& metrics_;
   compute::MemoryKills kills_;

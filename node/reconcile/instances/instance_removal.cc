@@ -21,6 +21,7 @@ Result<DiskFate> InstanceBuilder::AwaitSnapshots(const InstanceId& id, Ending en
   const auto state = hypervisor_.State(id);
   if (!state || state->power != compute::Power::kOn) return fate;
   TRY(plugs_.leave(id));
+  (void)flush_(id);  // The snapshot may not have begun. It gets this result, and records it.
   TRY(hypervisor_.Pause(id));
   TRY(store_.events.Add({.object_type = "instance",
                          .object = id.value,
@@ -47,10 +48,23 @@ Result<void> InstanceBuilder::RemoveFromHost(const InstanceId& id, Ending ending
   return steps.Run("files", [&] { return disposal_.Dispose(fate); });
 }
 
+void InstanceBuilder::FlushForUndo(const InstanceId& id, const InstanceId& successor) {
+  const auto rows = rows_.Last();
+  const auto row = rows->instances.find(successor);
+  if (row == rows->instances.end() || !row->second->spec.keeps_old_disks) return;
+  const auto flushed = flush_(id);
+  if (flushed || flushed.error().code == Code::kNotReady) return;
+  (void)store_.events.Add(
+      {.object_type = "instance",
+       .object = successor.value,
+       .message = "the disks for an undo may lack the last writes: " + flushed.error().message});
+}
+
 // The successor may yet fail, so all that belongs to the disks is kept.
 Result<void> InstanceBuilder::Retire(const InstanceId& id, const InstanceId& successor) {
   Steps steps("retire", metrics_);
   const DiskFate fate = TRY(AwaitSnapshots(id, Ending::kSuccessorFailed));
+  FlushForUndo(id, successor);
   TRY(steps.Run("libvirt", [&] { return RemoveDomain(fate); }));
   TRY(steps.Run("nics", [&] { return plugs_.leave(id); }));
   return steps.Run("record", [&] { return store_.instances.RecordPredecessorStopped(successor); });

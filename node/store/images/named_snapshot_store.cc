@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/images/named_snapshot_store.h"
 
-#include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 
+#include "node/base/json_text.h"
 #include "node/base/uuid.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
@@ -17,14 +18,14 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::string_view kOfLineage =
-    "named_snapshots n JOIN artifacts a ON a.uuid = n.artifact_uuid AND a.live = 1"
-    " AND n.lineage = ?";
+constexpr std::string_view kLiveSnapshots =
+    "named_snapshots n JOIN artifacts a ON a.uuid = n.artifact_uuid AND a.live = 1";
 
 Result<void> ClaimSnapshotName(Session& session, const Instance& instance,
                                const std::string& name) {
   for (const Row& row :
-       TRY(session.Query(fmt::format("SELECT a.uuid, a.state, n.name FROM {}", kOfLineage),
+       TRY(session.Query(fmt::format("SELECT a.uuid, a.state, n.name FROM {} WHERE n.lineage = ?",
+                                     kLiveSnapshots),
                          LineageOf(instance)))) {
     if (row.Text(1) == "error") {
       TRY(DeleteArtifact(session, ArtifactId(row.Text(0))));
@@ -39,9 +40,7 @@ Result<void> ClaimSnapshotName(Session& session, const Instance& instance,
   return {};
 }
 
-/// A restore keeps the present metadata, which may be large.
 std::string RecordForRestore(Instance instance) {
-  instance.metadata.clear();
   for (Interface& nic : instance.interfaces) nic.metadata.clear();
   return Encoded(instance).dump(-1, ' ', false, json::error_handler_t::replace);
 }
@@ -82,24 +81,36 @@ Result<void> NamedSnapshotStore::Request(const Instance& instance, const std::st
   });
 }
 
-// The blobs are read last, so that a snapshot that is created has all of them.
 Result<std::vector<NamedSnapshot>> NamedSnapshotStore::List(const Instance& instance) const {
-  const auto rows = TRY(database_.Query(
-      fmt::format("SELECT a.uuid, n.name, a.state, a.error_message, a.created_at,"
-                  " n.instance_record, n.parts,"
-                  " (SELECT MAX(bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
-                  " (SELECT MAX(total_bytes) FROM snapshots WHERE artifact_uuid = a.uuid)"
-                  " FROM {} ORDER BY a.created_at",
-                  kOfLineage),
-      LineageOf(instance)));
+  return Select({.lineage = LineageOf(instance)});
+}
+
+// The blobs are read last, so that a snapshot that is created has all of them.
+Result<std::vector<NamedSnapshot>> NamedSnapshotStore::Select(
+    const NamedSnapshotFilter& filter) const {
+  Where where;
+  where.And("a.namespace = ?", filter.name_space);
+  where.And("n.lineage = ?", filter.lineage);
+  where.And("a.uuid = ?", filter.artifact);
+  const std::string sql = fmt::format(
+      "SELECT a.uuid, n.name, a.state, a.error_message, a.created_at,"
+      " n.instance_record, n.parts,"
+      " (SELECT MAX(bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
+      " (SELECT MAX(total_bytes) FROM snapshots WHERE artifact_uuid = a.uuid),"
+      " n.transfer_bytes, n.transfer_total_bytes"
+      " FROM {} WHERE {} ORDER BY a.created_at",
+      kLiveSnapshots, where.sql);
+  const auto rows = TRY(database_.OnOneConnection<std::vector<Row>>(
+      [&](Session& session) { return session.QueryBound(sql, where.values); }));
   std::vector<NamedSnapshot> snapshots;
   if (rows.empty()) return snapshots;
-  const auto blobs =
-      TRY(SelectRecords<Blob>(database_, "b",
-                              fmt::format("{} JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
-                                          " JOIN blobs b ON b.uuid = v.blob_uuid",
-                                          kOfLineage),
-                              {LineageOf(instance).value}));
+  const std::string with_blobs = fmt::format(
+      "{} JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
+      " JOIN blobs b ON b.uuid = v.blob_uuid WHERE {}",
+      kLiveSnapshots, where.sql);
+  std::map<std::string, Blob> blobs;
+  for (const Blob& blob : TRY(SelectRecords<Blob>(database_, "b", with_blobs, where.values)))
+    blobs.emplace(blob.uuid.value, blob);
   for (const Row& row : rows) {
     NamedSnapshot& snapshot = snapshots.emplace_back();
     snapshot.artifact = ArtifactId(row.Text(0));
@@ -111,14 +122,35 @@ Result<std::vector<NamedSnapshot>> NamedSnapshotStore::List(const Instance& inst
                    "the instance of a snapshot"));
     const json parts = json::parse(row.Text(6), nullptr, /*allow_exceptions=*/false);
     for (const auto& part : parts.items()) {
-      const auto blob = std::ranges::find_if(
-          blobs, [&part](const Blob& one) { return part.value() == json(one.uuid.value); });
-      if (blob != blobs.end()) snapshot.parts[part.key()] = *blob;
+      const auto blob = blobs.find(TextAt(parts, part.key().c_str()));
+      if (blob != blobs.end()) snapshot.parts[part.key()] = blob->second;
     }
     snapshot.copied_bytes = row.Integer(7);
     snapshot.total_bytes = row.Integer(8);
+    snapshot.transfer_bytes = row.Integer(9);
+    snapshot.transfer_total_bytes = row.Integer(10);
   }
   return snapshots;
+}
+
+// It writes the rows, because a replicated database does not replicate locks.
+Result<void> NamedSnapshotStore::LockLineage(const NamedSnapshot& snapshot) {
+  TRY(database_.Execute(
+      fmt::format("UPDATE {} SET a.version = a.version + 1 WHERE n.lineage = ?", kLiveSnapshots),
+      LineageOf(snapshot.instance)));
+  const auto rows = TRY(
+      database_.Query("SELECT 1 FROM artifacts WHERE uuid = ? AND live = 1", snapshot.artifact));
+  if (rows.empty()) return Fail(Code::kNotFound, "snapshot {} not found", snapshot.name);
+  return {};
+}
+
+Result<void> NamedSnapshotStore::RecordTransfer(const BlobId& part, std::int64_t bytes,
+                                                std::int64_t total_bytes) {
+  TRY(database_.Execute(
+      "UPDATE named_snapshots n JOIN artifact_versions v ON v.artifact_uuid = n.artifact_uuid"
+      " SET n.transfer_bytes = ?, n.transfer_total_bytes = ? WHERE v.blob_uuid = ?",
+      bytes, total_bytes, part));
+  return {};
 }
 
 Result<void> NamedSnapshotStore::Publish(const Instance& instance, const ArtifactId& artifact,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,13 @@
 #include "node/store/sql/database.h"
 
 namespace sf::store {
+
+/// Unset fields match all.
+struct NamedSnapshotFilter {
+  std::optional<NamespaceId> name_space = {};
+  std::optional<InstanceId> lineage = {};
+  std::optional<ArtifactId> artifact = {};
+};
 
 /// Named snapshots. While one is under way, each of its parts is also a row of SnapshotStore, which
 /// has the progress and the failures. ArtifactStore deletes them.
@@ -26,6 +34,14 @@ class NamedSnapshotStore {
 
   /// Returns those of `instance` and of all instances before and after it, the oldest first.
   Result<std::vector<NamedSnapshot>> List(const Instance& instance) const;
+  Result<std::vector<NamedSnapshot>> Select(const NamedSnapshotFilter& filter) const;
+
+  /// Within Store::Together(), keeps others from restoring any snapshot of the same instance.
+  /// kNotFound if this one was deleted meanwhile.
+  Result<void> LockLineage(const NamedSnapshot& snapshot);
+
+  /// Records how much of `part` a node has fetched. Ignores other blobs.
+  Result<void> RecordTransfer(const BlobId& part, std::int64_t bytes, std::int64_t total_bytes);
 
   /// Makes all `parts` versions of the artifact, in this order, or none. Their blobs must be
   /// stored. Adds `event`. It can be repeated, and keeps nothing if the snapshot was deleted.

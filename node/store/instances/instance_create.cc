@@ -48,15 +48,15 @@ Result<void> InsertInstance(Session& session, const Instance& made) {
       "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
       " lease, waits_for_node, devices, memory_surcharge_mb, undo_uuid, undo_node, undo_until,"
-      " disks_from, login_user, host_keys, login_from_agent, created_at, updated_at)"
+      " disks_from, login_user, host_keys, login_from_agent, power_wanted, created_at, updated_at)"
       " VALUES (?, ?, ?, ?, 'initial', '', 'initial', ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
+      " NULLIF(?, ''), ?, ?, ?, ?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
       made.uuid, made.spec.name, made.spec.name_space, made.node, made.spec.cpus,
       made.spec.memory_mb, DiskTotalGb(made), ToJson(made.spec).dump(), made.metadata.dump(),
       RequestScope::Id(), made.delete_at, made.member.group, made.member.made_from, made.leased,
       made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
       made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
-      made.login.from_agent));
+      made.login.from_agent, made.power_wanted));
   if (made.idempotency_key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",

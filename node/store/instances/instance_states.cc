@@ -34,7 +34,9 @@ const TransitionRule& RuleOf(Transition transition) {
   static const std::map<Transition, TransitionRule> rules = {
       {Transition::kClaim, {{kInitial, kCreating}, kCreating}},
       {Transition::kBuilt,
-       {{kCreating}, kCreated, "power_state = 'on', error_message = '', boot_state = 'unknown'"}},
+       {{kCreating},
+        kCreated,
+        "power_state = IF(power_wanted, 'on', 'off'), error_message = '', boot_state = 'unknown'"}},
       {Transition::kFail, {{kInitial, kCreating, kCreated}, kError, "error_message = ?"}},
       {Transition::kGuestPoweredOff,
        {{kCreated},

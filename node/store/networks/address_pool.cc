@@ -98,13 +98,16 @@ Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
 }
 
 Result<std::string> TakeFloatingAddress(Session& session, std::string_view owner,
-                                        std::set<IpAddress> but) {
+                                        std::set<IpAddress> but, const std::string& preferred) {
   LockedNetwork floating = TRY(LockNetwork(session, kFloatingNetwork));
   floating.in_use = std::move(but);
   for (const Row& node : TRY(session.Query("SELECT ip FROM nodes WHERE state <> 'deleted'"))) {
     if (const auto address = IpAddress::Parse(node.Text(0))) floating.in_use.insert(*address);
   }
-  auto taken = TakeAddress(session, floating, "", owner);
+  auto taken = TakeAddress(session, floating, preferred, owner);
+  if (!taken && !preferred.empty() &&
+      (taken.error().reason == Reason::kAddressInUse || taken.error().code == Code::kInvalid))
+    taken = TakeAddress(session, floating, "", owner);
   if (!taken && taken.error().code == Code::kNoCapacity) {
     taken.error().message = "all floating addresses are taken";
   }

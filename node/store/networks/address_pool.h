@@ -39,7 +39,9 @@ Result<std::string> TakeAddress(Session& session, const LockedNetwork& network,
                                 const std::string& wanted, std::string_view owner);
 
 /// Takes a free address of the built-in network, except those of nodes and those in `but`.
+/// That is `preferred`, if possible.
 Result<std::string> TakeFloatingAddress(Session& session, std::string_view owner,
-                                        std::set<IpAddress> but = {});
+                                        std::set<IpAddress> but = {},
+                                        const std::string& preferred = {});
 
 }  // namespace sf::store

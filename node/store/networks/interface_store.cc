@@ -293,7 +293,8 @@ Result<void> InterfaceStore::Plugged(const Interface& interface, const std::stri
 }
 
 Result<void> InterfaceStore::Float(const InterfaceId& id,
-                                   const std::optional<std::vector<int>>& open_ports) {
+                                   const std::optional<std::vector<int>>& open_ports,
+                                   const std::string& preferred) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const Interface interface = TRY(LockInterface(session, id));
     if (!interface.floating.empty()) {
@@ -313,7 +314,7 @@ Result<void> InterfaceStore::Float(const InterfaceId& id,
     }
     TRY(CheckAddressLimit(session, interface.instance));
     TRY(CheckFloats(TRY(LockNetwork(session, interface.network))));
-    const std::string address = TRY(TakeFloatingAddress(session, id.value));
+    const std::string address = TRY(TakeFloatingAddress(session, id.value, {}, preferred));
     TRY(SetFloating(session, id, address, open_ports.value_or(std::vector<int>())));
     return events_.Add(session, {.object_type = "instance",
                                  .object = interface.instance.value,

@@ -42,9 +42,11 @@ class InterfaceStore {
 
   /// Assigns a floating address, unless it has one. kNoCapacity if all are taken, kConflict if it
   /// is deleted, kInvalid if it has no address of its own or its network has no NAT.
-  /// `open_ports`: as in Interface; nothing: as before, or else all.
+  /// `open_ports`: as in Interface; nothing: as before, or else all. It gets the address
+  /// `preferred` if that is free.
   Result<void> Float(const InterfaceId& id,
-                     const std::optional<std::vector<int>>& open_ports = std::nullopt);
+                     const std::optional<std::vector<int>>& open_ports = std::nullopt,
+                     const std::string& preferred = {});
   /// Releases the floating address. Idempotent.
   Result<void> Defloat(const InterfaceId& id);
 

@@ -39,6 +39,29 @@ inline constexpr Endpoint<InstanceRestore, InstanceView> kRestoreInstance = {
                 "while the snapshot is under way.",
      .errors = {406, 409, 507}}};
 
+inline constexpr Endpoint<NamedSnapshotQuery, std::vector<NamedSnapshotView>> kFindNamedSnapshots =
+    {{.id = "findNamedSnapshots",
+      .method = kGet,
+      .path = "/named-snapshots",
+      .summary = "The named snapshots of all instances, also of deleted ones, the oldest first",
+      .is_scoped = true,
+      .errors = {404}}};
+
+inline constexpr Endpoint<SnapshotRestore, InstanceView> kRestoreSnapshot = {
+    {.id = "restoreSnapshot",
+     .method = kPost,
+     .path = "/named-snapshots/{uuid}/restore",
+     .summary = "Bring back the guest of the snapshot with this artifact_uuid, also after its "
+                "deletion. Warnings name what it does not get back.",
+     .errors = {406, 409, 507}}};
+
+inline constexpr Endpoint<SnapshotClone, InstanceView> kCloneSnapshot = {
+    {.id = "cloneSnapshot",
+     .method = kPost,
+     .path = "/named-snapshots/{uuid}/clone",
+     .summary = "Create a new guest with all disks of the snapshot with this artifact_uuid",
+     .errors = {406, 409, 507}}};
+
 inline constexpr Endpoint<InstanceUndo, InstanceView> kUndoRebuild = {
     {.id = "undoRebuild",
      .method = kPost,
