@@ -26,4 +26,7 @@ std::span<const BuiltinText> GuestTexts();
 /// The shell scripts in node/cli/scripts. Only sf links them.
 std::span<const BuiltinText> ScriptTexts();
 
+/// The one file node/help/notes.md.
+std::span<const BuiltinText> HelpNotes();
+
 }  // namespace sf

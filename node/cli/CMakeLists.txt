@@ -95,7 +95,7 @@ target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_ya
 
 add_executable(sf main.cc stamp.cc)
 set_source_files_properties(stamp.cc PROPERTIES COMPILE_DEFINITIONS SF_BUILT_ON="${SF_BUILT_ON}")
-target_link_libraries(sf PRIVATE sf_cli CLI11::CLI11)
+target_link_libraries(sf PRIVATE sf_cli sf_help CLI11::CLI11)
 if(SF_ONE_FILE)
   set_target_properties(sf PROPERTIES SF_LINKS_IN ON)
   target_link_options(sf PRIVATE -static-libstdc++ -static-libgcc)

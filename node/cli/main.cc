@@ -22,6 +22,7 @@
 #include "node/cli/verbs/login.h"
 #include "node/client/login_file.h"
 #include "node/client/settings.h"
+#include "node/help/help.h"
 
 extern char** environ;  // NOLINT(readability-redundant-declaration): POSIX has us declare it.
 
@@ -41,6 +42,7 @@ Example:
   sf run debian:13 uname -a
   sf instance create web1 debian:13
   sf ssh web1
+  sf help instance create
   eval "$(sf completion bash)")~";
 
 /// The help lists the verbs of a noun under these titles, in this order. The last one gets all
@@ -56,6 +58,28 @@ constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
 constexpr std::string_view kCommonFlags =
     " cpus memory disk network sshkey userdata password device windows delete-after in out env "
     "from keep ready ";
+
+/// What the help calls the values of these flags. Other values are named after their type or flag.
+constexpr std::pair<const char*, std::string_view> kValueNames[] = {
+    {"BASE64", " -U,--encodeduserdata "},
+    {"COUNT", " --cpus --instances --addresses --networks --devices -l,--limit "},
+    {"DIR", " --in "},
+    {"DURATION", " --delete-after --boot-timeout --expires "},
+    {"FILE", " -i,--sshkey -i,--identity -u,--userdata "},
+    {"GROUP", " --from "},
+    {"KEY", " -I,--sshkeydata "},
+    {"KEY=VALUE", " -m,--metadata "},
+    {"LIST", " --reach "},
+    {"NAME", " --keyname -i,--ignore "},
+    {"NETWORK", " -f,--floated "},
+    {"NODE", " -p,--placement "},
+    {"PATH", " --out "},
+    {"PROBE", " --ready "},
+    {"SIZE", " --memory --disk "},
+    {"SPEC", " -D,--diskspec -N,--networkspec -V,--videospec -L,--forward "},
+    {"TIME", " --since "},
+    {"TYPE", " --configdrive "},
+    {"USER", " -l,--login "}};
 
 constexpr auto kCompletionTimeout = std::chrono::seconds(2);
 
@@ -124,15 +148,27 @@ int Report(const Error& error, const Verb* verb = nullptr) {
   return verb != nullptr && verb->failure != 0 ? verb->failure : ExitCodeOf(error.code);
 }
 
+const char* ValueName(const Parameter& parameter) {
+  const std::string word = fmt::format(" {} ", parameter.name);
+  for (const auto& [name, flags] : kValueNames) {
+    if (flags.find(word) != std::string_view::npos) return name;
+  }
+  switch (parameter.type) {
+    case Type::kNumber: return "COUNT";
+    case Type::kMegabytes: return "SIZE";
+    case Type::kSeconds: return "DURATION";
+    case Type::kVariable: return "NAME=VALUE";
+    default: return "VALUE";
+  }
+}
+
 CLI::Option* AddParameter(CLI::App& app, const Parameter& parameter) {
   const std::string help(parameter.help);
   if (parameter.type == Type::kSwitch)
     return app.add_flag(std::string(parameter.name), help)->take_last();
   const bool flag = parameter.IsFlag();
   CLI::Option* const option = app.add_option(flag ? std::string(parameter.name) : parameter.Key());
-  option->description(help)->type_name(parameter.type == Type::kNumber      ? "NUMBER"
-                                       : parameter.type == Type::kMegabytes ? "SIZE"
-                                                                            : "TEXT");
+  option->description(help)->type_name(ValueName(parameter));
   option->required(parameter.IsRequired());
   if (parameter.type == Type::kMany || parameter.type == Type::kVariable) option->take_all();
   if (parameter.type == Type::kMany && !flag) option->expected(1, -1)->allow_extra_args();
@@ -154,9 +190,7 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
     calls +=
         fmt::format("{}{} {}", calls.empty() ? "" : ", ", call.endpoint.method, call.endpoint.path);
   }
-  app->footer(
-      fmt::format("Asks the API: {}\nFlags of all commands: see sf --help\n\nExample:\n  {} {}",
-                  calls, before, verb.example));
+  app->footer(fmt::format("API: {}\n\nExample:\n  {} {}", calls, before, verb.example));
   CommandLine::Typed typed{&verb, app, {}};
   for (const Parameter& parameter : verb.parameters) {
     if (parameter.type == Type::kCommand) continue;
@@ -174,64 +208,80 @@ CLI::App* AddVerb(CLI::App& noun_app, const std::string& before, const Verb& ver
 void AddNoun(CLI::App& app, const Noun& noun, CommandLine& line) {
   CLI::App* const noun_app = app.add_subcommand(std::string(noun.name), std::string(noun.help))
                                  ->group(noun.is_rare ? "How images are stored" : "Objects");
-  noun_app->require_subcommand(1)->footer(
-      fmt::format("More about a verb: sf help {} VERB", noun.name));
+  noun_app->require_subcommand(1);
   std::set<std::string_view> added;
   for (const auto& [title, names] : kVerbGroups) {
     for (const Verb& verb : noun.verbs) {
       const bool fits =
           names.empty() || names.find(fmt::format(" {} ", verb.name)) != std::string_view::npos;
       if (fits && added.insert(verb.name).second)
-        AddVerb(*noun_app, fmt::format("sf {}", noun.name), verb, line)->group(title);
+        AddVerb(*noun_app, fmt::format("sf {}", noun.name), verb, line)
+            ->group(verb.is_saved ? help::kInternal : title);
     }
   }
+}
+
+void AddGlobalFlags(CLI::App& app, CommandLine& line) {
+  app.add_option("--apiurl", line.flags.url,
+                 "URL of any node's API, like https://192.0.2.11:13000; several with commas")
+      ->type_name("URL");
+  app.add_option("--namespace", line.flags.name_space,
+                 "namespace to log in to; with the key of system, to act in")
+      ->type_name("NAME");
+  app.add_option(
+      "--key", line.flags.key,
+      "key of the namespace. Other users can see it on the command line: use sf login instead");
+  app.add_option("--cacert", line.flags.cacert,
+                 "certificate authorities (PEM) to trust besides those of the system")
+      ->type_name("FILE");
+  app.add_flag("--local", line.flags.local,
+               "as root on a node: use that node's socket, without URL and key");
+  app.add_option("--async,--async-strategy", line.flags.async,
+                 "how long to wait for a change: continue (not at all), pause (60 s, the "
+                 "default) or block (an hour)");
+  app.add_flag("--json", line.json, "print the server's response; indented on a terminal");
+  app.add_flag("--simple", line.simple, "print for scripts: key:value, and lists with commas");
+  app.add_flag("--pretty", line.pretty, "print for people (the default)");
+  app.add_flag("--uuid", line.uuids, "show UUIDs in a terminal's tables as well");
+  app.set_version_flag("--version", "sf " + ThisRelease(), "print the version");
 }
 
 void AddAll(CLI::App& app, CommandLine& line) {
   app.fallthrough();
   app.require_subcommand(1);
-  app.set_version_flag("--version", "sf " + ThisRelease());
-  app.add_option("--apiurl", line.flags.url,
-                 "URL of any node's API, like https://192.0.2.11:13000; several with commas");
-  app.add_option("--namespace", line.flags.name_space,
-                 "Namespace to log in to; with the key of system, to act in");
-  app.add_option(
-      "--key", line.flags.key,
-      "Key of the namespace. Other users can see it on the command line: use sf login instead");
-  app.add_option("--cacert", line.flags.cacert,
-                 "File with certificate authorities (PEM) to trust besides those of the system");
-  app.add_flag("--local", line.flags.local,
-               "As root on a node: ask that node through its socket, without URL and key");
-  app.add_option("--async,--async-strategy", line.flags.async,
-                 "How long to wait for what was begun: continue (not at all), pause (60 s, the "
-                 "default) or block (an hour)");
-  app.add_flag("--json", line.json, "Print what the server answered; on a terminal indented");
-  app.add_flag("--simple", line.simple, "Print for scripts: key:value, and lists with commas");
-  app.add_flag("--pretty", line.pretty, "Print for people (the default)");
-  app.add_flag("--uuid", line.uuids, "Show UUIDs in a terminal's tables as well");
+  AddGlobalFlags(app, line);
   for (const Verb& command : Commands()) AddVerb(app, "sf", command, line)->group("Daily");
   for (const Noun& noun : Nouns()) {
     if (!noun.is_rare) AddNoun(app, noun, line);
   }
   app.group("Settings");
   CLI::App* const login = app.add_subcommand(
-      "login", "Ask for a key, try it, learn the other nodes, and keep all in ~/.shakenfist");
+      "login", "Log in to a cluster, and save the key and all nodes in ~/.shakenfist.");
   login->add_option("url", line.login_url, "like https://192.0.2.11:13000; several with commas")
       ->required();
   login->add_option("--fingerprint", line.fingerprint,
-                    "of the authority, as sf namespace invite prints it");
-  app.add_subcommand("use", "Switch to another login, or list the logins")
+                    "of the cluster's CA, as sf namespace invite prints it");
+  app.add_subcommand("use", "Switch to another login, or list the logins.")
       ->add_option("login", line.login_name, "its namespace or host");
-  app.add_subcommand("logout", "Forget a login and its key")
-      ->add_option("login", line.login_name, "its namespace or host (default: the present one)");
-  app.add_subcommand("version", "Print the version of this program");
-  app.add_subcommand("completion", "Print a script that completes words for a shell")
+  app.add_subcommand("logout", "Forget a login and its key.")
+      ->add_option("login", line.login_name, "its namespace or host (default: the current one)");
+  app.add_subcommand("version", "Print the version of this program.");
+  app.add_subcommand("completion", "Print the completion script for a shell.")
       ->add_option("shell", line.shell, "bash or zsh")
       ->required();
   for (const Noun& noun : Nouns()) {
     if (noun.is_rare) AddNoun(app, noun, line);
   }
   app.footer(kFooter);  // At the end, because later subcommands inherit it.
+}
+
+/// SplitOffCommand() hides a guest's command from CLI11, so only the help gets that argument.
+void AddGuestCommands(const CommandLine& line) {
+  for (const CommandLine::Typed& typed : line.verbs) {
+    for (const Parameter& parameter : typed.verb->parameters) {
+      if (parameter.type == Type::kCommand) AddParameter(*typed.app, parameter)->expected(1, -1);
+    }
+  }
 }
 
 /// Reads a key that was given as "-".
@@ -420,7 +470,7 @@ int Dispatch(const CLI::App& app, const CommandLine& line) {
 int ReportUsage(const CLI::App& app, const std::vector<std::string>& words,
                 const CLI::ParseError& error) {
   if (words.empty()) {
-    std::fputs(app.help().c_str(), stderr);
+    std::fputs(help::HelpText(app).c_str(), stderr);
     return kExitUsage;
   }
   // CLI11 reports a missing verb before an unknown word.
@@ -461,17 +511,26 @@ int Main(int argc, char** argv) {
   if (argc > 2 && std::string_view(argv[1]) == "complete") {
     return PrintCandidates({argv + 3, argv + argc});
   }
-  CLI::App app("The command line of Shaken Fist.", "sf");
+  CLI::App app("The CLI of Shaken Fist, a minimal cloud.", "sf");
   CommandLine line;
   AddAll(app, line);
   line.words = {argv + std::min(argc, 1), argv + argc};
+  if (help::AsksForReference(line.words)) {
+    AddGuestCommands(line);
+    Print(help::Reference(app, 1, line.words.front()));
+    return 0;
+  }
   line.command = SplitOffCommand(line.words);
   line.words = ToTableWords(line.words);
   try {
     // CLI11 expects the reverse order.
     app.parse(std::vector(line.words.rbegin(), line.words.rend()));
-  } catch (const CLI::Success& wish) {  // --help and --version end here.
-    return app.exit(wish);
+  } catch (const CLI::CallForHelp&) {
+    AddGuestCommands(line);
+    Print(help::HelpText(app));
+    return 0;
+  } catch (const CLI::CallForVersion& version) {
+    return app.exit(version);
   } catch (const CLI::ParseError& error) {
     return ReportUsage(app, line.words, error);
   }

@@ -8,4 +8,4 @@ sf_library(sf_config
   option_names.cc
   option_values.cc
   sql_url.cc)
-target_link_libraries(sf_config PUBLIC sf_base sf_images PRIVATE sf_net CLI11::CLI11)
+target_link_libraries(sf_config PUBLIC sf_base sf_images PRIVATE sf_help sf_net CLI11::CLI11)

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "node/base/release.h"
+#include "node/help/help.h"
 #include "node/options/config_file.h"
 #include "node/options/config_options.h"
 #include "node/options/option_names.h"
@@ -21,7 +22,7 @@ void AddOptions(CLI::App& app, Settings& settings) {
         settings[std::string(option.name)] = {text, flag};
       };
       const std::string help =
-          fmt::format("{}\n{}{}; default: {}", option.help, kVariablePrefix, option.name,
+          fmt::format("{}\n\n{}{}; default: {}", option.help, kVariablePrefix, option.name,
                       option.default_text.empty() ? "empty" : option.default_text);
       app.add_option_function<std::string>(flag, keep, help)
           ->type_name(std::string(option.value))
@@ -85,180 +86,199 @@ const std::map<std::string, Command> kCommands = {
     {"note-serials", Command::kNoteSerials},
     {"config", Command::kPrint}};
 
+constexpr const char* kYesHelp = "do not ask for confirmation";
+constexpr const char* kJsonHelp = "print JSON";
+
 /// The commands that make a host a node.
 void AddSetupCommands(CLI::App& app, CommandLine& line) {
   constexpr const char* kOpenPorts =
-      "Open the ports that other nodes need, if a firewall of this host closes them; also after "
-      "each boot.";
+      "open the ports that other nodes need in this host's firewall, also after each boot";
   auto* const setup = app.add_subcommand(
       "setup",
-      "Make this host the first node of a cluster: database, certificates, service, and settings "
-      "for\nsf. Print the command for the next machine. Options are written to the configuration "
-      "file.\nWithout SQL_URL the host gets a MariaDB of its own for the cluster. May be "
-      "repeated.\n--publish 80,443,20000-29999 names the ports that guests may get on the nodes' "
-      "own addresses.\n--from FOLDER revives the cluster of a backup, after all its machines were "
-      "lost.");
-  setup->add_option("--from", line.backup_folder)->check(CLI::ExistingPath);
-  setup->add_flag("--yes", line.yes, "Do not ask.");
-  setup->add_flag("--dry-run", line.dry_run, "Print what would be done, and change nothing.");
+      "Make this host the first node of a cluster. It sets up the database, certificates, the "
+      "service and a login for sf, and prints the command for the next machine. Global options are "
+      "written to the configuration file. It is safe to repeat.");
+  setup
+      ->add_option("--from", line.backup_folder,
+                   "recover the cluster of this backup, after all its machines were lost")
+      ->type_name("DIR")
+      ->check(CLI::ExistingPath);
+  setup->add_flag("--yes", line.yes, kYesHelp);
+  setup->add_flag("--dry-run", line.dry_run, "print the plan, and change nothing");
   setup->add_flag("--open-ports", line.open_ports, kOpenPorts);
   setup
       ->add_option_function<std::string>(
           "--publish", [&line](const std::string& ports) { line.public_ports = ports; },
-          "The ports that guests may get on the nodes' own addresses, such as 80,443,20000-29999, "
-          "or none. The list replaces the one before.")
+          "ports that guests may get on the nodes' own addresses, such as 80,443,20000-29999, or "
+          "none; replaces the previous list")
       ->type_name("PORTS");
-  auto* const join = app.add_subcommand(
-      "join",
-      "Make this host a node of the cluster that TOKEN is from: sf-node setup prints it. Without "
-      "TOKEN,\nit is read from standard input.");
-  join->add_flag("--yes", line.yes, "As for setup; join asks nothing.");
-  join->add_option("TOKEN", line.join_token);
+  auto* const join = app.add_subcommand("join", "Add this host to a cluster.");
+  join->add_flag("--yes", line.yes, "has no effect, because join asks nothing");
+  join->add_option("TOKEN", line.join_token,
+                   "as sf-node setup prints it (default: read it from standard input)");
   join->add_flag("--open-ports", line.open_ports, kOpenPorts);
   join->add_flag("--no-database", line.no_database,
-                 "Make no copy of the database here, even if there are fewer than three.");
+                 "make no database replica here, even if there are fewer than three");
 }
 
 /// For a database that `setup` made.
 void AddDatabaseCommands(CLI::App& app, CommandLine& line) {
-  auto* const database = app.add_subcommand(
-      "database",
-      "Print the copies of the database and their state. The first three machines of a "
-      "cluster have one.\ndatabase close admits only nodes to it. database admit NETBLOCK admits "
-      "others, and deny undoes that.");
+  auto* const database = app.add_subcommand("database",
+                                            "List or change the replicas of the database. The "
+                                            "first three machines of a cluster have one.");
   database->require_subcommand(0, 1);
-  database->add_subcommand("add",
-                           "Make a copy on this host, or replace one that does not answer by it.");
+  database->add_subcommand(
+      "add", "Make a replica on this host, as a new one or in place of one that is down.");
   database
       ->add_subcommand("recover",
-                       "Go on with the copy on this host alone, if the others will not return.")
+                       "Continue with this host's replica alone, if the others will not return.")
       ->alias("promote")
-      ->add_flag("--yes", line.yes, "Do not ask.");
+      ->add_flag("--yes", line.yes, kYesHelp);
+  database->add_subcommand("move",
+                           "Move the database from the server in SQL_URL to this host, where it "
+                           "can be replicated. Running nodes follow it.");
   database->add_subcommand(
-      "move",
-      "Move the cluster's database from the server in SQL_URL to this host, where it can have "
-      "copies.\nThe nodes may run, and follow.");
-  database->add_subcommand(
-      "close", "Admit only nodes to the database, and only with TLS. A new cluster begins so.");
-  database->add_subcommand("admit", "Let an address or a netblock reach the closed database.")
-      ->add_option("NETBLOCK", line.netblock)
+      "close",
+      "Admit only nodes to the database, and only with TLS. That is the default in a new cluster.");
+  database->add_subcommand("admit", "Let other hosts reach the closed database.")
+      ->add_option("NETBLOCK", line.netblock, "an address or a subnet")
       ->required();
-  database->add_subcommand("deny", "Take that back.")
-      ->add_option("NETBLOCK", line.netblock)
+  database->add_subcommand("deny", "Undo database admit.")
+      ->add_option("NETBLOCK", line.netblock, "as it was admitted")
       ->required();
 }
 
 void AddBackupCommands(CLI::App& app, CommandLine& line) {
   auto* const backup = app.add_subcommand(
-      "backup",
-      "backup --to DIR saves the database, and all uploads, named images and snapshots, but not "
-      "the disks\nof instances. A backup contains secrets. --verify also rereads the saved files, "
-      "and replaces\ndamaged ones. --prune then deletes the earlier backups. --daily repeats the "
-      "backup each night, and\nkeeps 14 days, or --keep-days N. backup --off ends that. backup "
-      "--list DIR shows the saved files.\nbackup FILE writes only the database, and - is standard "
-      "output.");
+      "backup", "Back up the cluster, without the disks of instances. A backup contains secrets.");
   constexpr int kMaxKeepDays = 36500;
-  auto* const folder = backup->add_option("--to", line.backup_folder);
-  auto* const file = backup->add_option("FILE", line.backup_file)->excludes(folder);
-  auto* const prune = backup->add_flag("--prune", line.prune)->needs(folder);
-  backup->add_flag("--verify", line.verify)->needs(folder);
-  auto* const daily = backup->add_flag("--daily", line.daily)->needs(folder)->excludes(prune);
-  backup->add_option_function<int>("--keep-days", [&line](int days) { line.keep_days = days; })
+  auto* const folder =
+      backup
+          ->add_option("--to", line.backup_folder,
+                       "save the database, and all uploads, named images and snapshots")
+          ->type_name("DIR");
+  auto* const file = backup
+                         ->add_option("FILE", line.backup_file,
+                                      "save only the database, to this file; - is standard output")
+                         ->excludes(folder);
+  auto* const prune =
+      backup->add_flag("--prune", line.prune, "with --to: then delete the earlier backups")
+          ->needs(folder);
+  backup
+      ->add_flag("--verify", line.verify,
+                 "with --to: reread the saved files, and replace damaged ones")
+      ->needs(folder);
+  auto* const daily =
+      backup->add_flag("--daily", line.daily, "with --to: repeat the backup each night")
+          ->needs(folder)
+          ->excludes(prune);
+  backup
+      ->add_option_function<int>(
+          "--keep-days", [&line](int days) { line.keep_days = days; },
+          "with --daily: how long backups are kept (default 14)")
+      ->type_name("DAYS")
       ->check(CLI::Range(1, kMaxKeepDays))
       ->needs(daily);
-  auto* const list = backup->add_option("--list", line.listed_directory)
+  auto* const list = backup->add_option("--list", line.listed_directory, "list the saved files")
+                         ->type_name("DIR")
                          ->check(CLI::ExistingDirectory)
                          ->excludes(folder, file);
-  auto* const off = backup->add_flag("--off", line.off)->excludes(folder, file, list);
-  backup->add_flag("--scheduled", line.scheduled)->excludes(folder, file, list, off);
+  auto* const off =
+      backup->add_flag("--off", line.off, "stop the daily backups")->excludes(folder, file, list);
+  backup->add_flag("--scheduled", line.scheduled, "run the daily backup, as its timer does")
+      ->excludes(folder, file, list, off);
   auto* const restore = app.add_subcommand(
-      "restore",
-      "Restore a backup from FILE, or from standard input if FILE is -, while no node runs. "
-      "The\ndatabase must be empty; with --replace, all its tables are dropped first.");
-  restore->add_option("FILE", line.backup_file)->required();
-  restore->add_flag("--replace", line.replace);
+      "restore", "Restore a backup into an empty database. Stop all nodes first.");
+  restore->add_option("FILE", line.backup_file, "the backup; - is standard input")->required();
+  restore->add_flag("--replace", line.replace, "drop all tables of the database first");
 }
 
-void AddRotationCommands(CLI::App& app, CommandLine& line) {
+void AddSecurityCommands(CLI::App& app, CommandLine& line) {
+  auto* const rotate = app.add_subcommand("rotate-secrets",
+                                          "Replace the secrets that the nodes share, and revoke "
+                                          "the keys of deleted nodes. Guests keep running.");
+  rotate->add_flag("--authority", line.new_authority,
+                   "also replace the certificate authority; clients must then log in again");
+  rotate->add_flag("--yes", line.yes, kYesHelp);
   app.add_subcommand("rotate-cluster-key",
                      "Replace the cluster's gossip key without an interruption.");
-  auto* const rotate = app.add_subcommand("rotate-secrets",
-                                          "Replace the secrets that the nodes share, and withdraw "
-                                          "the keys of deleted machines. Guests keep\n"
-                                          "running. --authority also replaces the certificate "
-                                          "authority, after which clients log in again.");
-  rotate->add_flag("--authority", line.new_authority);
-  rotate->add_flag("--yes", line.yes, "Do not ask.");
+  auto* const encrypt =
+      app.add_subcommand("encrypt", "Encrypt the traffic between nodes. Guests keep running.");
+  encrypt
+      ->add_option("WHAT", line.encrypted,
+                   "mesh: WireGuard for the traffic of guests. database: TLS; run it on each "
+                   "machine with a replica")
+      ->required()
+      ->check(CLI::IsMember({"mesh", "database"}));
+  encrypt->add_flag("--off", line.off, "stop encrypting the mesh");
+  auto* const bootstrap = app.add_subcommand("bootstrap-system-key",
+                                             "Add an administrator's key to the namespace system.");
+  bootstrap->add_option("--key-name", line.key_name, "name of the key (default: bootstrap)");
+  bootstrap->add_option(
+      "--key-file", line.key_file,
+      "file with the key (default: SHAKENFIST_SYSTEM_KEY, or a new key, which is printed)");
 }
 
 void AddLostFoundCommands(CLI::App& app, CommandLine& line) {
-  auto* const list =
-      app.add_subcommand("lost-found",
-                         "List the disks, uploads and snapshots that this node has set aside. "
-                         "lost-found export ID FILE\n[--disk N] writes one as a whole file. "
-                         "lost-found delete ID... or --all deletes them.");
+  constexpr const char* kIdHelp = "as sf-node lost-found lists it";
+  auto* const list = app.add_subcommand(
+      "lost-found", "List the disks, uploads and snapshots that this node has set aside.");
   list->require_subcommand(0, 1);
-  list->add_flag("--json", line.json);
-  auto* const write = list->add_subcommand("export");
+  list->add_flag("--json", line.json, kJsonHelp);
+  auto* const write = list->add_subcommand("export", "Write an entry as a standalone file.");
   write
-      ->add_option_function<std::string>("ID",
-                                         [&line](const std::string& id) { line.entries = {id}; })
+      ->add_option_function<std::string>(
+          "ID", [&line](const std::string& id) { line.entries = {id}; }, kIdHelp)
       ->required();
-  write->add_option("FILE", line.export_file)->required();
-  write->add_option("--disk", line.disk);
-  auto* const remove = list->add_subcommand("delete");
-  remove->add_flag("--all", line.all)->excludes(remove->add_option("ID", line.entries));
+  write->add_option("FILE", line.export_file, "the file to write")->required();
+  write->add_option("--disk", line.disk, "which disk of an instance (default 0, the first)")
+      ->type_name("NUMBER");
+  auto* const remove = list->add_subcommand("delete", "Delete entries permanently.");
+  remove->add_flag("--all", line.all, "delete all entries")
+      ->excludes(remove->add_option("ID", line.entries, kIdHelp));
+}
+
+void AddInternalCommands(CLI::App& app) {
+  constexpr std::pair<const char*, const char*> kInternalCommands[] = {
+      {"probe-kvm", "Run a test guest with KVM; for the daemon."},
+      {"note-serials", "Record the serial numbers of PCI devices; for the service sf-node."},
+      {"open-ports", "Open this node's ports in the firewall; for the service sf-ports."},
+      {"guard-database", "Load the packet filter of the replica; for the service sf-database."},
+      {"run-database", "Run this host's replica; for the service sf-database."}};
+  for (const auto& [name, description] : kInternalCommands)
+    app.add_subcommand(name, description)->group(help::kInternal);
 }
 
 void AddCommands(CLI::App& app, CommandLine& line) {
   AddSetupCommands(app, line);
   app.add_subcommand("run", "Run the node until SIGTERM.");
-  app.add_subcommand("migrate", "Migrate the database's schema to this release, and exit.");
-  app.add_subcommand("members",
-                     "Print the members of the cluster and their state, as this node sees them.")
-      ->add_flag("--json", line.json);
-  AddRotationCommands(app, line);
-  auto* const encrypt = app.add_subcommand(
-      "encrypt",
-      "encrypt mesh puts the frames of guests into WireGuard, and with --off takes them out. "
-      "encrypt\n"
-      "database makes the nodes use TLS: run it on each machine with a copy. Guests keep running.");
-  encrypt->add_option("WHAT", line.encrypted)
-      ->required()
-      ->check(CLI::IsMember({"mesh", "database"}));
-  encrypt->add_flag("--off", line.off);
-  AddBackupCommands(app, line);
+  app.add_subcommand("check",
+                     "Check whether this host has all that a node needs, and print what to do.");
+  app.add_subcommand("config",
+                     "Print all options, with their values and where each value comes from.")
+      ->add_flag("--defaults", line.defaults, "print a configuration file with the default values");
+  app.add_subcommand("members", "List the nodes and their state, as this node sees them.")
+      ->add_flag("--json", line.json, kJsonHelp);
   AddDatabaseCommands(app, line);
+  app.add_subcommand("migrate", "Migrate the database's schema to this release, and exit.");
+  AddBackupCommands(app, line);
   AddLostFoundCommands(app, line);
   app.add_subcommand(
       "verify", "Reread the images, uploads and snapshots on this host, and repair damaged ones.");
-  app.add_subcommand("check",
-                     "Check whether this host has all that a node needs, and print what to do.");
-  CLI::App* const clear = app.add_subcommand(
-      "clear-host",
-      "Remove the links, firewall rules and the container that the node has made on this host. "
-      "Stop\nthe node and delete its instances first. STORAGE_PATH is kept. With --all, also "
-      "stop the node and\nundo setup and join: secrets, certificates, and the database that "
-      "setup made.");
-  CLI::Option* const all = clear->add_flag("--all", line.all);
-  clear->add_flag("--force", line.force, "Leave although this node has the last copy of a file.")
+  AddSecurityCommands(app, line);
+  CLI::App* const clear =
+      app.add_subcommand("clear-host",
+                         "Remove the node's links, firewall rules and container from this host. "
+                         "Delete its instances and stop the node first. STORAGE_PATH is kept.");
+  CLI::Option* const all =
+      clear->add_flag("--all", line.all,
+                      "also stop the node, and undo setup and join: delete secrets, certificates, "
+                      "and the database that setup made");
+  clear
+      ->add_flag("--force", line.force,
+                 "with --all: leave even if this node has the last replica of a file")
       ->needs(all);
-  app.add_subcommand("config",
-                     "Print all options with their values and where each value comes from; with "
-                     "--defaults, print\na configuration file with the default values.")
-      ->add_flag("--defaults", line.defaults);
-  app.add_subcommand("probe-kvm", "")->group("");
-  app.add_subcommand("note-serials", "")->group("");
-  app.add_subcommand("open-ports", "")->group("");
-  app.add_subcommand("guard-database", "")->group("");
-  app.add_subcommand("run-database", "")->group("");
-  auto* const bootstrap =
-      app.add_subcommand("bootstrap-system-key",
-                         "Add a key to the namespace 'system': the one in SHAKENFIST_SYSTEM_KEY or "
-                         "in\n--key-file FILE, or a new one, which is printed. The name of the key "
-                         "is 'bootstrap',\nor --key-name NAME.");
-  bootstrap->add_option("--key-name", line.key_name);
-  bootstrap->add_option("--key-file", line.key_file);
+  AddInternalCommands(app);
 }
 
 /// Refuses secrets in arguments, because every user of this host can list command lines.
@@ -278,25 +298,25 @@ Result<void> CheckSecrets(const Settings& settings) {
 Result<CommandLine> ReadCommandLine(const std::vector<std::string>& arguments) {
   CommandLine line;
   CLI::App app("The daemon of Shaken Fist, a deliberately minimal cloud.", "sf-node");
-  app.set_version_flag("--version", "sf-node " + ThisRelease());
-  app.get_formatter()->column_width(34);
+  app.set_version_flag("--version", "sf-node " + ThisRelease(), "print the version");
   app.allow_extras();
   app.require_subcommand(0, 1);
   app.fallthrough();
-  app.footer(
-      fmt::format("\nEach option is looked for as a flag, then in the environment, then in the "
-                  "file, which has\n"
-                  "lines like NODE_IP=192.0.2.1 and comments that begin with #. Sizes may have a "
-                  "unit of their\nown: 2G."));
-  app.add_option("--config", line.file, fmt::format("The file; default: {}", kDefaultConfigFile))
+
+  app.add_option("--config", line.file,
+                 fmt::format("configuration file (default: {})", kDefaultConfigFile))
       ->type_name("FILE");
   AddOptions(app, line.settings);
 
   AddCommands(app, line);
+  if (help::AsksForReference(arguments)) {
+    line.text = help::Reference(app, 8, arguments.front());
+    return line;
+  }
   try {
     app.parse(InReverse(arguments));
   } catch (const CLI::CallForHelp&) {
-    line.text = app.get_formatter()->make_help(&app, "sf-node", CLI::AppFormatMode::Normal);
+    line.text = help::HelpText(app);
     return line;
   } catch (const CLI::CallForVersion& version) {
     line.text = std::string(version.what()) + "\n";

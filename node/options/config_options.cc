@@ -124,6 +124,10 @@ Result<std::string> NoSqlUrl(const HostFacts&, const Config&) {
 
 Result<std::string> HostName(const HostFacts& host, const Config&) { return host.name; }
 
+Result<std::string> HostArchitecture(const HostFacts&, const Config&) {
+  return std::string(ToString(kHostArchitecture));
+}
+
 Result<std::string> HostAddress(const HostFacts& host, const Config&) {
   if (!host.address.empty()) return host.address;
   return Fail(Code::kNotReady,
@@ -160,11 +164,11 @@ std::vector<ConfigOption> NodeOptions() {
        Text(&Config::node_mesh_nic, IsInterfaceOrEmpty), MeshNic},
       {"ZONE", "NAME", "The name of the cluster. API tokens carry it as their issuer.", "default",
        Text(&Config::zone, IsName)},
-      {"STORAGE_PATH", "FOLDER", "Folder for images, instances and other data of this node.",
+      {"STORAGE_PATH", "DIR", "Directory for images, instances and other data of this node.",
        std::string(kDefaultStoragePath), Text(&Config::storage_path, IsAbsolutePath)},
-      {"TEMPLATE_PATH", "FOLDER",
-       "Folder with your copies of the built-in templates, which replace these. Empty: none.", "",
-       Text(&Config::template_path, IsAbsolutePathOrEmpty)},
+      {"TEMPLATE_PATH", "DIR",
+       "Directory with your copies of the built-in templates, which replace these. Empty: none.",
+       "", Text(&Config::template_path, IsAbsolutePathOrEmpty)},
       {"LOG_LEVEL", "LEVEL", "The lowest level that is logged: debug, info, warn or error.", "info",
        Choice<log::Level>(&Config::log_level, {{"debug", log::Level::kDebug},
                                                {"info", log::Level::kInfo},
@@ -184,7 +188,7 @@ std::vector<ConfigOption> DatabaseOptions() {
        "none; it has to be given", SetSqlUrl, NoSqlUrl, ShowSqlUrl,
        /*is_secret=*/true},
       {"SQL_TLS_CA", "FILE",
-       "For a database server of your own: the authority of its certificate, as PEM. The "
+       "For a database server of your own: the CA of its certificate, as PEM. The "
        "certificate\n"
        "must name the host in SQL_URL. Empty: the connection is not encrypted.",
        "", Text(&Config::sql_tls_ca, IsAbsolutePathOrEmpty)},
@@ -206,12 +210,12 @@ std::vector<ConfigOption> ApiOptions() {
        "the\nmost connections are closed.",
        "1000", Number(&Config::api_connections, 16, 60'000)},
       {"API_BUFFERS", "MIB",
-       "Memory for incomplete requests and unread answers, in MiB. If it is used up, connections "
+       "Memory for incomplete requests and unread responses, in MiB. If it is used up, connections "
        "of\nthe address that uses the most are closed.",
        "64", Size<std::size_t>(&Config::api_buffers, 1, 65536, kMebibyte, kMebibyte)},
       {"API_TIMEOUT", "SECONDS",
        "Time limit for a client to send a request, and for each quarter MiB of an upload "
-       "or\ndownload. The limit for reading any other answer is three times as long.",
+       "or\ndownload. The limit for reading any other response is three times as long.",
        "10", Seconds(&Config::api_timeout, 1, 3600)},
       {"MAX_BODY", "KIB", "Maximum size of a request body, in KiB.", "1024",
        Size<std::size_t>(&Config::max_body, 1, 65536, kKibibyte, kKibibyte)},
@@ -236,7 +240,7 @@ std::vector<ConfigOption> ApiOptions() {
        "The certificate authorities of the nodes' certificates, as PEM. Empty: those of the "
        "system.",
        "", Text(&Config::api_tls_ca, IsAbsolutePathOrEmpty)},
-      {"API_PUBLIC_CERT", "FOLDER",
+      {"API_PUBLIC_CERT", "DIR",
        "A second certificate for a public name: fullchain.pem and privkey.pem, as certbot writes "
        "them.\n"
        "Clients that ask for that name get it, and invitations use the name. Empty: none.",
@@ -299,7 +303,7 @@ std::vector<ConfigOption> InstanceOptions() {
       {"GUEST_ARCHITECTURE", "NAME",
        "amd64 or arm64. Guests are emulated if it is not that of this host. A cluster refuses a\n"
        "node that has another one than its first node.",
-       std::string(ToString(kHostArchitecture)), SetGuestArchitecture},
+       "the host's", SetGuestArchitecture, HostArchitecture},
       {"VIRT_TYPE", "TYPE",
        "kvm, qemu (emulation), or auto: kvm if a test guest runs with it on this host.", "auto",
        Choice<VirtTypeChoice>(&Config::virt_type, {{"auto", VirtTypeChoice::kAuto},
@@ -377,7 +381,8 @@ std::vector<ConfigOption> ImageOptions() {
       {"UPLOAD_MAX_SIZE", "MIB", "Maximum size of an upload, in MiB.", "51200",
        Size<std::uint64_t>(&Config::upload_max_bytes, 1, 1 << 30, kMebibyte, kMebibyte)},
       {"BLOB_COPIES", "COUNT",
-       "Number of nodes that keep a copy of each upload and snapshot. It must be the same on all "
+       "Number of nodes that keep a replica of each upload and snapshot. It must be the same on "
+       "all "
        "nodes.",
        "2", Number(&Config::blob_copies, 1, 9)},
       {"IMAGE_CHECK_INTERVAL", "SECONDS",

@@ -3,7 +3,7 @@
 include(GNUInstallDirs)
 find_program(HELP2MAN help2man)
 if(NOT HELP2MAN)
-  message(STATUS "help2man is missing, so there will be no manual pages and no target deb")
+  message(STATUS "help2man is missing, so there will be no manual page of sf-upgrade and no target deb")
 endif()
 set(SF_MADE ${CMAKE_CURRENT_BINARY_DIR}/made)
 set(CPACK_PACKAGE_CONTACT "Shaken Fist maintainers <shakenfist@localhost>")
@@ -20,13 +20,9 @@ function(compressed file)
   made(${file}.gz ${SF_MADE}/${file} gzip -9nc ${SF_MADE}/${file})
 endfunction()
 
-# manual_page(PROGRAM SECTION DESCRIPTION ARGUMENT...): help2man gets the arguments, which end with the program's path.
-function(manual_page program section description)
-  if(HELP2MAN)
-    made(${program}.${section} ${program} ${HELP2MAN} --no-info --no-discard-stderr --section ${section}
-         --name "${description} of the Shaken Fist cloud" ${ARGN})
-    compressed(${program}.${section})
-  endif()
+function(manual_page program section)
+  made(${program}.${section} ${program} $<TARGET_FILE:${program}> --help-man)
+  compressed(${program}.${section})
 endfunction()
 
 # install_for_systemd(FILE NAME): the file names our programs below /usr. The prefix is known only when installing.
@@ -64,7 +60,7 @@ configure_file(changelog.in ${SF_MADE}/changelog @ONLY)
 compressed(changelog)
 made(sf sf $<TARGET_FILE:sf> completion bash)
 made(_sf sf $<TARGET_FILE:sf> completion zsh)
-manual_page(sf 1 "command line" $<TARGET_FILE:sf>)
+manual_page(sf 1)
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME client)
 install_sf(shakenfist-client lintian-overrides-client)
@@ -72,10 +68,14 @@ install_sf(shakenfist-client lintian-overrides-client)
 if(NOT SF_CLIENT_ONLY)
   set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME node)
   install_sf(shakenfist lintian-overrides)
-  manual_page(sf-node 8 daemon $<TARGET_FILE:sf-node>)
+  manual_page(sf-node 8)
   install(TARGETS sf-node RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   install(PROGRAMS sf-upgrade DESTINATION ${CMAKE_INSTALL_BINDIR})
-  manual_page(sf-upgrade 8 "upgrade a cluster" --version-string ${PROJECT_VERSION} ${CMAKE_CURRENT_SOURCE_DIR}/sf-upgrade)
+  if(HELP2MAN)
+    made(sf-upgrade.8 sf-upgrade ${HELP2MAN} --no-info --no-discard-stderr --section 8 --version-string ${PROJECT_VERSION}
+         --name "upgrade a cluster of the Shaken Fist cloud" ${CMAKE_CURRENT_SOURCE_DIR}/sf-upgrade)
+    compressed(sf-upgrade.8)
+  endif()
   # The daemon looks for these beside its own directory: see node/process/own_programs.h.
   install(TARGETS sf-services RUNTIME DESTINATION libexec/shakenfist)
   install(PROGRAMS libexec/wsrep_sst_shakenfist libexec/stop-guests libexec/forget-broken-starts

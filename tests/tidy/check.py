@@ -30,6 +30,7 @@ INCLUDES = (
     ("net/", ("net/", "node/base/", "node/process/", "node/protocols/", "templates/")),
     ("images/", ("images/", "node/base/", "node/process/", "node/protocols/", "templates/")),
     ("node/base/", ("node/base/",)),
+    ("node/help/", ("node/help/", "templates/builtin_texts.h", "node/base/")),
     ("node/process/", ("node/process/", "node/base/")),
     ("node/protocols/", ("node/protocols/", "node/base/")),
     ("node/types/", ("node/types/", "node/base/")),
@@ -40,7 +41,7 @@ INCLUDES = (
     ("node/http/", ("node/http/", "node/protocols/", "node/types/error.h", "node/base/")),
     # It asks the kernel which links lead to other hosts.
     ("node/options/host_facts.", ("node/options/", "net/link.h", "net/netlink.h", "node/base/")),
-    ("node/options/", ("node/options/", "images/fetch_rules.h", "node/base/")),
+    ("node/options/", ("node/options/", "images/fetch_rules.h", "node/help/", "node/base/")),
     ("node/cluster/cluster_view", ("node/cluster/cluster_view", "node/model/", "gossip/member.h",
                                    "gossip/advert.h", "node/base/")),
     ("node/cluster/", ("node/cluster/", "node/options/", "node/store/", "node/model/", "gossip/",
@@ -66,13 +67,13 @@ INCLUDES = (
     ("node/api/", API),
     ("node/client/", ("node/client/", "node/protocols/", "node/types/", "node/base/")),
     ("node/cli/scripts/", ("node/cli/scripts/", "templates/builtin_texts.h", "node/base/")),
-    ("node/cli/", ("node/cli/", "node/client/", "node/protocols/", "node/types/", "node/base/")),
+    ("node/cli/", ("node/cli/", "node/client/", "node/help/", "node/protocols/", "node/types/", "node/base/")),
 )
 
 # Each library is used in one place: beginning of an include -> files that may have it.
 EVERYWHERE = ("compute/", "images/", "net/", "node/", "templates/", "gossip/transport")
 DOORS = {
-    "CLI/": ("node/options/command_line.", "node/cli/main."),
+    "CLI/": ("node/options/command_line.", "node/cli/main.", "node/help/help.cc"),
     "CommonCrypto/": ("node/protocols/web_socket.cc",),
     "archive": ("images/archive.", "net/services_image.", "node/cli/files/unpack."),
     "yaml.h": ("node/cli/lab/yaml_reader.", "node/cli/lab/yaml_writer."),

@@ -149,7 +149,7 @@ Result<void> CopyOut(SshSession& ssh, const fs::path& path, const FileTree* sent
 std::vector<Parameter> JobParameters() {
   std::vector<Parameter> parameters = {
       {"[image]", "a name of sf image list, a URL, or a file such as ./disk.qcow2"},
-      {"[command]", "", {}, Type::kCommand},
+      {"[command]", "to run instead of a shell", {}, Type::kCommand},
       {"--in", "folder whose copy is the command's working folder"},
       {"--out", "relative path to copy back, also after a failure", {}, Type::kMany},
       {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},

@@ -104,7 +104,7 @@ class Input(SfTest):
                 example = [*verb, "web", "1", "128", "-d", "1"]
             plain = request_of(*example)
             for flag in flags:
-                value = [VALUES.get(flag, "7")] if re.search(rf"{flag} (TEXT|NUMBER|SIZE)", text) else []
+                value = [VALUES.get(flag, "7")] if re.search(rf"(?m)^  (-\w, )?{flag} [A-Z]", text) else []
                 if request_of(*example[:3], flag, *value, *example[3:]) == plain:
                     silent.append(" ".join((*verb, flag)))
         self.assertCountEqual([flag for flags in ELSEWHERE.values() for flag in flags], silent)

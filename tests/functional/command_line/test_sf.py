@@ -384,14 +384,14 @@ open("{seen}", "wb").write(screen.recv(12, socket.MSG_WAITALL))
 
     def test_every_verb_explains_itself(self):
         for noun in ("instance", "network", "interface", "namespace", "artifact", "blob", "label", "node"):
-            listed = self.sf(noun, "--help").partition("\nOptions:")[2]
+            listed = self.sf(noun, "--help").partition("\nUsage:")[2]
             verbs = re.findall(r"^  ([a-z][a-z-]+)  ", listed, re.M)
             self.assertGreater(len(verbs), 2, listed)
             for verb in verbs:
                 text = self.sf(noun, verb, "--help")
                 self.assertIn("Example:", text)
                 # The help names API calls. Each must be a route: not "path not found", and not 405.
-                for method, path in re.findall(r"([A-Z]+) (/[^ ,\n]*)", text.partition("API: ")[2]):
+                for method, path in re.findall(r"([A-Z]+)\s(/[^ ,\n]*)", text.partition("API: ")[2]):
                     path = re.sub(r"\{(?:(\w+)\|)?\w+\}", lambda m: m[1] or "nobody", path)
                     answer = self.admin.request(method, path)
                     self.assertNotEqual(405, answer.status, f"{method} {path}")

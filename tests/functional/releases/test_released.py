@@ -40,8 +40,8 @@ def fields_in(part, above=""):
 
 def words_in(help_text):
     """Returns the flags and the subcommands in a help text."""
-    flags = re.findall(r"(?m)^  (-[-\w,]+)", help_text)
-    headings = "Subcommands|Daily|Objects|Settings|Power|Network|More|How images are stored"
+    flags = re.findall(r"(?m)^  (-[-\w,]+)", help_text.replace(", -", ",-"))
+    headings = "Subcommands|Commands|Internal|Daily|Objects|Settings|Power|Network|More|How images are stored"
     commands = "".join(re.findall(rf"(?m)^(?:{headings}):\n((?:.+\n)+)", help_text))
     return ",".join(flags).split(","), re.findall(r"(?m)^  ([a-z][-\w]*)", commands)
 

@@ -165,12 +165,15 @@ TEST_CASE("Config: help names every option with its variable and default", "[con
   for (const ConfigGroup& group : ConfigGroups()) {
     CHECK(read->text.find("\n" + std::string(group.title) + ":\n") != std::string::npos);
     for (const ConfigOption& option : group.options) {
-      CHECK(read->text.find("SHAKENFIST_" + std::string(option.name) + "; default: ") !=
+      CHECK(read->text.find("SHAKENFIST_" + std::string(option.name) + "; default:") !=
             std::string::npos);
     }
   }
-  CHECK(read->text.find("probe-kvm") == std::string::npos);
+  CHECK_THAT(read->text, Catch::Matchers::Contains("\nInternal:\n  probe-kvm "));
+  CHECK(read->text.find("\n  clear-host ") < read->text.find("\nInternal:"));
   CHECK(ReadInvocation({"run", "--help"}, {}, {})->command == Command::kPrint);
+  CHECK_THAT(ReadInvocation({"lost-found", "export", "--help"}, {}, {})->text,
+             Catch::Matchers::Contains("\n  --disk NUMBER"));
   CHECK(ReadInvocation({"--version"}, {}, {})->text.starts_with("sf-node "));
 }
 

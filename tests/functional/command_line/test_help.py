@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The help of sf and sf-node, and the reference that is generated from it. These tests need no cluster."""
+
+import re
+import shlex
+import subprocess
+import unittest
+
+from support import manual
+from support.cluster import BUILD, SF
+
+SF_NODE = BUILD / "node/sf-node"
+HELP = manual.ROOT / "node/help"
+
+
+class Help(unittest.TestCase):
+    def setUp(self) -> None:
+        self.reference = subprocess.check_output([HELP / "print-reference", SF, SF_NODE], text=True)
+        self.commands = re.findall(r"(?m)^##+ `(.*)`", self.reference)
+
+    def test_the_reference_is_current(self) -> None:
+        self.assertEqual(manual.page("reference.md").splitlines(), self.reference.splitlines(),
+                         "docs/reference.md is stale: cmake --build --preset test --target reference")
+
+    def test_each_note_belongs_to_one_command(self) -> None:
+        headings = re.findall(r"(?m)^## (.*)", (HELP / "notes.md").read_text())
+        self.assertCountEqual(headings, set(headings) & set(self.commands))
+
+    def test_each_option_is_explained_and_names_its_value(self) -> None:
+        self.assertIn("| `--memory SIZE` |", self.reference)
+        self.assertEqual([], re.findall(r"(?m)^.*(?: (?:TEXT|VALUE|U?INT)` \||\|  \|$)", self.reference))
+
+    def test_the_manual_pages_have_all_commands(self) -> None:
+        pages = "".join(subprocess.check_output([program, "--help-man"], text=True) for program in (SF, SF_NODE))
+        headings = re.findall(r'(?m)^\.(?:TH |SS "&)(sf[a-z-]*(?: [a-z][\w-]*)*)', pages.replace("\\", ""))
+        self.assertEqual(self.commands, headings)
+
+    def test_internal_commands_come_last(self) -> None:
+        self.assertRegex(subprocess.check_output([SF, "instance", "--help"], text=True),
+                         r"\nInternal:\n  ssh-proxy (.+\n)+\nOptions:")
+
+    def test_help_fits_the_terminal(self) -> None:
+        for words in ([str(SF), "instance"], [str(SF_NODE), "backup"]):
+            shown = subprocess.check_output(["script", "-qec", f"stty cols 60; {shlex.join(words)} -h", "/dev/null"],
+                                            stdin=subprocess.DEVNULL, text=True, timeout=60)
+            self.assertIn(max(map(len, shown.splitlines())), range(55, 61), shown)
