@@ -135,8 +135,8 @@ def describe(facts):
 
 class BesideCp(FolderGuestTest):
     def test_the_manual_lists_the_differences(self):
-        listed = re.findall(r"(?m)^\* \*\*(.*?)\.\*\*", manual.section("Differences from cp, ssh and env"))
-        self.assertEqual([*Model.DIFFERENCES, "Times", "Words"], listed)
+        listed = re.findall(r"(?m)^\* (.*?)\.", manual.section("`sf cp`").partition("differs from `cp -r`")[2])
+        self.assertEqual([*Model.DIFFERENCES, "Times"], listed)
 
     def test_both_leave_the_same_files_and_fail_alike(self):
         self.for_seeds(150, self.compare)
