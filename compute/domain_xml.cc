@@ -44,6 +44,7 @@ json Disks(const DomainSpec& spec) {
         {"backing", Optional(!disk.backing.empty(), disk.backing)},
         {"target", device.name},
         {"bus", ToString(device.bus)},
+        {"virtio", device.bus == Bus::kVirtio},
         {"read_only", disk.read_only},
         {"boot_order", Optional(disk.bootable, boot_order)},
         // By default, a controller supports 7 disks, and libvirt would add others of another model.

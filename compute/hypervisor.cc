@@ -54,7 +54,7 @@ DomainState ToState(int state, int reason) {
       // Other reasons are a failed start, or none: libvirtd has started with its host.
       return {Power::kOff,
               reason == VIR_DOMAIN_SHUTOFF_SHUTDOWN || reason == VIR_DOMAIN_SHUTOFF_DESTROYED};
-    default: return {Power::kOn, false};  // running, blocked, or shutting down
+    default: return {Power::kOn, false};  // running, blocked, suspended, or shutting down
   }
 }
 
@@ -97,9 +97,19 @@ bool LostQemu() {
          (error->code == VIR_ERR_SYSTEM_ERROR || error->code == VIR_ERR_OPERATION_FAILED);
 }
 
+/// With an older domain.xml, a guest can suspend itself to RAM. It then ignores its power button.
+Result<void> WakeIfSuspended(virDomainPtr domain, const InstanceId& id) {
+  int state = 0;
+  if (virDomainGetState(domain, &state, nullptr, 0) < 0 || state != VIR_DOMAIN_PMSUSPENDED ||
+      virDomainPMWakeup(domain, 0) == 0)
+    return {};
+  return LibvirtFailure("instance {} is suspended, and could not be woken", id);
+}
+
 Result<void> Change(LibvirtLink& link, const InstanceId& id, const PowerChange& change) {
   const auto work = [id, change](virDomainPtr domain) -> Result<void> {
     const Power power = TRY(StateOf(domain)).power;
+    if (power == Power::kOn && !change.ends_qemu) TRY(WakeIfSuspended(domain, id));
     if (std::ranges::count(change.done, power) > 0) return {};
     if (std::ranges::count(change.from, power) == 0) {
       return Fail(Code::kConflict, "instance {} is {}: it cannot be {}", id, ToString(power),

@@ -19,6 +19,8 @@
 
   <memory unit='MiB'>{{memory_mib}}</memory>
   <vcpu>{{cpus}}</vcpu>
+  <!-- Virtio disks use this thread, and leave QEMU's main loop to console, screen and monitor. -->
+  <iothreads>1</iothreads>
 
   {{#uefi}}
   <!-- libvirt chooses the firmware image. The variables lie with the instance's disks, so that they
@@ -96,6 +98,10 @@
     <timer name='hpet' present='no'/>
     {{#kvm}}{{#hyperv}}<timer name='hypervclock' present='yes'/>{{/hyperv}}{{/kvm}}
   </clock>
+  <!-- A suspended guest would count as on, and answer nobody. -->
+  <pm>
+    <suspend-to-mem enabled='no'/>
+  </pm>
   {{/amd64}}
 
   {{#arm64}}
@@ -136,7 +142,7 @@
     <!-- The format is always given: QEMU must never guess it from what a guest wrote there. -->
     {{#disks}}
     <disk type='file' device='{{device}}'>
-      <driver name='qemu' type='{{format}}' cache='{{cache}}' io='native' discard='unmap'/>
+      <driver name='qemu' type='{{format}}' cache='{{cache}}' io='native' discard='unmap'{{#virtio}} iothread='1'{{/virtio}}/>
       <source file='{{path}}'/>
       {{#backing}}
       <!-- Shared with other guests, so QEMU's user may read it and does not come to own it. -->

@@ -247,3 +247,19 @@ TEST_CASE("CheckDomainTemplate: a copy without the lines for arm64 serves only a
   CHECK_THAT(CheckOwn(text, path, sf::Architecture::kArm64).error().message,
              Contains("lacks the lines in {{#arm64}}"));
 }
+
+TEST_CASE("DomainXml: only virtio disks use the I/O thread") {
+  DomainSpec spec = Spec();
+  spec.disks[1].device = {"sda", Bus::kScsi, DiskType::kDisk};
+  const std::string xml = Xml(spec);
+  CHECK(XPath(xml, "string(/domain/iothreads)") == "1");
+  CHECK(XPath(xml, "string(//disk[1]/driver/@iothread)") == "1");
+  CHECK(XPath(xml, "count(//@iothread)") == "1");
+}
+
+TEST_CASE("DomainXml: forbids suspend to RAM where QEMU offers it") {
+  DomainSpec spec = Spec();
+  CHECK(XPath(Xml(spec), "string(/domain/pm/suspend-to-mem/@enabled)") == "no");
+  spec.architecture = sf::Architecture::kArm64;
+  CHECK(XPath(Xml(spec), "count(/domain/pm)") == "0");
+}
