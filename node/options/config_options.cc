@@ -147,8 +147,10 @@ Result<std::string> NodeIpAndLoopback(const HostFacts&, const Config& config) {
 
 Result<std::string> HostDnsServer(const HostFacts& host, const Config&) { return host.dns_server; }
 
-Result<std::string> TwicePerCore(const HostFacts& host, const Config&) {
-  return std::to_string(2 * host.cores);
+/// libvirtd serves only five calls at a time, so more starts would time out in its queue.
+Result<std::string> BuildsForCores(const HostFacts& host, const Config&) {
+  constexpr unsigned kMaxBuilds = 16;
+  return std::to_string(std::min(2 * host.cores, kMaxBuilds));
 }
 
 std::string ShowSqlUrl(const Config& config) { return WithoutPassword(config.sql); }
@@ -329,13 +331,14 @@ std::vector<ConfigOption> InstanceOptions() {
              Lowered(text) == "auto" ? 0 : TRY(ParseNumber(text, 0.1, 10.0));
          return {};
        }},
-      {"RAM_RESERVE", "MIB", "Memory reserved for the host, in MiB.", "1024",
+      {"RAM_RESERVE", "MIB", "Memory reserved for the host, in MiB.",
+       std::to_string(kDefaultRamReserveMib),
        Size<std::uint64_t>(&Config::ram_reserve_mib, 0, 1 << 24, kMebibyte)},
       {"DISK_RESERVE", "GIB", "Disk space that is kept free on the host, in GiB.", "10",
        Size<std::uint64_t>(&Config::disk_reserve_gib, 0, 1 << 20, kGigabyte)},
       {"BUILDS_IN_FLIGHT", "COUNT",
-       "Maximum number of instances that are created at the same time.", "two per core",
-       Number(&Config::builds_in_flight, 1, 1024), TwicePerCore},
+       "Maximum number of instances that are created or started at the same time.",
+       "two per core, at most 16", Number(&Config::builds_in_flight, 1, 1024), BuildsForCores},
       {"NODE_LOST_GRACE", "SECONDS",
        "Time after which a dead node counts as lost, and its instances are in error. It must be "
        "the same\non all nodes.",
@@ -369,7 +372,7 @@ std::vector<ConfigOption> GuestOptions() {
        "0", Number(&Config::guest_bandwidth, 0, 100'000, kBytesOfMegabit)},
       {"GUEST_IOPS", "COUNT",
        "Limit for the disk operations a second of each guest on this node, from its next "
-       "start.\n0: no limit.",
+       "start.\nIt does not limit bytes. 0: no limit.",
        "0", Number(&Config::guest_iops, 0, 1 << 24)},
   };
 }

@@ -10,6 +10,8 @@
 
 namespace sf {
 
+inline constexpr std::uint64_t kDefaultRamReserveMib = 1024;
+
 /// One option. Its flag, its variable, its key in the file and its help are made from this.
 struct ConfigOption {
   std::string_view name;   ///< NODE_IP: --node-ip, SHAKENFIST_NODE_IP, NODE_IP=

@@ -81,6 +81,12 @@ std::string ErrorOf(const std::vector<std::string>& arguments, const Environment
 
 }  // namespace
 
+TEST_CASE("Config: a large host starts at most 16 guests at once") {
+  HostFacts host = Host();
+  host.cores = 128;
+  CHECK(Read({"run", "--sql-url", Url()}, {}, "", host).value().config.builds_in_flight == 16);
+}
+
 TEST_CASE("Config: only the database has no default", "[config]") {
   const auto read = Read({"run", "--sql-url", Url()});
   REQUIRE(read);
