@@ -39,7 +39,8 @@ sf_library(sf_daemon
   daemon/disk_probe.cc
   daemon/health_values.cc
   daemon/job_scheduler.cc
-  daemon/schedule.cc)
+  daemon/schedule.cc
+  daemon/pending_updates.cc)
 target_link_libraries(sf_daemon
   PUBLIC sf_cluster sf_api sf_http sf_config sf_reconcile sf_store sf_compute sf_net sf_images sf_templates sf_base
   PRIVATE PkgConfig::SYSTEMD)

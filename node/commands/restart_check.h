@@ -9,7 +9,7 @@
 namespace sf {
 
 /// Says for each of our running services whether it uses a program or library that has been
-/// replaced. The package keeps needrestart from restarting them. Needs root and systemd.
+/// replaced, and whether a reboot is due. sf-upgrade reads these lines. Needs root and systemd.
 std::vector<Finding> CheckRestarts(const Config& config);
 
 }  // namespace sf

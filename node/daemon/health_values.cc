@@ -74,6 +74,17 @@ void AddBackupFindings(const store::Picture& rows, std::vector<api::Finding>& fi
   }
 }
 
+void AddUpdateFindings(const PendingUpdates& updates, std::vector<api::Finding>& findings) {
+  std::vector<std::string> uses;
+  for (const auto& [unit, file] : updates.replaced_files) {
+    if (!file.empty()) uses.push_back(fmt::format("{} still uses the old {}", unit, file));
+  }
+  if (!uses.empty())
+    findings.push_back({"RestartDue", "a restart is due", fmt::to_string(fmt::join(uses, ", "))});
+  if (!updates.reboot_reason.empty())
+    findings.push_back({"RebootDue", "a reboot is due", updates.reboot_reason});
+}
+
 void AddInstanceProblems(const GuestParts& guests, std::vector<api::Finding>& findings) {
   if (const std::string why = guests.build_check.problem(); !why.empty())
     findings.push_back({"CannotBuild", "it cannot build instances", why});
@@ -122,6 +133,7 @@ api::HealthValues ReadHealth(const Core& core, const FileParts& files, const Net
          damaged.front()});
   }
   AddBackupFindings(*core.rows.Last(), values.findings);
+  AddUpdateFindings(*core.updates.Read(), values.findings);
   AddStalledJobs(core.jobs.stalled(), values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)

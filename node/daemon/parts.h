@@ -12,6 +12,7 @@
 #include "node/daemon/disk_probe.h"
 #include "node/daemon/host_hardware.h"
 #include "node/daemon/job_scheduler.h"
+#include "node/daemon/pending_updates.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/reconcile/groups/group_keeper.h"
@@ -54,6 +55,7 @@ struct Core : Ground {
   WorkerPool workers{limits.threads() + kPeriodicThreads, /*waiting jobs*/ 10'000};
   JobScheduler jobs{loop, workers, metrics};
   DiskProbe disk_probe{config.storage_path};
+  Published<PendingUpdates> updates;
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
   Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.
   std::unique_ptr<Cluster> cluster;  ///< It is null until the node joins, which is the last step.

@@ -111,6 +111,9 @@ void Daemon::AddJobs() {
   // A hung guest can make this reading fail, and that is no fault of the node.
   jobs_.Every(compute::UsageHistory::kPeriod, {.name = "usage"},
               WithoutResult([this] { ReadUsage(); }));
+  jobs_.Every(60s, {.name = "pending updates", .needs_database = false}, WithoutResult([this] {
+                core_.updates.Write(FindPendingUpdates(core_.config.storage_path));
+              }));
   jobs_.Every(20s, {.name = "health"},
               WithoutResult([this] { front_.api.context.health.Sample(); }));
   jobs_.Every(20s, {.name = "test write", .condition = "DiskUnwritable", .needs_database = false},

@@ -400,6 +400,19 @@ tests:
           - {labels: '{alertname="ShakenFistBackupLate"}', value: 1}
           - {labels: '{alertname="ShakenFistBackupOld"}', value: 1}
 
+  - name: updates are not in use
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="RestartDue"}', values: '1x70'}
+      - {series: 'shakenfist_condition{instance="n1", name="RebootDue"}', values: '0x70'}
+      - {series: 'shakenfist_condition{instance="n2", name="RebootDue"}', values: '1x70'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistRestartDue"}', value: 1}
+          - {labels: '{alertname="ShakenFistRebootDue"}', value: 1}
+
   - name: a job waits for a member of a group
     interval: 30s
     input_series:

@@ -151,6 +151,14 @@ constexpr Condition kConditions[] = {
          "database stalls changes, and two others are ready: `sudo systemctl stop sf-database`.",
      .user_remedy = "Your instances on this node are slow. Tell an administrator if it lasts.",
      .is_notice = true},
+    {.name = "RestartDue",
+     .remedy = "`sf-upgrade --restart NODE` restarts the services, one node at a time. Instances "
+               "keep running.",
+     .is_notice = true},
+    {.name = "RebootDue",
+     .remedy = "On a machine outside the cluster, `sf-upgrade --reboot NODE` drains and reboots "
+               "one node at a time.",
+     .is_notice = true},
 };
 
 }  // namespace

@@ -315,6 +315,24 @@ groups:
           description: "`sudo sf-node backup --to DIR --daily` makes one now, and each night."
           row: "backups have stopped"
 
+      - alert: ShakenFistRestartDue
+        expr: shakenfist_condition{name="RestartDue"} == 1
+        for: 1h
+        labels: {severity: notice}
+        annotations:
+          summary: "an update on {{ $labels.instance }} needs a restart"
+          description: "`sf-upgrade --restart NODE` restarts the services, one node at a time. Instances keep running."
+          row: "an update is installed, but not in use"
+
+      - alert: ShakenFistRebootDue
+        expr: shakenfist_condition{name="RebootDue"} == 1
+        for: 1h
+        labels: {severity: notice}
+        annotations:
+          summary: "an update on {{ $labels.instance }} needs a reboot"
+          description: "On a machine outside the cluster, `sf-upgrade --reboot NODE` drains and reboots one node at a time."
+          row: "an update is installed, but not in use"
+
       - alert: ShakenFistGuestsEmulated
         expr: shakenfist_emulation{reason="no_kvm"} > 0
         for: 15m
