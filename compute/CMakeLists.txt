@@ -25,7 +25,8 @@ sf_library(sf_compute
   tpm.cc
   usage_history.cc
   xml_document.cc
-  domain_logs.cc)
+  domain_logs.cc
+  btrfs.cc)
 target_link_libraries(sf_compute
   PUBLIC sf_base sf_templates
   PRIVATE PkgConfig::LIBVIRT PkgConfig::XML)

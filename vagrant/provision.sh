@@ -109,7 +109,7 @@ LIST
       test)
         packages format tidy unit sanitizers host functional debian systemd
         printf '%s\n' libcpp-jwt-dev libwslay-dev libyaml-cpp-dev # The tests of upgrades build older releases with them.
-        printf '%s\n' wrk libfaketime gcovr
+        printf '%s\n' btrfs-progs wrk libfaketime gcovr
       ;;
       format) echo clang-format-19 ;;
       tidy) printf '%s\n' python3 git ;;

@@ -31,5 +31,7 @@ sf_library(sf_commands
   backup/list.cc
   backup/retention.cc
   backup/schedule.cc
-  backup/verification.cc)
+  backup/verification.cc
+  server_check.cc
+  database/new_address.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

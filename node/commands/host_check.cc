@@ -33,6 +33,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/cluster/one_architecture.h"
 #include "node/commands/firewall_check.h"
+#include "node/commands/server_check.h"
 #include "node/daemon/certificates.h"
 #include "node/daemon/host_hardware.h"
 #include "node/daemon/settings.h"
@@ -351,6 +352,7 @@ std::vector<Finding> CheckHost(const Config& config) {
   for (Finding& finding : CheckNetwork(config)) findings.push_back(std::move(finding));
   for (Finding& finding : CheckFirewall(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckDisk(config));
+  for (Finding& finding : CheckServer(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckTemplates(config));
   for (Finding& finding : CheckHardware(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckHttps(config));

@@ -20,12 +20,14 @@
 #include "node/commands/backup/revive.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/database_copies.h"
+#include "node/commands/database/new_address.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/encrypt.h"
 #include "node/commands/firewall_check.h"
 #include "node/commands/host_check.h"
 #include "node/commands/join_token.h"
 #include "node/commands/public_ports.h"
+#include "node/commands/server_check.h"
 #include "node/commands/systemd_unit.h"
 #include "node/commands/user_settings.h"
 #include "node/daemon/certificates.h"
@@ -239,6 +241,11 @@ Result<void> SetUp(const Invocation& invocation) {
     return Fail(Code::kConflict, "nothing was changed; --yes answers the question");
   }
   OptionTexts options = invocation.given;
+  if (known) {
+    TRY(FollowNewAddress(config, options, invocation.config_file));
+  } else {
+    AddRamReserve(config, options);
+  }
   TRY(ProvideDatabase(config, options, invocation.config_file, known.has_value()));
   std::size_t unrestored = 0;
   if (revival) unrestored = TRY(UseBackup(*revival, config, options, invocation.config_file));
@@ -285,6 +292,7 @@ Result<void> Join(const Invocation& invocation) {
     const auto found = shared.find(name);
     if (found != shared.end() && found->second != own) options[name] = found->second;
   }
+  AddRamReserve(config, options);
   config.sql = TRY(ParseSqlUrl(shared.at("SQL_URL")));
   TRY(RemoveAll(DatabasePasswordPath(config)));
   TRY(MakeFolders(config.storage_path));

@@ -133,4 +133,18 @@ void RemoveUserSettings(const Config& config) {
   std::filesystem::remove(PathOf(*user), ignored);
 }
 
+Result<void> MoveUserSettings(const Config& config, const std::string& old_ip) {
+  const passwd* const user = FindCaller();
+  if (user == nullptr) return {};
+  const ActingAs acting(*user);
+  if (!acting) return Fail(Code::kInternal, "cannot act as {}", user->pw_name);
+  Config before = config;
+  before.node_ip = old_ip;
+  nlohmann::json settings = ReadSettings(PathOf(*user));
+  if (!IsOfCluster(settings, before)) return {};
+  settings["apiurl"] = ApiUrl(config);
+  return WriteWhole(PathOf(*user), settings.dump(2) + "\n", Readable::kByOwner,
+                    Durability::kLasting);
+}
+
 }  // namespace sf

@@ -24,4 +24,7 @@ NodeId NodeOfKey(const std::string& key_name, const std::vector<NodeId>& nodes);
 /// Removes that file, if it is for this node.
 void RemoveUserSettings(const Config& config);
 
+/// Replaces this node's former address in the caller's settings for sf.
+Result<void> MoveUserSettings(const Config& config, const std::string& old_ip);
+
 }  // namespace sf

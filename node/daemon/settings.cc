@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "compute/btrfs.h"
 #include "compute/capacity.h"
 #include "compute/kvm_probe.h"
 #include "net/host_ipv6.h"
@@ -55,6 +56,10 @@ Result<void> MakeFolders(const std::filesystem::path& storage) {
   for (const auto& folder : {storage, storage / "instances", storage / "images"}) {
     TRY(MakeFolder(folder, Readable::kByAll));
   }
+  // QEMU also writes snapshots into the directories of older instances.
+  auto directories = ListFolder(storage / "instances");
+  directories.push_back(storage / "instances");
+  for (const auto& each : directories) log::IfFailed("preparing btrfs", compute::SetNoCow(each));
   return {};
 }
 

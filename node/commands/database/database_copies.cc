@@ -13,6 +13,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/commands/database/close_database.h"
 #include "node/commands/database/local_copy.h"
+#include "node/commands/database/new_address.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
 #include "node/commands/systemd_unit.h"
@@ -197,6 +198,7 @@ Result<void> RecoverDatabase(const Invocation& invocation) {
   const Config& config = invocation.config;
   TRY(CheckCanChangeServices());
   TRY(CheckHasCopies(config));
+  TRY(CheckReplicaAddress());
   if (!HasDatabase(config)) {
     return Fail(Code::kConflict, "this machine has no copy of the database: run this on one of {}",
                 ToText(config.sql.hosts));

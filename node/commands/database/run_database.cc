@@ -13,6 +13,7 @@
 #include "node/base/periodic_job.h"
 #include "node/base/text.h"
 #include "node/commands/database/local_copy.h"
+#include "node/commands/database/new_address.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
 #include "node/daemon/storage_checks.h"
@@ -220,6 +221,7 @@ Result<void> RunDatabase() {
   // The list of its clients is on that disk, and the service loads it before each start.
   if (!was_mounted)
     return Fail(Code::kNotReady, "its disk is there now, so the database starts again");
+  TRY(CheckReplicaAddress());
   if (!copy.has_galera) return BecomeServer(copy, {});
   // An unfinished transfer of a whole copy leaves this folder.
   TRY(RemoveAll(copy.folder / ".new"));

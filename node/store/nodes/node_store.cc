@@ -132,6 +132,11 @@ Result<void> DeleteNodeRows(Session& session, EventStore& events, const NodeId& 
 Result<void> NodeStore::Register(const NodeRecord& node) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(CheckNameIsFree(session, node));
+    // Its join has admitted the address that it had then. Another machine may get that one.
+    for (const Row& old :
+         TRY(session.Query("SELECT ip FROM nodes WHERE name = ? AND ip <> ? AND state <> 'deleted'",
+                           node.name, node.ip)))
+      TRY(RemoveFromList(session, kDatabaseClients, old.Text(0)));
     TRY(session.Execute(
         "INSERT INTO nodes (name, ip, fqdn, zone, software, state, heartbeat, cpu_limit,"
         " memory_limit_mb, disk_limit_gb, gossip_port, pid) VALUES (?, ?, ?, ?, ?, 'created', 0, "
