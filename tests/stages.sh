@@ -32,6 +32,7 @@ upgrade        -        hosts compiler packages:test
 client         -        hosts compiler packages:test
 provider       -        hosts compiler packages:test
 restarts       -        hosts compiler packages:test
+servers        -        hosts compiler packages:test
 life           -        hosts compiler packages:test
 rotation       -        hosts compiler packages:test
 generations    -        hosts compiler packages:test
@@ -254,6 +255,13 @@ stage_life() {
   build "$preset" deb
   # shellcheck disable=SC2086  # a list of words
   tests/package/life build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)" ${SF_SEEDS:-1 2 3}
+}
+
+stage_servers() {
+  build "$preset" deb
+  tests/guests/tiny
+  tests/package/servers build/"$preset"/shakenfist_*.deb
+  tests/package/reboots build/"$preset"/shakenfist_*.deb
 }
 
 stage_restarts() {

@@ -72,6 +72,29 @@ Verb ShowVerb() {
                   {kNode});
 }
 
+/// sf-upgrade reads these columns.
+View NodeInstances() {
+  return Table({{"NAMESPACE", &InstanceView::name_space},
+                {"NAME", &InstanceView::name},
+                {"STATE", &InstanceView::state},
+                {"POWER", &InstanceView::power_state},
+                {"JOB", &InstanceView::lease},
+                {"GROUP", &InstanceView::group_uuid}});
+}
+
+Result<Outcome> ListNodeInstances(ApiClient& client, const Arguments& given, Style style) {
+  const auto contents = TRY(client.Call(endpoints::kGetNodeContents, {Text(given, "node")}));
+  return Outcome{Render(NodeInstances(), style, ToApi(contents.instances).dump())};
+}
+
+Verb NodeInstancesVerb() {
+  Verb verb = MakeVerb("instances", endpoints::kGetNodeContents,
+                       "List the instances on a node, and which are jobs or members of groups.",
+                       "instances n1", Nothing(), {kNode});
+  verb.run = &ListNodeInstances;
+  return verb;
+}
+
 Verb DevicesVerb() {
   return MakeVerb("devices", endpoints::kListDevices,
                   "List the PCI devices that instances can get; for all users.", "devices",
@@ -103,7 +126,7 @@ Noun NodeNoun() {
                            {"USED", {&NodeView::used, &RoomView::disk_gb}},
                            {"LAST SEEN", &NodeView::lastseen, Format::kTime},
                            {"VIRT", &NodeView::virt_type}})),
-           ShowVerb(), DevicesVerb(), DrainNodeVerb(),
+           ShowVerb(), NodeInstancesVerb(), DevicesVerb(), DrainNodeVerb(),
            MakeVerb("undrain", endpoints::kUndrainNode, "Place instances on a node again.",
                     "undrain n1", Nothing(), {kNode}),
            DeleteNodeVerb(),

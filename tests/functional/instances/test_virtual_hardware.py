@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the I/O thread, suspend to RAM, and guests with more CPUs than their node."""
+
+import os
+import re
+import shutil
+import socket
+
+from support.case import NodeTest, guest, user_data
+from support.cluster import ROOT, slow, wait_for
+
+BOOT = 120
+# The guest prints its kinds of sleep, and a checksum of its PCI devices.
+DESCRIBE = """#!/bin/sh
+echo SLEEP=$(cat /sys/power/mem_sleep) PCI=$(cd /sys/bus; cat pci/devices/*/uevent virtio/devices/*/features | md5sum)
+"""
+
+
+class VirtualHardware(NodeTest):
+    on_victim = True
+
+    def use_older_template(self):
+        path = self.bed.disk(self.node.host) / "srv/older/domain.xml"
+        path.parent.mkdir()
+        self.addCleanup(shutil.rmtree, path.parent)
+        path.write_text(re.sub(r"<iothreads>.*|{{#virtio}}.*{{/virtio}}|<pm>[\s\S]*</pm>", "",
+                               (ROOT / "templates/domain.xml").read_text()))
+        self.node.stop()
+        self.addCleanup(self.node.start)
+        self.node.start({"TEMPLATE_PATH": "/srv/older"})
+        self.addCleanup(self.node.stop)
+
+    @slow
+    def test_only_an_older_guest_can_suspend_and_start_wakes_it(self):
+        uuid = self.client.create("sleeper", self.offer("tiny", guest("tiny")), memory=128,
+                                  user_data=user_data(DESCRIBE))["uuid"]
+        port = self.client.wait(uuid, "created")["console_port"]
+        domain = self.node.domain(uuid)
+        described = r"SLEEP=(.*) PCI=(\w+)[\s\S]*TINY BOOTED"
+        new = self.client.wait_console(uuid, described, BOOT)
+        self.assertNotIn("deep", new[1])
+        self.assertIn("iothread='1'", self.node.virsh("dumpxml", domain))
+
+        self.client.call("POST", f"/instances/{uuid}/poweroff")
+        self.use_older_template()
+        self.client.call("POST", f"/instances/{uuid}/poweron")
+        old = self.client.wait_console(uuid, described, BOOT, after=new.end())
+        self.assertIn("[deep]", old[1])
+        self.assertEqual(new[2], old[2])
+        with socket.create_connection((self.bed.address(self.node.host), port), BOOT) as console:
+            for call in ("poweron", "unpause"):
+                console.sendall(f"\necho mem >/sys/power/state; echo WOKEN''={call}\n".encode())
+                wait_for(lambda: "pmsuspended" in self.node.virsh("domstate", domain), 30, "it is suspended",
+                         lambda: self.client.console(uuid))
+                self.client.call("POST", f"/instances/{uuid}/{call}")
+                self.client.wait_console(uuid, f"WOKEN={call}", 30)
+
+    def test_more_cpus_than_the_node_has_get_a_warning(self):
+        real = os.cpu_count()
+        box = {"memory": 64, "disk": [{"size": 1}], "network": []}
+        self.client.wait(self.client.create("small")["uuid"], "created")
+        for cpus in (real, real + 1):
+            for path, body in (("/instances", {**box, "name": "wide", "cpus": cpus, "dry_run": True}),
+                               ("/groups", {"name": f"wide{cpus}", "keep": 0, "instance": {**box, "cpus": cpus}}),
+                               ("/instances/small/rebuild", {"cpus": cpus, "dry_run": True})):
+                with self.subTest(path=path, cpus=cpus):
+                    answer = self.client.request("POST", path, body)
+                    self.assertEqual(200, answer.status, answer.text)
+                    self.assertEqual(cpus > real, f"only {real}," in answer.headers.get("Warning", ""))
+            self.client.call("DELETE", f"/groups/wide{cpus}")
