@@ -15,31 +15,30 @@
 namespace sf::cli {
 namespace {
 
-std::vector<std::string> SpoolArguments(const GuestSpool::Options& options,
-                                        const std::string& directory) {
-  return {options.joins_outputs ? "1" : "1 2", std::string(SshSession::kBegun), directory};
-}
+constexpr std::string_view kSpoolFailed = "failed";
+constexpr std::string_view kCannotWrite = "it cannot write their files";
+constexpr std::string_view kWereKilled = "it has killed their processes, or has rebooted";
 
 /// The user's profile may have printed lines before the greeting.
 std::string GreetingOf(const Dialogue& dialogue) {
   return dialogue.answer().substr(dialogue.answer().rfind('\n') + 1);
 }
 
-tl::unexpected<Error> SpoolIsLost() {
+tl::unexpected<Error> SpoolIsLost(std::string_view cause) {
   return Fail(Code::kUnavailable,
-              "the connection broke: the guest has lost the command's streams; it may have "
-              "rebooted, killed their processes, or run out of room");
+              "the connection broke: the guest has lost the command's streams; {}", cause);
 }
 
 }  // namespace
 
 Result<std::unique_ptr<GuestSpool>> GuestSpool::Open(SshSession& ssh, Options options) {
-  const std::string script =
-      ScriptAsGroupLeader("spool_create.sh", SpoolArguments(options, ".sf-spool-" + RandomHex(8)));
+  const std::string script = ScriptAsGroupLeader(
+      "spool_create.sh", {std::string(SshSession::kBegun), options.joins_outputs ? "1" : "1 2",
+                          ".sf-spool-" + RandomHex(8)});
   auto spool = std::make_unique<GuestSpool>(ssh, std::move(options));
   spool->dialogue_ = TRY(ssh.Talk(script, spool->options_.check));
-  spool->folder_ = GreetingOf(*spool->dialogue_);
-  if (spool->folder_.empty()) spool.reset();
+  spool->address_ = GreetingOf(*spool->dialogue_);
+  if (spool->address_.empty()) spool.reset();
   return spool;
 }
 
@@ -54,17 +53,21 @@ Result<void> GuestSpool::Start(std::string_view script) {
 Result<GuestSpool::State> GuestSpool::Look() {
   std::istringstream words{std::string(TRY(Ask("look")))};
   std::string taken, status;
-  if (!(words >> taken >> status)) return SpoolIsLost();
+  if (!(words >> taken >> status)) return SpoolIsLost(kWereKilled);
   State state{
       .outputs = {}, .last_input = ToNumber<std::uint64_t>(taken), .status = ToNumber<int>(status)};
   for (Piece& piece : state.outputs) {
-    std::string number, phase;
-    words >> number >> phase >> piece.size;
-    piece.number = ToNumber<std::uint64_t>(number);
-    piece.may_grow = phase == "open";
-    piece.is_whole = phase == "whole";
-    if (phase == "lost") state.health = SpoolIsLost();
+    std::string step_text, health;
+    words >> step_text >> piece.size >> health;
+    piece.is_padded = health == "lost";
+    if (piece.is_padded) state.health = SpoolIsLost(kWereKilled);
+    const auto step = ToNumber<std::uint64_t>(step_text);
+    if (!step) continue;
+    piece.number = *step / 2;
+    piece.may_grow = !piece.is_padded && *step % 2 == 0;
+    piece.is_whole = !piece.is_padded && *step % 2 == 1;
   }
+  if (taken == kSpoolFailed) state.health = SpoolIsLost(kCannotWrite);
   return state;
 }
 
@@ -76,7 +79,8 @@ Result<std::string_view> GuestSpool::Read(int output, std::size_t begin, std::si
   const std::string_view bytes =
       TRY(Ask(fmt::format("read_piece {} {} {} {}", output, block, begin / block,
                           (before + size + block - 1) / block)));
-  if (bytes.size() < before || bytes.size() - before < size) return SpoolIsLost();
+  if (bytes.size() < before || bytes.size() - before < size)
+    return SpoolIsLost("their files were cut short");
   return bytes.substr(before, size);
 }
 
@@ -86,9 +90,13 @@ Result<void> GuestSpool::Release(int output, std::uint64_t piece) {
 }
 
 Result<void> GuestSpool::Write(std::uint64_t piece, std::string_view bytes) {
-  std::string file;
-  if (!bytes.empty()) file = TRY(Ask(fmt::format("store_input {}", bytes.size()), bytes));
-  TRY(Ask(fmt::format("tell 0 '{} {}'", piece, file)));
+  constexpr std::size_t kLargeInputBlocks = 64;
+  if (bytes.size() == input_capacity_ && std::exchange(may_grow_input_, false)) {
+    if (TRY(Ask(fmt::format("reserve_input {}", kLargeInputBlocks))) == "yes")
+      input_capacity_ *= kLargeInputBlocks;
+  }
+  if (!bytes.empty()) TRY(Ask(fmt::format("store_input {}", bytes.size()), bytes));
+  TRY(Ask(fmt::format("tell 0 '{} {}'", piece, bytes.size())));
   return {};
 }
 
@@ -133,10 +141,12 @@ Result<std::string_view> GuestSpool::Ask(const std::string& request, std::string
 
 // kNotReady: a later attempt may work. That includes a refusal, which the command may have caused.
 Result<void> GuestSpool::Reconnect() {
-  const std::string script = Script("spool_resume.sh", SpoolArguments(options_, folder_));
+  const std::string script = Script("spool_resume.sh", {std::string(SshSession::kBegun), address_});
   auto dialogue = ssh_.TryToTalk(script, options_.check);
-  if (dialogue && GreetingOf(**dialogue).empty()) return SpoolIsLost();
   if (dialogue) {
+    const std::string greeting = GreetingOf(**dialogue);
+    if (greeting.empty()) return SpoolIsLost(kWereKilled);
+    if (greeting == kSpoolFailed) return SpoolIsLost(kCannotWrite);
     dialogue_ = *std::move(dialogue);
     return {};
   }

@@ -29,7 +29,8 @@ class GuestSpool {
     std::optional<std::uint64_t> number;  ///< It is unset between two pieces.
     std::size_t size = 0;
     bool may_grow = false;
-    bool is_whole = false;  ///< A whole piece without bytes is the end of the output.
+    bool is_whole = false;   ///< A whole piece without bytes is the end of the output.
+    bool is_padded = false;  ///< Its true size is lost, so zeros follow its bytes.
   };
   struct State {
     std::array<Piece, 2> outputs;
@@ -57,6 +58,8 @@ class GuestSpool {
   /// Drops a whole piece, so that the next one begins.
   Result<void> Release(int output, std::uint64_t piece);
 
+  /// Returns the largest size of a piece of input.
+  std::size_t input_capacity() const { return input_capacity_; }
   /// Passes a piece of input, counted from 1, after the last one was taken. An empty one is the
   /// end.
   Result<void> Write(std::uint64_t piece, std::string_view bytes);
@@ -77,7 +80,9 @@ class GuestSpool {
 
   SshSession& ssh_;
   const Options options_;
-  std::string folder_;
+  std::string address_;
+  std::size_t input_capacity_ = 64 << 10;
+  bool may_grow_input_ = true;
   std::unique_ptr<Dialogue> dialogue_;
 };
 

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/run/leased_machine.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <condition_variable>
+#include <csignal>
 #include <mutex>
+#include <string_view>
 #include <utility>
 
 #include "node/cli/output/terminal.h"
@@ -11,8 +17,35 @@
 #include "node/types/instance_view.h"
 
 namespace sf::cli {
+namespace {
 
 using namespace std::chrono_literals;
+
+void WarnAndStop(int signal);
+
+void CatchNextStop() {
+  struct sigaction action = {};
+  action.sa_handler = &WarnAndStop;
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER | SA_RESTART);
+  ::sigaction(SIGTSTP, &action, nullptr);
+}
+
+/// The warning goes to the terminal, because the user does not watch a redirected standard error.
+void WarnAndStop(int signal) {
+  constexpr std::string_view kWarning =
+      "\nsf: warning: a stopped job loses its machine; continue it within a minute, with fg or "
+      "bg\n";
+  const int saved_errno = errno;
+  const int terminal = ::open("/dev/tty", O_WRONLY | O_CLOEXEC);
+  [[maybe_unused]] const auto written =
+      ::write(terminal < 0 ? STDERR_FILENO : terminal, kWarning.data(), kWarning.size());
+  if (terminal >= 0) ::close(terminal);
+  ::raise(signal);
+  CatchNextStop();
+  errno = saved_errno;
+}
+
+}  // namespace
 
 LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bool keep)
     : client_(client), uuid_(instance.uuid), keep_(keep) {
@@ -20,12 +53,15 @@ LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bo
     fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n", instance.name);
     return;
   }
+  on_stop_ = std::signal(SIGTSTP, SIG_IGN);
+  if (on_stop_ != SIG_IGN) CatchNextStop();
   renewer_ = std::jthread(
       [this, settings = client.settings()](const std::stop_token& stop) { Renew(stop, settings); });
 }
 
 LeasedMachine::~LeasedMachine() {
   if (keep_) return;
+  std::signal(SIGTSTP, on_stop_);
   renewer_.request_stop();
   constexpr auto kRestartOfDaemon = 20s;
   const auto deleted = OutlastOutage(

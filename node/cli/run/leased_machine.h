@@ -30,6 +30,7 @@ class LeasedMachine {
   const std::string uuid_;
 
   const bool keep_;
+  void (*on_stop_)(int) = nullptr;  ///< the handler of Ctrl-Z before this object
   std::atomic<bool> gone_ = false;
   std::jthread renewer_;
 };

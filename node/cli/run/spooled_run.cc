@@ -43,6 +43,11 @@ bool BecomesReadable(int descriptor, microseconds longest) {
   FD_SET(descriptor, &watched);
   timeval time = {.tv_sec = 0, .tv_usec = static_cast<suseconds_t>(longest.count())};
   const int ready = ::select(descriptor + 1, &watched, nullptr, nullptr, &time);
+  // In the background, the keys are meant for another program, and a read would stop sf.
+  if (ready > 0 && IsInBackgroundOf(descriptor)) {
+    std::this_thread::sleep_for(longest);
+    return false;
+  }
   return ready > 0 || (ready < 0 && errno != EINTR);
 }
 
@@ -105,8 +110,8 @@ class SpooledRun {
       // Each read starts a process in the guest, and a flood soon completes its piece.
       if (piece.size >= std::exchange(output.seen, piece.size) + kFlood && piece.may_grow)
         return true;
-      const std::string_view bytes =
-          TRY(spool_->Read(output.descriptor, output.passed, piece.size));
+      std::string_view bytes = TRY(spool_->Read(output.descriptor, output.passed, piece.size));
+      if (piece.is_padded) bytes = bytes.substr(0, bytes.find_last_not_of('\0') + 1);
       output.passed = piece.size;
       if (!TRY(end_mark_.empty() ? Print(output, bytes) : Print(output, UpToMark(output, bytes))))
         return false;
@@ -153,13 +158,14 @@ class SpooledRun {
 
   /// Each piece costs round trips, so it takes what follows at once, too.
   std::string GatherInput() {
-    constexpr std::size_t kLargestPiece = 4 << 20;
+    const std::size_t capacity = spool_->input_capacity();
     const auto until = steady_clock::now() + 50ms;
     std::string piece;
     std::array<char, 64 << 10> bytes;
-    while (!input_has_ended_ && piece.size() + bytes.size() <= kLargestPiece &&
-           steady_clock::now() < until && BecomesReadable(streams_.input, kPauseWhenBusy)) {
-      const ssize_t count = ::read(streams_.input, bytes.data(), bytes.size());
+    while (!input_has_ended_ && piece.size() < capacity && steady_clock::now() < until &&
+           BecomesReadable(streams_.input, kPauseWhenBusy)) {
+      const ssize_t count =
+          ::read(streams_.input, bytes.data(), std::min(bytes.size(), capacity - piece.size()));
       if (count > 0) piece.append(bytes.data(), static_cast<std::size_t>(count));
       input_has_ended_ = count == 0 || (count < 0 && errno != EINTR && errno != EAGAIN);
     }

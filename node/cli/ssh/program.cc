@@ -86,6 +86,11 @@ bool WriteAll(int descriptor, std::string_view bytes) {
   return true;
 }
 
+bool IsInBackgroundOf(int descriptor) {
+  const pid_t foreground = ::tcgetpgrp(descriptor);
+  return foreground > 0 && foreground != ::getpgrp();
+}
+
 Result<std::unique_ptr<Program>> Program::Start(const std::vector<std::string>& words, int input,
                                                 int output, Group group, int errors) {
   std::vector<std::string> copies = words;
@@ -140,6 +145,13 @@ Result<int> Program::Wait(const std::function<Result<void>()>& check) {
   }
   process_ = 0;
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+bool Program::HasEnded() const {
+  siginfo_t ended = {};
+  return process_ == 0 ||
+         ::waitid(P_PID, static_cast<id_t>(process_), &ended, WEXITED | WNOWAIT | WNOHANG) != 0 ||
+         ended.si_pid != 0;
 }
 
 Result<int> RunProgram(const std::vector<std::string>& words) {

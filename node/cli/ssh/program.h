@@ -31,6 +31,9 @@ Result<Pipe> MakePipe();
 /// Waits while `descriptor` is full. After a failure, errno has the cause.
 bool WriteAll(int descriptor, std::string_view bytes);
 
+/// Returns whether `descriptor` is the terminal of sf, and another process group has it now.
+bool IsInBackgroundOf(int descriptor);
+
 /// Runs a program of the PATH. It is ended with this object.
 class Program {
  public:
@@ -51,6 +54,7 @@ class Program {
   /// Returns its exit status, or 128 and the signal that ended it, like a shell. An error of
   /// `check` ends the wait.
   Result<int> Wait(const std::function<Result<void>()>& check = &HeldInterruption::Check);
+  bool HasEnded() const;
 
  private:
   pid_t process_;
