@@ -38,6 +38,24 @@ Result<FileTree> PackFolder(const std::string& folder, const std::vector<fs::pat
   return sent;
 }
 
+/// Reads what `print_roots` prints, and no byte of the archive behind it.
+std::vector<fs::path> ReadRoots(int descriptor) {
+  constexpr int kMaxBytes = 16 << 10;
+  std::vector<fs::path> roots;
+  std::string root;
+  char byte = 0;
+  for (int count = 0; count < kMaxBytes && ::read(descriptor, &byte, 1) == 1; ++count) {
+    if (byte != '\0') {
+      root += byte;
+    } else if (root.empty()) {
+      break;
+    } else {
+      roots.emplace_back(std::exchange(root, {}));
+    }
+  }
+  return roots;
+}
+
 }  // namespace
 
 Result<void> CheckHasTar(int status) {
@@ -72,6 +90,7 @@ Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& 
   watched.options.replaced = &replaced;
   auto unpacked = std::async(std::launch::async, [&watched, from = std::move(pipe.from)]() mutable {
     const FileDescriptor archive = std::move(from);  // Closing it stops ssh after a failure.
+    watched.roots = ReadRoots(archive.get());
     auto done = Unpack(archive.get(), watched);
     std::array<char, 4096> padding{};
     for (int left = 256; left > 0 && ::read(archive.get(), padding.data(), padding.size()) > 0;)

@@ -19,7 +19,8 @@ Result<void> CheckHasTar(int status);
 Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& script,
                             const std::vector<std::filesystem::path>& digested);
 
-/// Unpacks the archive that `script` writes with `pack`. Returns kNotFound if it writes nothing.
+/// Unpacks the archive that `script` writes with `print_roots` and `pack`. Returns kNotFound if it
+/// writes nothing.
 Result<void> Receive(SshSession& ssh, const std::string& script, const Arrival& arrival);
 
 }  // namespace sf::cli

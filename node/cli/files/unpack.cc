@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
 #include <fstream>
 #include <memory>
@@ -50,6 +51,21 @@ bool StaysInside(const fs::path& target, std::ptrdiff_t depth) {
     descends = descends || (part != ".." && part != ".");
   }
   return target.is_relative() && depth >= 1;
+}
+
+/// Returns the target of the link at `below` as a relative path that stays inside the copy, or
+/// nothing if it points elsewhere.
+std::optional<fs::path> InnerTarget(const fs::path& target, const fs::path& below,
+                                    const std::vector<fs::path>& roots) {
+  const std::ptrdiff_t depth = std::distance(below.begin(), below.end());
+  if (StaysInside(target, depth)) return target;
+  if (!StaysInside(target.relative_path(), PTRDIFF_MAX)) return std::nullopt;
+  for (const fs::path& root : roots) {
+    const fs::path absolute = (roots.back() / below.parent_path() / target).lexically_normal();
+    fs::path relative = absolute.lexically_relative(root / below.parent_path());
+    if (!relative.empty() && StaysInside(relative, depth)) return relative;
+  }
+  return std::nullopt;
 }
 
 std::string ErrorOf(archive* failed) {
@@ -100,8 +116,9 @@ class Extractor {
       const FileFacts sent = writer_.Sent(entry.path);
       if (sent.type == type && sent.content == entry.facts.content) return {};
       if (type != fs::file_type::symlink) return LeftOut(entry.path, "is a device or a pipe");
-      if (!StaysInside(entry.facts.content, std::distance(below->begin(), below->end())))
-        return LeftOut(entry.path, "is a link that leaves the path");
+      const auto target = InnerTarget(entry.facts.content, *below, arrival_.roots);
+      if (!target) return LeftOut(entry.path, "is a link that leaves the path");
+      entry.facts.content = target->string();
     }
     return writer_.Add(std::move(entry));
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <filesystem>
+#include <vector>
 
 #include "node/base/result.h"
 #include "node/cli/files/tree_writer.h"
@@ -13,6 +14,8 @@ struct Arrival {
   std::filesystem::path packed;       ///< This is its path in the archive.
   std::filesystem::path destination;  ///< This is its path below the working folder.
   TreeWriter::Options options = {};
+  /// The guest knows it by these absolute paths. The last one passes no link.
+  std::vector<std::filesystem::path> roots = {};
 };
 
 /// Returns kInvalid if Unpack() could not write `destination`, or would have to follow or replace a

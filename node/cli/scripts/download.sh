@@ -4,6 +4,7 @@
 # If SOURCE is a link, the archive has its target. Links below it stay links.
 . ./tar.sh
 test -e "$1" || exit 0
+print_roots "$1"
 cd -P "$2" || exit 2
 name=$3
 if test -d "$name/."; then

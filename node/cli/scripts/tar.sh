@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Defines pack and unpack. node/cli/files/transfer.cc knows two exit statuses:
+# Defines pack, unpack and print_roots. node/cli/files/transfer.cc knows two exit statuses:
 #   127   the guest has no tar
 #   99    tar has filled a file with zeros, because it could not read all of it
 command -v tar >/dev/null || exit 127
@@ -9,6 +9,13 @@ unpack() {
   umask 0
   exec tar -xpof -
 }
+
+# print_roots PATH: precedes the archive of PATH, so that sf can tell which links point into it. For a directory, it
+# prints the logical and the physical path. A zero byte ends each path, and the list.
+print_roots() (
+  cd "$1" 2>/dev/null && printf '%s\000' "$PWD" && cd -P . && printf '%s\000' "$PWD"
+  printf '\000'
+)
 
 # pack FILE...: prints an archive.
 # The status 1 is an error of BusyBox's tar. GNU's also has it for a directory that is in use, so the messages decide.

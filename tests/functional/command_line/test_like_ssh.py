@@ -10,6 +10,7 @@ import socketserver
 import struct
 import threading
 
+from support.cluster import wait_for
 from support.folder_guest import INSTANCE, FolderGuestTest
 
 ODD = ("", " ", "-", "--", "help", "box", "ssh", "run", "ls", "a b", "it's", '"$HOME" `id` *', "\\n%s!", "line\nbreak",
@@ -152,6 +153,37 @@ class Job(FolderGuestTest):
         self.assertEqual((0, "a\nb\nc\n400\n"), self.shell("""mkdir out; touch out/a; chmod 400 out/a; ln out/a out/b
             ln -s a out/c; sf run image --out out sh -c 'mkdir out; for one in a b c; do echo $one >out/$one; done'
             cat out/*; stat -c %a out/a"""))
+
+    def test_links_that_point_into_the_copy_become_relative(self):
+        for guest in self.guests:
+            self.empty(self.here, self.there)
+            self.assertEqual((0, "1\n..\n1\n" * 3), self.shell("""
+                sf run image --out b sh -c 'mkdir -p b/1; ln -s b alias
+                    ln -s $PWD/b/1 b/last; ln -s $PWD/b b/1/top; ln -s ../b/1 b/around'
+                sf cp box:work/b c; sf cp box:work/alias d
+                for copy in b c d; do readlink $copy/last $copy/1/top $copy/around; done""", guest=guest))
+
+    def test_a_job_leaves_the_terminal_to_the_foreground_and_warns_before_it_stops(self):
+        leader, follower = os.openpty()
+        self.addCleanup(os.close, leader)
+        self.addCleanup(os.close, follower)
+        os.write(leader, b"typed\n")
+        (self.here / "session").write_text("""set -m
+            sf run image sh -c 'sleep 1; echo behind' >log 2>&1 &
+            wait $!; echo $? >>log
+            sf run image sh -c 'head -1; head -1' >>log 2>&1; echo $? >>log
+            fg; echo $? >>log""")
+        (self.here / "log").touch()
+        shell = self.start("sh", "-c", f"exec bash session <>{os.ttyname(follower)} >&0 2>&0")
+        self.addCleanup(shell.kill)
+        log = (self.here / "log").read_text
+        wait_for(lambda: "typed" in log(), 30, "the job in the foreground has its input", log)
+        os.write(leader, b"\x1a")
+        wait_for(lambda: "148" in log(), 30, "Ctrl-Z has stopped it", log)
+        os.write(leader, b"more\n")
+        self.assertEqual((0, ""), self.finish(shell))
+        self.assertEqual("behind\n0\ntyped\n148\nmore\n0\n", log())
+        self.assertIn(b"a stopped job loses its machine", os.read(leader, 4096))
 
     def test_a_failed_boot_is_named_at_once(self):
         self.server.instance = {**INSTANCE, "agent_state": "ready (degraded)",

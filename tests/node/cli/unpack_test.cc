@@ -32,7 +32,8 @@ with tarfile.open(sys.argv[1], "w") as archive:
   REQUIRE(RunProgram(command) == 0);
   const fs::path before = fs::current_path();
   fs::current_path(folder);
-  auto done = Unpack(File::OpenForReading("archive").value().descriptor(), {"out", "out"});
+  auto done = Unpack(File::OpenForReading("archive").value().descriptor(),
+                     {"out", "out", {}, {"/job/out"}});
   fs::current_path(before);
   return done;
 }
@@ -70,12 +71,13 @@ TEST_CASE("Unpack: a folder does not replace a local file") {
 
 TEST_CASE("Unpack: nothing leaves the path") {
   using Entries = std::vector<std::string>;
-  const Entries entries =
-      GENERATE(Entries{"bad"}, Entries{"out/../bad"}, Entries{"outer/bad"}, Entries{"out>mine"},
-               Entries{"out/bad>.."}, Entries{"out/bad>/etc"},
-               Entries{"out/d/top>..", "out/bad>d/top/.."}, Entries{"out/bad=mine/file"},
-               Entries{"out/d/top>..", "out/bad=out/d/top"}, Entries{"out/old/bad"},
-               Entries{"out/bad=out/old/file"}, Entries{"out/d/top>..", "out/d/top/bad>../.."});
+  const Entries entries = GENERATE(
+      Entries{"bad"}, Entries{"out/../bad"}, Entries{"outer/bad"}, Entries{"out>mine"},
+      Entries{"out/bad>.."}, Entries{"out/bad>/etc"}, Entries{"out/bad>/job/outer"},
+      Entries{"out/bad>/job/out/.."}, Entries{"out/bad>/job/out/old/../a"}, Entries{"out>/job/out"},
+      Entries{"out/d/top>..", "out/bad>d/top/.."}, Entries{"out/bad=mine/file"},
+      Entries{"out/d/top>..", "out/bad=out/d/top"}, Entries{"out/old/bad"},
+      Entries{"out/bad=out/old/file"}, Entries{"out/d/top>..", "out/d/top/bad>../.."});
   CAPTURE(entries);
   const test::TestDirectory folder;
   fs::create_directories(folder.path() / "mine");
