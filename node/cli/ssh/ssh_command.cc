@@ -12,6 +12,7 @@
 #include "node/cli/run/outage.h"
 #include "node/cli/run/output_relay.h"
 #include "node/cli/run/spooled_run.h"
+#include "node/cli/scripts/scripts.h"
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
 #include "node/cli/ssh/ssh_keys.h"
@@ -131,13 +132,15 @@ Result<int> RunReconnecting(ApiClient& client, const Arguments& given,
   SshSession::Options options{
       .user = NamedUser(given), .identities = All(given, "identity"), .patience = kLongestOutage};
   if (options.identities.empty()) options.identities = IdentitiesFor(guest);
+  const HeldInterruption held("ending the command");
   const auto ssh = TRY(SshSession::Open(client, guest, options));
   std::string line;
   for (const std::string& word : All(given, "command")) line += (line.empty() ? "" : " ") + word;
   const std::string script = R"(exec "${SHELL:-sh}" -c )" + ShellQuoted(line);
-  const std::optional<int> status = TRY(RunSpooled(*ssh, script, {}));
+  const SshSession::Streams streams{.gets_signals = true};
+  const std::optional<int> status = TRY(RunSpooled(*ssh, script, streams));
   if (status) return *status;
-  return ssh->Run(script, {});
+  return ssh->Run(Script("lead_group.sh", {script}), streams);
 }
 
 Result<Outcome> Ssh(ApiClient& client, const Arguments& given, Style /*style*/) {

@@ -2,14 +2,16 @@
 """Tests the scripts of node/package/ci with real machines. The CI services and their runners are stand-ins."""
 import http.server
 import json
+import os
 import pathlib
 import signal
 import subprocess
 import threading
 
+from support.client import DEADLINE
 from support.cluster import slow, wait_for
 from support.folder_guest import FolderGuestTest
-from support.run_case import FAILED, RunTest
+from support.run_case import FAILED, RunTest, without_waits
 
 SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "node/package/ci"
 LASTING, FOR_ONE_JOB = "lasting-token", "one-job-token"
@@ -38,6 +40,10 @@ END
 printf '#!/bin/sh\nexec sh "$@"\n' >/bin/bash
 chmod +x /opt/actions-runner/run.sh /bin/forgejo-runner /bin/bash
 """
+
+
+def first_line(process):
+    return next(filter(without_waits, process.stdout), "")
 
 
 class StandInService(http.server.BaseHTTPRequestHandler):
@@ -88,6 +94,16 @@ class GitLabStages(FolderGuestTest):
                 BUILD_FAILURE_EXIT_CODE=str(BUILD_FAILURE), BUILD_EXIT_CODE_FILE="status"))
         self.assertEqual("3\n", (self.here / "status").read_text())
 
+    def test_a_cancelled_stage_runs_its_traps_before_the_script_ends(self):
+        self.assertEqual((0, ""), self.shell("mkdir job.sf; echo box >job.sf/name; touch job.sf/key"))
+        (self.here / "stage").write_text("trap 'sleep 1; touch trapped' TERM; sh -c 'echo begun; exec sleep 100'")
+        stage = self.start(SCRIPTS / "gitlab", "run", "stage", "step_script", HOME=self.there, JOB_RESPONSE_FILE="job",
+                           BUILD_FAILURE_EXIT_CODE=str(BUILD_FAILURE))
+        self.addCleanup(self.finish, stage)
+        self.assertEqual("begun\n", stage.stdout.readline())
+        os.killpg(stage.pid, signal.SIGTERM)
+        self.assertEqual((BUILD_FAILURE, True), (stage.wait(DEADLINE), (self.there / "trapped").exists()))
+
 
 class WithStandIns(RunTest):
     def setUp(self):
@@ -115,7 +131,7 @@ class WithStandIns(RunTest):
         """Returns the exit status, and output and errors together."""
         process = self.launch(SCRIPTS / script, *words, **environment)
         output = process.communicate(timeout=600)[0]
-        return process.returncode, output
+        return process.returncode, without_waits(output)
 
     def create_group(self, image):
         self.script(STAND_IN_RUNNERS)
@@ -126,7 +142,7 @@ class WithStandIns(RunTest):
     def start_gitlab_runner(self):
         """Returns a stand-in runner that has prepared a job, and the name of the job's machine."""
         runner = self.launch("sh", "-c", '"$0" prepare ci; read -r line', SCRIPTS / "gitlab")
-        said = runner.stdout.readline()
+        said = first_line(runner)
         self.assertRegex(said, r"\AThe job runs on gitlab-12-\d+\.\n")
         return runner, said.split()[-1].rstrip(".")
 
@@ -151,7 +167,7 @@ class WithStandIns(RunTest):
 
     def check_github(self):
         script = self.launch(SCRIPTS / "github", f"{self.url}/repos/ann/app", "ci", RUNNER_LABELS="x64, Linux")
-        seen = script.stdout.readline()
+        seen = first_line(script)
         self.assertRegex(seen, rf"\A{FOR_ONE_JOB} tonight ")
         for secret in (LASTING, self.client.key):
             self.assertNotIn(secret, seen)
@@ -208,13 +224,26 @@ class WithStandIns(RunTest):
         self.assertEqual((0, ""), self.ci(*words))
 
     @slow
+    def test_a_wait_is_logged_and_an_image_without_the_tools_is_named(self):
+        self.assertEqual(0, self.run_sf("group", "create", "ci", self.empty, "--memory", "128").returncode)
+        self.addCleanup(self.sf, "group", "delete", "ci")
+        prepare = self.launch(SCRIPTS / "gitlab", "prepare", "ci")
+        self.assertIn("waiting for a member", prepare.stdout.readline())
+        self.assertEqual(0, self.run_sf("group", "set", "ci", "-d", self.tiny).returncode)
+        self.assertIn("The image has no bash", prepare.communicate(timeout=600)[0])
+        self.assertEqual(SYSTEM_FAILURE, prepare.returncode)
+        status, said = self.ci("forgejo", self.url, "repos/ann/app", "ci", RUNNER_FAILURE_PAUSE="1")
+        self.assertRegex(f"{status} {said}", r"\A127 .*not found\nthe runner has failed; this script fails in 1 s\n")
+        self.wait_unregistered()
+
+    @slow
     def test_nothing_is_left_two_minutes_after_sigkill_of_scripts_and_a_stand_in_runner(self):
         self.create_group(self.tiny)
         build = self.launch(SCRIPTS / "nightly", "killed", self.tiny, "--memory", "128", "--name", "builder", "--",
                             "sh", "-c", "echo begun; sleep 600")
         github = self.launch(SCRIPTS / "github", f"{self.url}/repos/ann/app", "ci")
         self.assertEqual("begun\n", build.stdout.readline())
-        github.stdout.readline()
+        first_line(github)
         runner, name = self.start_gitlab_runner()
         names = ("builder", self.service.requests[-1]["name"], name)
         self.assertTrue(all(map(self.named, names)))

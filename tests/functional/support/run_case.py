@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Provides the base of tests of sf run: a home with an SSH key, a working folder, and the tiny guest."""
 import pathlib
+import re
 import subprocess
 import tempfile
 
@@ -9,6 +10,11 @@ from support.cluster import SF, wait_for
 from support.sf_program import SfTest
 
 FAILED = 125
+
+
+def without_waits(said):
+    """Removes the lines of a job that has come before the next member of its group."""
+    return re.sub(r"(?m)^sf: no instance of group .*; waiting for a member\n", "", said)
 
 
 class RunTest(SfTest):
