@@ -90,6 +90,8 @@ sf_library(sf_cli
   run/spooled_run.cc
   ssh/dialogue.cc
   scripts/scripts.cc
+  run/waiter.cc
+  ssh/shared_connection.cc
   ${scripts})
 target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 

@@ -11,6 +11,7 @@
 #include "node/base/uuid.h"
 #include "node/cli/run/outage.h"
 #include "node/cli/run/take_member.h"
+#include "node/cli/run/waiter.h"
 #include "node/cli/verbs/agent.h"
 #include "node/cli/verbs/instance_request.h"
 #include "node/cli/verbs/stored_images.h"
@@ -34,22 +35,11 @@ void TellRefusedNames(ApiClient& client, const std::string& network) {
   }
 }
 
-/// Creates the instance. If its device is busy, it waits for the device without a time limit.
-Result<InstanceView> CreateWhenFree(ApiClient& client, const json& request) {
-  constexpr int kLooksPerAttempt = 4;
-  Result<InstanceView> made;
-  int looks = 0;
-  TRY(WaitUntil(client, [&](Elapsed) {
-    if (looks++ % kLooksPerAttempt != 0) return false;
-    const std::string key = MakeUuid();
-    made = OutlastOutage(client, [&] {
-      return client.CallWithJson(endpoints::kCreateInstance, {}, request, {.idempotency_key = key});
-    });
-    if (made || made.error().reason != Reason::kDeviceBusy) return true;
-    if (looks == 1) fmt::print(stderr, "sf: {}; waiting for it\n", Printable(made.error().message));
-    return false;
-  }));
-  return made;
+Result<InstanceView> CreateDespiteOutage(ApiClient& client, const json& request) {
+  const std::string key = MakeUuid();
+  return OutlastOutage(client, [&] {
+    return client.CallWithJson(endpoints::kCreateInstance, {}, request, {.idempotency_key = key});
+  });
 }
 
 void ShowConsole(ApiClient& client, const Guest& guest) {
@@ -121,11 +111,29 @@ Result<InstanceView> FreshMachine::Create() {
   body["ssh_key"] = keys_;
   body["name"] = job_.name;
   body["lease"] = !job_.keep;
-  if (!Has(job_.given, "reach")) {
-    TRY(AddDefaults(client_, job_.given, body));
-    return CreateWhenFree(client_, body);
+  const bool has_own_network = Has(job_.given, "reach");
+  TRY(has_own_network ? UploadLocalImages(client_, body) : AddDefaults(client_, job_.given, body));
+
+  Waiter waiter(job_.wait.value_or(Waiter::kForever), 4s);
+  for (;;) {
+    auto made = has_own_network ? CreateWithNetwork(body) : CreateDespiteOutage(client_, body);
+    if (made) return made;
+    Error& refusal = made.error();
+    const Shortage shortage = client::ShortageOf(refusal);
+    if (job_.wait && shortage == Shortage::kPermanent) refusal.message += "; waiting cannot help";
+    if (!IsTemporary(shortage)) return made;
+    // A job waits for a device also without the flag.
+    if (!job_.wait && refusal.reason != Reason::kDeviceBusy) {
+      refusal.message += "; to wait for your turn, add --wait 1h";
+      return made;
+    }
+    TRY(waiter.Pause(refusal));
   }
-  TRY(UploadLocalImages(client_, body));
+}
+
+Result<InstanceView> FreshMachine::CreateWithNetwork(json body) {
+  // A job that has to wait must not make a network for each attempt.
+  TRY(OutlastOutage(client_, [&] { return CheckResources(client_, body); }));
   json own = TRY(BodyOf(*FindVerb(*FindNoun("network"), "create"),
                         {{"name", {job_.name}}, {"reach", All(job_.given, "reach")}}));
   if (body.contains("namespace")) own["namespace"] = body["namespace"];
@@ -133,7 +141,7 @@ Result<InstanceView> FreshMachine::Create() {
   network_ = TRY(client_.CallWithJson(endpoints::kCreateNetwork, {}, own, {.text = &answer})).uuid;
   body["network"].push_back({{"network_uuid", network_}});
   auto made = json::parse(answer).contains(KeyOf(&NetworkView::reach))
-                  ? CreateWhenFree(client_, body)
+                  ? CreateDespiteOutage(client_, body)
                   : Fail(Code::kConflict, "this node has an older release, which ignores --reach");
   // The cluster deletes the network once the machine is gone.
   const auto deleted = OutlastOutage(

@@ -40,6 +40,7 @@ class FreshMachine {
 
   Result<void> AddOwnKey();
   Result<InstanceView> Create();
+  Result<InstanceView> CreateWithNetwork(nlohmann::json body);
   Result<void> AwaitBoot();
   Result<void> Connect(const std::optional<SshKey>& own_key);
   Result<void> AddKeysByAgent();

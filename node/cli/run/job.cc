@@ -76,7 +76,7 @@ class PipedText {
   FileDescriptor from_;  // It is closed first, which ends a writer that still waits.
 };
 
-/// The values pass from a second login through a FIFO, so no command line and no disk has them.
+/// The values pass from a second session through a FIFO, so no command line and no disk has them.
 Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Streams streams) {
   const std::string fifo = ".sf-variables-" + RandomHex(8);
   std::atomic<bool> has_ended = false;
@@ -100,16 +100,20 @@ Result<int> RunWithVariables(SshSession& ssh, const Job& job, SshSession::Stream
   return status;
 }
 
+/// In the background, ssh would stop sf when it sets the terminal's modes.
+bool UsesTerminal(int input) {
+  return ::isatty(input) == 1 && ::isatty(STDOUT_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1 &&
+         !IsInBackgroundOf(input);
+}
+
 Result<int> RunCommandOf(SshSession& ssh, const Job& job, int input) {
-  const SshSession::Streams streams{.input = input,
-                                    .terminal = ::isatty(input) == 1 &&
-                                                ::isatty(STDOUT_FILENO) == 1 &&
-                                                ::isatty(STDERR_FILENO) == 1,
-                                    .gets_signals = Has(job.given, "command")};
+  const SshSession::Streams streams{
+      .input = input, .terminal = UsesTerminal(input), .gets_signals = Has(job.given, "command")};
   if (!streams.terminal) {
     const std::string script = Script("job.sh", JobArguments(job, ExportScript(job.variables)));
     const std::optional<int> status = TRY(RunSpooled(ssh, script, streams));
     if (status) return *status;
+    ssh.ShareConnection(/*is_resumable=*/false);
   }
   return job.variables.empty() ? ssh.Run(CommandScript(job), streams)
                                : RunWithVariables(ssh, job, streams);
@@ -155,6 +159,7 @@ std::vector<Parameter> JobParameters() {
       {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},
       {"--env-file", "file with one NAME=VALUE a line", {}, Type::kMany},
       {"--from", "take a member of this group instead of creating a machine"},
+      {"--wait", "wait this long for quota, capacity, an address, a device or a member, as in 2h"},
       {"--keep", "do not delete the machine, and give it your SSH key", {}, Type::kSwitch},
       {"--reach", kReachHelp},
       {"--name", "of the machine (default: a word and some digits)"},
@@ -185,11 +190,13 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
   for (const std::string& typed : All(given, "out")) job.out.push_back(TRY(ReadOutPath(typed)));
   if (has("boot-timeout"))
     job.silence = std::chrono::seconds(TRY(Seconds("--boot-timeout", Text(given, "boot-timeout"))));
+  if (has("wait")) job.wait = std::chrono::seconds(TRY(Seconds("--wait", Text(given, "wait"))));
   job.variables = TRY(ReadVariables(given));
   return job;
 }
 
 Result<JobEnd> RunJob(SshSession& ssh, const Job& job, int input) {
+  ssh.ShareConnection(/*is_resumable=*/!UsesTerminal(input));
   FileTree sent = TRY(CopyIn(ssh, job));
   Result<int> status = RunCommandOf(ssh, job, input);
   const int signal = HeldInterruption::Signal();

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct Job {
   std::string name;  ///< Of the machine.
   bool keep = false;
   std::chrono::seconds silence = std::chrono::minutes(10);
+  std::optional<std::chrono::seconds> wait = {};
   std::vector<std::filesystem::path> out = {};
   Variables variables = {};
   bool digests_all = false;  ///< JobEnd::sent has the digest of every file.

@@ -9,9 +9,10 @@
 #include <vector>
 
 #include "node/base/uuid.h"
-#include "node/cli/output/progress.h"
 #include "node/cli/run/outage.h"
+#include "node/cli/run/waiter.h"
 #include "node/cli/verbs/instance_request.h"
+#include "node/client/older_nodes.h"
 #include "node/types/codec.h"
 #include "node/types/endpoints/groups.h"
 #include "node/types/endpoints/instances.h"
@@ -110,6 +111,52 @@ Result<InstanceView> TakeDespiteOutage(ApiClient& client, const GroupView& group
   return taken;
 }
 
+/// Waits while a group has no member that is ready, unless the group is broken.
+class MemberWaiter {
+ public:
+  MemberWaiter(ApiClient& client, const Job& job)
+      : client_(client), job_(job), waiter_(job.wait.value_or(1h), 1s) {}
+
+  Result<void> Pause(const GroupView& group, const std::string& refusal) {
+    const auto fail = [&refusal](std::string_view cause) {
+      return Fail(Code::kNotReady, "{}: {}", refusal, cause);
+    };
+    if (group.keep == 0) return fail("it keeps no members");
+    FindShortage(group);
+    const Shortage shortage = client::ShortageOf(lack_);
+    if (shortage == Shortage::kPermanent && group.members.empty()) return fail(lack_.message);
+    if (IsTemporary(shortage) || !group.problem) was_sound_ = waited();
+    if (IsTemporary(shortage))
+      return waiter_.Pause(WithShortage(shortage, fail(lack_.message)).value());
+    if (!group.problem) return waiter_.Pause({.code = Code::kNotReady, .message = refusal});
+    if (waited() - was_sound_ > job_.silence) return fail(*group.problem);
+    return waiter_.Pause(fail(*group.problem).value());
+  }
+
+  Elapsed waited() const { return waiter_.waited(); }
+
+ private:
+  /// Asks the node now and then what keeps the group from making a missing member.
+  void FindShortage(const GroupView& group) {
+    if (std::ssize(group.members) >= group.keep) {
+      lack_ = {};
+    } else if (waited() >= next_check_) {
+      next_check_ = waited() + std::min<std::chrono::seconds>(10s, job_.silence / 2);
+      nlohmann::json request = group.instance;
+      request["name"] = job_.name;
+      request["namespace"] = group.name_space;
+      const auto fits = CheckResources(client_, std::move(request));
+      if (fits || fits.error().code != Code::kUnavailable) lack_ = fits ? Error() : fits.error();
+    }
+  }
+
+  ApiClient& client_;
+  const Job& job_;
+  Waiter waiter_;
+  Error lack_;
+  Elapsed next_check_{}, was_sound_{};
+};
+
 }  // namespace
 
 Result<GroupView> FindGroupOf(ApiClient& client, const Job& job) {
@@ -121,39 +168,32 @@ Result<GroupView> FindGroupOf(ApiClient& client, const Job& job) {
 Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::string& keys) {
   TRY(CheckFlags(job));
   GroupView group = TRY(FindGroupOf(client, job));
-  TakenMember member;
-  Elapsed agent_was_possible{};
-  Progress progress;
-  const auto take = [&](Elapsed waited) -> Result<bool> {
+  MemberWaiter waiter(client, job);
+  Elapsed agent_was_possible{}, without_agent{};
+  std::string refusal;
+  for (;;) {
     const auto wanted = TRY(ReadAnswer<MemberCreate>(group.instance));
     std::optional<SshKey> key = TRY(FindGroupKey(wanted, job));
     const bool may_have_agent =
-        HasAgentChannel(wanted.side_channels) && waited - agent_was_possible <= kAgentDelay;
+        HasAgentChannel(wanted.side_channels) && without_agent <= kAgentDelay;
     if (!may_have_agent) TRY(CheckOpens(key, group.name));
     if (may_have_agent && key && !key->IsUnprotected()) key.reset();
-    const auto taken = TakeDespiteOutage(client, group, job,
-                                         {.name = job.name,
-                                          .ssh_key = key ? std::nullopt : std::optional(keys),
-                                          .lease = !job.keep});
-    if (taken) {
-      member = {*taken, key};
-      return true;
+    // A read of the group costs the cluster less than a refused request.
+    if (refusal.empty() || group.members_serving > 0) {
+      const auto taken = TakeDespiteOutage(client, group, job,
+                                           {.name = job.name,
+                                            .ssh_key = key ? std::nullopt : std::optional(keys),
+                                            .lease = !job.keep});
+      if (taken) return TakenMember{*taken, key};
+      if (taken.error().reason != Reason::kNoMemberReady) return tl::unexpected(taken.error());
+      refusal = taken.error().message;
     }
-    if (taken.error().reason != Reason::kNoMemberReady) return tl::unexpected(taken.error());
-
-    const bool is_empty = group.keep == 0;
-    const std::string problem = is_empty ? "it keeps no members" : group.problem.value_or("");
-    const std::chrono::seconds patience = is_empty ? 0s : problem.empty() ? 1h : job.silence;
-    if (waited > patience) {
-      return Fail(Code::kNotReady, "{}{}{}", taken.error().message, problem.empty() ? "" : ": ",
-                  problem);
-    }
-    if (!key && !LacksAgent(client, group)) agent_was_possible = waited;
-    progress.Show(group.name, "waiting for a member");
-    return false;
-  };
-  TRY(Watch(client, endpoints::kGetGroup, {group.uuid}, group, take));
-  return member;
+    if (!key && !LacksAgent(client, group)) agent_was_possible = waiter.waited();
+    without_agent = waiter.waited() - agent_was_possible;
+    TRY(waiter.Pause(group, refusal));
+    const auto read = [&] { return client.Call(endpoints::kGetGroup, {group.uuid}); };
+    group = TRY(OutlastOutage(client, read));
+  }
 }
 
 }  // namespace sf::cli

@@ -25,6 +25,11 @@ bool Mentions(const std::string& log, std::string_view text) {
   return log.find(text) != std::string::npos;
 }
 
+bool ShowsExitStatus(const std::string& log, int status) {
+  return Mentions(log, fmt::format("debug1: Exit status {}", status)) ||
+         Mentions(log, fmt::format("Received exit status from master {}", status));
+}
+
 /// Returns the last message in a log of ssh that is not for debugging.
 std::string LastError(const std::string& log) {
   std::string last = "the connection has ended";
@@ -37,6 +42,11 @@ std::string LastError(const std::string& log) {
     if (!Trimmed(line).empty()) last = Trimmed(line);
   }
   return last;
+}
+
+/// A script that can be resumed gives up a silent connection sooner. The first option wins.
+void ShortenTimeouts(std::vector<std::string>& words) {
+  words.insert(words.begin() + 1, {"-oServerAliveInterval=3", "-oConnectTimeout=30"});
 }
 
 }  // namespace
@@ -115,6 +125,26 @@ Result<std::vector<std::string>> SshSession::Words(const SecretFile& log, bool t
   return words;
 }
 
+void SshSession::ShareConnection(bool is_resumable) {
+  shared_.emplace([this, is_resumable](const SecretFile& log) {
+    auto words = Words(log, /*terminal=*/false);
+    if (words && is_resumable) ShortenTimeouts(*words);
+    return words;
+  });
+}
+
+// If the master has just ended, or the server refuses another session, ssh logs in by itself.
+Result<std::string> SshSession::JoinShared(std::vector<std::string>& words, const Check& check) {
+  std::string socket;
+  if (shared_) socket = TRY(shared_->Socket(check));
+  if (socket.empty()) return socket;
+  words.insert(words.begin() + 1, "-S" + socket);
+  // Only this level shows the exit status that a master passes on.
+  std::replace(words.begin(), words.end(), std::string_view("-oLogLevel=DEBUG1"),
+               std::string_view("-oLogLevel=DEBUG2"));
+  return socket;
+}
+
 Result<void> SshSession::CheckInstance() {
   const std::lock_guard lock(asking_);
   const auto instance = asker_.Call(endpoints::kGetInstance, {uuid_});
@@ -153,8 +183,8 @@ Result<std::unique_ptr<Dialogue>> SshSession::TryToTalk(const std::string& scrip
                                                         const Check& check) {
   const SecretFile log_file = TRY(SecretFile::Make());
   std::vector<std::string> words = TRY(Words(log_file, /*terminal=*/false));
-  // A dialogue can be resumed, so it gives up a silent connection sooner. The first option wins.
-  words.insert(words.begin() + 1, {"-oServerAliveInterval=3", "-oConnectTimeout=30"});
+  ShortenTimeouts(words);
+  TRY(JoinShared(words, check));
   words.push_back(ForAnyShell(script));
   broken_.Take();
   auto dialogue = TRY(Dialogue::Start(words));
@@ -183,6 +213,7 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
   };
   const SecretFile log_file = TRY(SecretFile::Make());
   std::vector<std::string> words = TRY(Words(log_file, streams.terminal));
+  const std::string socket = TRY(JoinShared(words, check));
   words.push_back(ForAnyShell(fmt::format("printf ' %s{}' $$\n{}", kBegun, script)));
   broken_.Take();
   Pipe pipe = TRY(MakePipe());
@@ -197,14 +228,16 @@ Result<int> SshSession::Try(const std::string& script, const Streams& streams) {
   if (!relay.has_begun()) return WhyNotBegun(status, log, relay.greeting());
   // ssh exits with 255 after its own errors, but so may a script. Only its log tells them apart.
   const std::string why = broken_.Take();
-  const bool has_ended = streams.terminal
-                             ? status != kSshFailed || (why.empty() && log.empty())
-                             : Mentions(log, fmt::format("debug1: Exit status {}", status));
+  const bool has_ended =
+      streams.terminal
+          ? status != kSshFailed || (why.empty() && log.empty() &&
+                                     (socket.empty() || SharedConnection::IsAlive(socket)))
+          : ShowsExitStatus(log, status);
   if (has_ended) return status;
   return Fail(Code::kUnavailable, "the connection broke: {}", why.empty() ? LastError(log) : why);
 }
 
-// The client of OpenSSH cannot send a signal, so this takes a second login.
+// The client of OpenSSH cannot send a signal, so this takes a second session.
 bool SshSession::PassSignal(const std::string& greeting) {
   const auto leader = ToNumber<int>(std::string_view(greeting).substr(greeting.rfind(' ') + 1));
   if (!leader) return false;
@@ -229,7 +262,7 @@ tl::unexpected<Error> SshSession::WhyNotBegun(int status, const std::string& log
   }
   std::string why = broken_.Take();
   if (why.empty()) why = LastError(log);
-  if (Mentions(log, "Entering interactive session"))
+  if (Mentions(log, "Entering interactive session") || Mentions(log, "master session id"))
     return Fail(Code::kUnavailable, "the connection broke: {}", why);
   if (Mentions(log, "Host key verification failed")) {
     return Fail(Code::kForbidden, "the guest has another host key than {}",

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "node/cli/ssh/dialogue.h"
 #include "node/cli/ssh/guest_login.h"
 #include "node/cli/ssh/program.h"
+#include "node/cli/ssh/shared_connection.h"
 #include "node/cli/verbs/streams.h"
 
 namespace sf::cli {
@@ -78,6 +80,10 @@ class SshSession {
   /// Makes one attempt at that. kNotReady: another one may work.
   Result<std::unique_ptr<Dialogue>> TryToTalk(const std::string& script, const Check& check);
 
+  /// Later scripts share a new connection, if ssh can do that. If they all can be resumed or
+  /// repeated, it gives up sooner on a silent guest. No script may run meanwhile.
+  void ShareConnection(bool is_resumable);
+
   /// Returns an error if the cluster says that no later login can work.
   Result<void> CheckInstance();
 
@@ -91,6 +97,8 @@ class SshSession {
              Options options);
 
   Result<std::vector<std::string>> Words(const SecretFile& log, bool terminal) const;
+  /// Makes `words` use the shared connection, and returns its socket. It is empty if there is none.
+  Result<std::string> JoinShared(std::vector<std::string>& words, const Check& check);
   /// Repeats `attempt` while it returns kNotReady, within the patience.
   template <class Attempt>
   auto UntilLoggedIn(const Attempt& attempt) -> decltype(attempt());
@@ -109,6 +117,7 @@ class SshSession {
   Options options_;
   FirstCause broken_;
   std::unique_ptr<LocalPort> port_;
+  std::optional<SharedConnection> shared_;
 };
 
 /// Returns standard input for a script that reads none.

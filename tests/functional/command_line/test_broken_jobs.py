@@ -20,6 +20,9 @@ HOLD_CLEANING = """mkdir /run/cloud-init; touch /run/cloud-init/result.json
 echo 'rm ~/.ssh/authorized_keys; echo cleaning is held >/dev/console
 until test -e /run/go; do sleep 1; done' >/bin/cloud-init; chmod +x /bin/cloud-init
 """
+NOTE_LOGINS = """mount -t tmpfs -o size=2m tmp /tmp; mkdir -p ~; cd; mkdir -p work
+printf '#!/bin/sh\\necho $SSH_CONNECTION >>work/logins; exec sh "$@"' >/bin/noting; chmod +x /bin/noting
+echo /bin/noting >/etc/shells; sed -i s,/bin/sh,/bin/noting, /etc/passwd"""
 
 
 class AtAnyByte(FolderGuestTest):
@@ -74,8 +77,21 @@ class AtAnyByte(FolderGuestTest):
 
     def test_a_lost_spool_gives_its_last_bytes(self) -> None:
         status, said = self.broken("""sf run image sh -c 'echo last
-            until test -s $XDG_RUNTIME_DIR/.sf*/1.piece; do :; done; kill -9 0'""", [])
-        self.assertRegex(f"{status} {said}", rf"\A{FAILED} last\nsf: .*lost the command's streams")
+            until grep -q last $XDG_RUNTIME_DIR/.sf*/1.piece; do :; done; kill -9 0'""", [])
+        self.assertRegex(f"{status} {said}", rf"\A{FAILED} last\nsf: .*lost the command's streams; it has killed")
+
+    def test_a_job_may_fill_or_empty_the_file_system_of_its_spool(self) -> None:
+        data = b"".join(b"%d\n" % number for number in range(150_000))
+        (self.here / "in").write_bytes(data)
+        for guest in self.guests:
+            for damage in ("cat /dev/zero >$XDG_RUNTIME_DIR/full", "rm -rf ${XDG_RUNTIME_DIR:?}/.[!.]*"):
+                with self.subTest(guest=guest, damage=damage):
+                    self.assertEqual((7, ""), self.broken("""unshare -m sh -ec '
+                        mount -t tmpfs -o size=2m spools "$XDG_RUNTIME_DIR"
+                        sf run image sh -c "$DAMAGE 2>/dev/null; tee /dev/stderr; exit 7" <in >out 2>errors'""",
+                                                          [900_000, 900_000], guest=guest, DAMAGE=damage))
+                    self.assertEqual([True, True],
+                                     [(self.here / name).read_bytes() == data for name in ("out", "errors")])
 
     def test_copies_begin_again(self) -> None:
         whole = 1 << 40
@@ -113,6 +129,37 @@ class WithRealFailures(RunTest):
         self.admin.call("DELETE", f"{keys}/job")
         self.assertEqual(FAILED, job.wait(DEADLINE))
         self.assertRegex(job.communicate()[1], rb"\Asf: (.*\nsf: )?the connection broke: the cluster refuses access")
+
+    def test_a_job_logs_in_once_and_may_fill_and_empty_tmp(self) -> None:
+        logins = self.logins()
+        self.assertEqual(logins[:1] * 4, logins)
+
+    @slow
+    def test_each_step_logs_in_if_no_socket_fits_into_the_temporary_directory(self) -> None:
+        (self.here / ("x" * 100)).mkdir()
+        self.assertEqual(4, len(set(self.logins(TMPDIR=str(self.here / ("x" * 100))))))
+
+    def logins(self, **environment: str) -> list[str]:
+        """Returns the connection of each session of a job."""
+        (self.here / "in").mkdir()
+        self.assertEqual((255, b"last\n", ""), self.on_tiny(
+            *self.script(NOTE_LOGINS), "--in", "in", "--out", "a", "--out", "logins", "sh", "-c",
+            "rm -rf /tmp/.[!.]*; cat /dev/zero >/tmp/full 2>a; echo last; exit 255", **environment))
+        self.assertIn("No space left", (self.here / "a").read_text())
+        return (self.here / "logins").read_text().splitlines()
+
+    @slow
+    def test_a_killed_job_leaves_no_master_and_no_socket(self) -> None:
+        job = self.start(self.tiny, "--memory", "128", "cat", TMPDIR=str(self.here))
+        self.echoes(job, b"before\n")
+        socket, = (path for path in self.here.glob("*/*") if path.is_socket())
+        said = subprocess.run(["ssh", "-F/dev/null", "-Ocheck", f"-S{socket}", "127.0.0.1"], capture_output=True,
+                              text=True, check=True).stderr
+        master = os.pidfd_open(int(said.split("pid=")[1].split(")")[0]))
+        self.addCleanup(os.close, master)
+        job.kill()
+        self.assertTrue(select.select([master], [], [], DEADLINE)[0], "the master still runs")
+        wait_for(lambda: not any(self.here.iterdir()), 10, "the socket is deleted")
 
     @slow
     def test_a_minute_without_answers_and_more_bytes_than_the_guest_holds(self) -> None:

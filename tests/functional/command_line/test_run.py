@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from support import manual
 from support.client import DEADLINE
 from support.cluster import BOOT, slow, wait_for
-from support.run_case import FAILED, RunTest
+from support.run_case import FAILED, RunTest, without_waits
 from support.times import check_time, timed
 
 LEASE, RENEWAL = 90, 10  # seconds
@@ -148,7 +148,7 @@ class FromGroup(RunTest):
         with ThreadPoolExecutor(12) as pool:
             jobs = list(pool.map(lambda _: self.job("--from", "ci", "--", "grep", "uuid", "/www/index.html"),
                                  range(12)))
-        self.assertEqual([(0, "")] * 12, [(status, errors) for status, _, errors in jobs])
+        self.assertEqual([(0, "")] * 12, [(status, without_waits(errors)) for status, _, errors in jobs])
         self.assertEqual(12, len({output for _, output, _ in jobs}))
 
 

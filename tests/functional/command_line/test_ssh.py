@@ -10,7 +10,7 @@ import subprocess
 
 from support.case import guest
 from support.cluster import slow, wait_for
-from support.run_case import FAILED, RunTest
+from support.run_case import FAILED, RunTest, without_waits
 from support.times import measured
 
 
@@ -108,9 +108,10 @@ class LikeCirros(ShellTest):
             sf run --from old true""", HOME=str(self.here))
         self.assertEqual(FAILED, status)
         self.assertIn("It has a passphrase, and there is neither a terminal nor an ssh-agent", said)
-        self.assertEqual((0, "asked\n"), self.shell(
+        status, said = self.shell(
             "mkdir in; sf run --from old --in in --out out -e A=1 touch out; cat questions", HOME=str(self.here),
-            SSH_ASKPASS=str(ask), SSH_ASKPASS_REQUIRE="force"))
+            SSH_ASKPASS=str(ask), SSH_ASKPASS_REQUIRE="force")
+        self.assertEqual((0, "asked\n"), (status, without_waits(said)))
 
 
 class AsALocalCommand(ShellTest):

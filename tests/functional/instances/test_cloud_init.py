@@ -10,6 +10,7 @@ import shlex
 from support import manual
 from support.cluster import LONG, slow, wait_for
 from support.debian_case import DebianTest
+from support.run_case import without_waits
 
 CONFIG = """#cloud-config
 user: {name: alice, shell: %s}
@@ -147,8 +148,9 @@ class Debian13(DebianTest):
         self.check_agent("copies-1")
         self.assertEqual(set(), set(self.client.show("copies-1")["login"]["host_keys"])
                          & set(self.client.show("box")["login"]["host_keys"]))
-        self.assertEqual("bob\n", self.shell("""sf run --from copies -l bob --out who -- sh -c 'id -un >who'
-            cat who""", home="second runner"))
+        said = self.shell("""sf run --from copies -l bob --out who -- sh -c 'id -un >who'
+            cat who""", home="second runner")
+        self.assertEqual("bob\n", without_waits(said))
 
 
 @slow

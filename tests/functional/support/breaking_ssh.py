@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -IS
 # SPDX-License-Identifier: Apache-2.0
 """Stands in for ssh to a folder guest. Each login takes a number from the file $BREAKS, and breaks after so many bytes
-of both directions, counted from the greeting. Without a number, it does not break."""
+of both directions, counted from the greeting. Without a number, it does not break. It cannot multiplex."""
 import os
 import select
 import subprocess
@@ -33,6 +33,8 @@ def relay(to_guest: int, from_guest: int, budget: int) -> bool:
 
 
 def main() -> int:
+    if "-M" in sys.argv:
+        return 255
     with open("/proc/self/comm", "w") as name:
         name.write(os.environ.get("SERVER", "sshd"))
     guest = subprocess.Popen(

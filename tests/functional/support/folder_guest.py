@@ -24,8 +24,9 @@ NOBODY = 65534
 INSTANCE = {"uuid": "0" * 32, "name": "box", "state": "created", "power_state": "on", "lease": True,
             "login": {"user": "me", "host_keys": ["ssh-ed25519 AAAA"], "boot": "complete", "from_agent": True}}
 
-# With CUT_INPUT or CUT_OUTPUT, the connection of a copy breaks after this number of bytes.
+# With CUT_INPUT or CUT_OUTPUT, the connection of a copy breaks after this number of bytes. It cannot multiplex.
 SSH = """#!/bin/dash
+test "$1" != -M || exit 255
 log=/dev/null
 for word; do case $word in -E*) log=${word#-E} ;; -i*) test -e "${word#-i}" || exit 255 ;; esac; done
 echo "debug1: Entering interactive session." >"$log"
