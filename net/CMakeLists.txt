@@ -36,7 +36,8 @@ sf_library(sf_net
   sysctl.cc
   services/dnsmasq_check.cc
   services/leases.cc
-  services/dnsmasq_user.cc)
+  services/dnsmasq_user.cc
+  lan_bridges.cc)
 target_link_libraries(sf_net
   PUBLIC sf_base sf_process sf_protocols PkgConfig::SODIUM
   PRIVATE sf_templates PkgConfig::NETLINK PkgConfig::NFTABLES PkgConfig::ARCHIVE)

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <fmt/ranges.h>
+#include "net/lan_bridges.h"
 #include "net/nat_rules.h"
 #include "net/services_spec.h"
 #include "node/base/number.h"
@@ -85,6 +86,11 @@ Result<std::string> Ipv6NicRules(const std::string& table, const GuestNic& nic,
   return commands;
 }
 
+const char* TemplateFor(const GuestNic& nic) {
+  if (!nic.lan_bridge.empty()) return "lan_guest.nft";
+  return nic.gateway ? "any_address.nft" : "guest.nft";
+}
+
 struct Rules {
   std::string mark;
   std::string text;
@@ -97,7 +103,7 @@ Result<Rules> RulesOf(const std::string& cluster_id, const GuestNic& nic,
                  {"mac_digits", WithoutColons(nic.mac)}, {"mark", ""},
                  {"speaks", !nic.addresses.empty()},     {"addresses", json::array()}};
   for (const IpAddress address : nic.addresses) values["addresses"].push_back(ToString(address));
-  const char* const file = nic.gateway ? "any_address.nft" : "guest.nft";
+  const char* const file = TemplateFor(nic);
   values["gateway"] = ToString(nic.gateway.value_or(IpAddress()));
   values["gateway_mac"] = fmt::format("{:02x}", fmt::join(kGatewayMac, ":"));
   std::string fixed;
@@ -122,11 +128,29 @@ std::optional<std::string> After(const std::string& line, const std::string& key
   return second;
 }
 
-/// The changes that the tap's link needs.
-SetLink Difference(const Link& tap, const GuestNic& nic, int bridge) {
+/// Where a tap belongs.
+struct BridgePort {
+  int bridge = 0;  ///< 0: in none
+  int mtu = 0;
+};
+
+// A guest may start before the operator's bridge exists, as after a reboot.
+Result<BridgePort> BridgePortOf(const GuestNic& nic, const std::map<std::string, Link>& links) {
+  if (!nic.lan_bridge.empty()) {
+    const auto lan = FindLanBridge(links, nic.lan_bridge);
+    return lan ? BridgePort{lan->index, lan->mtu} : BridgePort{0, nic.mtu};
+  }
+  const auto bridge = links.find(BridgeName(nic.vni));
+  if (bridge == links.end()) return Fail(Code::kNotReady, "{} is not there", BridgeName(nic.vni));
+  return BridgePort{bridge->second.index, nic.mtu};
+}
+
+/// The changes that the tap's link needs. The kernel sets the bridge after the MAC address and MTU.
+SetLink Difference(const Link& tap, const GuestNic& nic, BridgePort port) {
   SetLink set{.index = tap.index};
-  if (tap.mtu != nic.mtu) set.mtu = nic.mtu;
-  if (tap.master != bridge) set.master = bridge;
+  if (!nic.lan_bridge.empty() && tap.mac != kLanPortMac) set.mac = kLanPortMac;
+  if (tap.mtu != port.mtu) set.mtu = port.mtu;
+  if (tap.master != port.bridge) set.master = port.bridge;
   if (!tap.up) set.up = true;
   return set;
 }
@@ -171,6 +195,16 @@ Result<std::size_t> GuestNics::RestoreRules(std::vector<GuestNic> nics) {
   return nics.size();
 }
 
+Result<void> GuestNics::Reconnect(std::vector<GuestNic> nics) {
+  const std::lock_guard lock(mutex_);
+  const auto taps = ReadTaps(TRY(TRY(Netlink::Open()).Links()));
+  std::erase_if(nics, [&taps](const GuestNic& nic) {
+    const auto tap = taps.find(TapName(nic.interface));
+    return nic.lan_bridge.empty() || tap == taps.end() || tap->second.master != 0;
+  });
+  return MakeAll(nics);
+}
+
 // Rules are loaded before the tap joins the bridge, and the tap becomes permanent last. So a
 // failure can leave a guest without a network, but never without rules. An invalid NIC does not
 // affect the others.
@@ -206,8 +240,7 @@ Result<GuestNics::Part> GuestNics::Prepare(const GuestNic& nic,
                                            std::vector<Tap>& made) const {
   const std::string name = TapName(nic.interface);
   const std::string alias = AliasOf(cluster_id_, nic);
-  const auto bridge = links.find(BridgeName(nic.vni));
-  if (bridge == links.end()) return Fail(Code::kNotReady, "{} is not there", BridgeName(nic.vni));
+  const BridgePort port = TRY(BridgePortOf(nic, links));
   const Rules wanted = TRY(RulesOf(cluster_id_, nic, templates_));
   Part part;
   const auto found = links.find(name);
@@ -218,7 +251,7 @@ Result<GuestNics::Part> GuestNics::Prepare(const GuestNic& nic,
                               NoLinkLocal{link.index}};
     TRY(netlink.Do(changes));
     made.push_back(std::move(tap));
-    part.plug = Difference(link, nic, bridge->second.index);
+    part.plug = Difference(link, nic, port);
     // A chain may outlive its tap, but it stays bound to the old device.
     part.rules = wanted.text;
     return part;
@@ -233,7 +266,7 @@ Result<GuestNics::Part> GuestNics::Prepare(const GuestNic& nic,
   }
   const auto loaded = chains.marks.find(name);
   if (loaded == chains.marks.end() || loaded->second != wanted.mark) part.rules = wanted.text;
-  SetLink plug = Difference(link, nic, bridge->second.index);
+  SetLink plug = Difference(link, nic, port);
   if (link.alias != alias) plug.alias = alias;
   if (plug != SetLink{.index = link.index}) part.plug = plug;
   return part;

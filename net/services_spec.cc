@@ -186,6 +186,7 @@ void ListFields(WantedNetwork& network, auto field) {
   field("any_address", network.any_address);
   field("restricted", network.restricted);
   field("netblock6", network.netblock6);
+  field("lan_bridge", network.lan_bridge);
 }
 
 void ListFields(WantedServices& services, auto field) {

@@ -20,6 +20,7 @@
 #include "net/checksums.h"
 #include "net/egress.h"
 #include "net/guest_door.h"
+#include "net/lan_bridges.h"
 #include "net/mesh.h"
 #include "net/nat_rules.h"
 #include "net/nftables.h"
@@ -94,6 +95,22 @@ Result<Link> AddPair(Netlink& host, const std::string& outer, const char* inner,
                       .mac = RandomPortMac(),
                       .peer_mac = mac}));
   return host.FindLink(outer);
+}
+
+/// Says how a leg is made.
+struct LegSpec {
+  int bridge = 0;  ///< 0: there is no leg
+  int mtu = 0;
+  Mac mac = kGatewayMac;
+  std::optional<Mac> port_mac = {};
+};
+
+/// Several networks may share a LAN, so each has its own MAC address, the same on every node.
+LegSpec LegOnLan(const std::map<std::string, Link>& links, const WantedNetwork& wanted) {
+  const auto bridge = FindLanBridge(links, wanted.lan_bridge);
+  if (!bridge) return {};
+  const auto byte = [&wanted](int shift) { return static_cast<std::uint8_t>(wanted.vni >> shift); };
+  return {bridge->index, bridge->mtu, {0x06, 0x53, 0x46, byte(16), byte(8), byte(0)}, kLanPortMac};
 }
 
 /// Connects the namespace to the host, for traffic that leaves the network.
@@ -220,16 +237,20 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
                                            const ServicesFolder::Network& network, BootTime now) {
   const WantedNetwork& wanted = network.wanted;
   const std::string alias = LegAlias(host.cluster_id, wanted.uuid);
-  const int bridge = TRY(FindBridge(links, alias, wanted.vni));
+  const bool is_lan = !wanted.lan_bridge.empty();
+  const LegSpec spec = is_lan ? LegOnLan(links, wanted)
+                              : LegSpec{TRY(FindBridge(links, alias, wanted.vni)), wanted.mtu};
+  if (spec.bridge == 0) return ServedNetwork(network, TRY(OpenOwnNamespace()), 0, 0, now);
   Home home(host.name_space);
   TRY(home.EnterNew());
 
-  if (wanted.any_address) TRY(TRY(Nftables::Open()).Run(kWithoutIpv6));
+  if (wanted.any_address || is_lan) TRY(TRY(Nftables::Open()).Run(kWithoutIpv6));
   // The other end is created in this process's namespace. The socket still refers to the host's.
   const int leg =
-      TRY(AddPair(host.netlink, LegName(wanted.vni), kInside, wanted.mtu, kGatewayMac)).index;
-  const Change outer[] = {SetLink{.index = leg, .alias = alias, .master = bridge}, NoLinkLocal{leg},
-                          SetLink{.index = leg, .up = true}};
+      TRY(AddPair(host.netlink, LegName(wanted.vni), kInside, spec.mtu, spec.mac)).index;
+  const Change outer[] = {
+      SetLink{.index = leg, .alias = alias, .master = spec.bridge, .mac = spec.port_mac},
+      NoLinkLocal{leg}, SetLink{.index = leg, .up = true}};
   Netlink netlink = TRY(Netlink::Open());
   const int eth0 = TRY(netlink.FindLink(kInside)).index;
   const Change inner[] = {
@@ -254,7 +275,7 @@ Result<ServedNetwork> ServedNetwork::Start(const Host& host,
     (void)host.netlink.Do(RemoveLink{leg});
     return tl::unexpected(std::move(joined).error());
   }
-  return ServedNetwork(network, TRY(OpenOwnNamespace()), bridge, *way_out, now);
+  return ServedNetwork(network, TRY(OpenOwnNamespace()), spec.bridge, *way_out, now);
 }
 
 void ServedNetwork::Connect(const Host& host, GuestDoor::Request request) {
@@ -277,6 +298,11 @@ void ServedNetwork::Connect(const Host& host, GuestDoor::Request request) {
 
 bool ServedNetwork::IsConnected(const std::map<std::string, Link>& links) const {
   const auto leg = links.find(LegName(wanted().vni));
+  if (!is_mesh()) {
+    const LegSpec spec = LegOnLan(links, wanted());
+    if (bridge_ == 0) return spec.bridge == 0;
+    if (leg != links.end() && leg->second.mtu != spec.mtu) return false;
+  }
   return leg != links.end() && leg->second.master == bridge_;
 }
 

@@ -30,6 +30,9 @@ Result<FileDescriptor> OpenServed(pid_t process, int descriptor, const std::stri
 /// veth pair, the leg, to the network's bridge. With NAT, another pair, the way out, leads to the
 /// host, and the namespace translates packets between the two.
 ///
+/// On a LAN, the namespace only connects to guests. If this node lacks the LAN's bridge, the host's
+/// own namespace and routes do that.
+///
 /// Only this process keeps the namespace open, and the links belong to the namespace. So however
 /// the process ends, the kernel removes all of it.
 ///
@@ -62,6 +65,7 @@ class ServedNetwork {
             {refused_.begin(), refused_.end()},
             {full_.begin(), full_.end()}};
   }
+  bool is_mesh() const { return wanted().lan_bridge.empty(); }
   int bridge() const { return bridge_; }  ///< this node's end of the mesh
   /// The addresses that are routed here from outside.
   std::set<IpAddress> outside() const;

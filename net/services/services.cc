@@ -79,7 +79,9 @@ void Services::TellTerm(BootTime now) {
   auto next = served_.upper_bound(told_);
   if (next == served_.end()) next = served_.begin();
   told_ = next->first;
-  terms_.Tell(next->second.bridge(), term_, wanted_.services.term_key);
+  const auto is_mesh = [](const auto& each) { return each.second.is_mesh(); };
+  const auto mesh = is_mesh(*next) ? next : std::ranges::find_if(served_, is_mesh);
+  if (mesh != served_.end()) terms_.Tell(mesh->second.bridge(), term_, wanted_.services.term_key);
   next->second.RepeatCheck(now);
   log::IfFailed("reading counters", next->second.ReadCounters(Host()));
 }
@@ -177,7 +179,8 @@ void Services::StopDisconnected(BootTime now) {
   if (!links) return log::Warn("{}", links.error().message);
   const auto is_cut = [&](const ServedNetwork& served) { return !served.IsConnected(*links); };
   for (const auto& [uuid, served] : served_) {
-    if (is_cut(served)) log::Warn("somebody deleted a link of a network network={}", uuid);
+    if (is_cut(served) && served.is_mesh())
+      log::Warn("somebody deleted a link of a network network={}", uuid);
   }
   Stop(is_cut);
 }
@@ -202,7 +205,7 @@ bool Services::StartMissing(BootTime now) {
       errors_.erase(uuid);
       // Start dnsmasq now, while the next network is being created.
       auto& served = served_.emplace(uuid, *std::move(started)).first->second;
-      terms_.Tell(served.bridge(), term_, wanted_.services.term_key);
+      if (served.is_mesh()) terms_.Tell(served.bridge(), term_, wanted_.services.term_key);
       if (const auto kept = served.Keep(Host(), now); !kept) errors_[uuid] = kept.error();
     } else if (errors_.insert_or_assign(uuid, started.error()).second) {
       log::Warn("a network is not served network={}: {}", uuid, started.error().message);

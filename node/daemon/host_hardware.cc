@@ -5,9 +5,12 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "compute/domain_xml.h"
 #include "compute/tpm.h"
+#include "net/lan_bridges.h"
+#include "node/model/lan.h"
 
 namespace sf {
 
@@ -27,6 +30,8 @@ Hardware HostHardware::Describe(double ram_ratio) const {
   for (PciDevice& device : hardware.devices) {
     if (device.problem.empty()) device.problem = lack_for_devices_;
   }
+  if (auto bridges = net::ReadLanBridges()) hardware.bridges = *std::move(bridges);
+  std::erase_if(hardware.bridges, [](const auto& one) { return !CheckBridgeName(one.first); });
   return hardware;
 }
 

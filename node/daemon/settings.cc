@@ -219,8 +219,10 @@ std::string LocalUrl(const Config& config) {
 Result<void> EnsureFloatingNetwork(const Config& config, store::Store& store) {
   const Netblock netblock = TRY(store.networks.EnsureFloating(config.floating_network));
   if (netblock == config.floating_network) return {};
-  log::Warn("FLOATING_NETWORK is not used, as addresses of another are taken wanted={} used={}",
-            ToString(config.floating_network), ToString(netblock));
+  log::Warn(
+      "FLOATING_NETWORK is not used, as addresses of another are taken, or a LAN has some of its "
+      "own wanted={} used={}",
+      ToString(config.floating_network), ToString(netblock));
   return {};
 }
 

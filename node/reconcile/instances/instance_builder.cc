@@ -59,12 +59,14 @@ images::ConfigDriveInterface ToDriveInterface(const Interface& interface, const 
   drive.ipv4 = interface.ipv4;
   drive.prefix = network.netblock.prefix_length();
   if (network.provide_nat) drive.gateway = ToString(network.netblock.gateway());
+  if (network.lan) drive.gateway = ToString(network.lan->router);
   if (network.HasResolver()) drive.search_domain = kGuestDomain;
   return drive;
 }
 
-/// Empty for a network without DNS and NAT.
+/// Empty for a mesh without DNS and NAT.
 std::string DnsServerOf(const Network& network, const std::string& outside) {
+  if (network.lan) return ToString(network.lan->dns_server);
   if (network.HasResolver()) return ToString(network.netblock.gateway());
   return network.provide_nat ? outside : "";
 }

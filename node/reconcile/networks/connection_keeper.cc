@@ -18,7 +18,7 @@ net::GuestBridges BridgesOfGuests(const store::Picture& rows, const NodeId& node
   for (const Instance* const instance : rows.List({.node = node})) {
     for (const Interface& interface : instance->interfaces) {
       const auto network = rows.networks.find(interface.network);
-      if (network == rows.networks.end()) continue;
+      if (network == rows.networks.end() || network->second->lan) continue;
       const std::string bridge = net::BridgeName(network->second->vni);
       guests[interface.mac] = static_cast<int>(::if_nametoindex(bridge.c_str()));
     }

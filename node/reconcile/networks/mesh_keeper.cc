@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "net/lan_bridges.h"
 #include "net/mesh.h"
 #include "node/base/log.h"
 #include "node/base/release.h"
@@ -17,15 +18,36 @@ using namespace std::chrono_literals;
 constexpr int kMeshTicks = 10;
 constexpr int kTicksUntilSettled = 2;
 
+/// Guests of a LAN whose bridge is missing get the MTU of Ethernet.
+int LanMtu(const Lan& lan, const net::Kernel& kernel) {
+  constexpr int kEthernetMtu = 1500;
+  const auto bridge = std::ranges::find(kernel.links, lan.bridge, &net::Link::name);
+  return bridge == kernel.links.end() ? kEthernetMtu : bridge->mtu;
+}
+
+Result<void> CheckLanBridges(const std::vector<net::GuestNic>& nics, const net::Kernel& kernel) {
+  std::map<std::string, net::Link> links;
+  for (const net::Link& link : kernel.links) links[link.name] = link;
+  for (const net::GuestNic& nic : nics) {
+    if (nic.lan_bridge.empty()) continue;
+    if (const auto bridge = net::FindLanBridge(links, nic.lan_bridge); !bridge) {
+      return Fail(Code::kNotReady, "guests cannot join the bridge {}, because {}", nic.lan_bridge,
+                  bridge.error().message);
+    }
+  }
+  return {};
+}
+
 /// `instance`: that of the interface; null if its row is not known yet.
 Result<net::GuestNic> ToGuestNic(const Instance* instance, const Interface& interface,
-                                 const Network& network, int mtu) {
+                                 const Network& network, int mesh_mtu, const net::Kernel& kernel) {
   net::GuestNic nic{.interface = interface.uuid,
                     .instance = interface.instance,
                     .vni = network.vni,
-                    .mtu = mtu,
+                    .mtu = network.lan ? LanMtu(*network.lan, kernel) : mesh_mtu,
                     .mac = interface.mac,
                     .timed = instance != nullptr && !instance->member.group.empty()};
+  if (network.lan) nic.lan_bridge = network.lan->bridge;
   nic.has_ipv6 = network.netblock6.has_value();
   nic.address6 = Ipv6Of(interface);
   if (network.any_address) nic.gateway = network.netblock.gateway();
@@ -39,7 +61,7 @@ Result<net::GuestNic> ToGuestNic(const Instance* instance, const Interface& inte
 std::map<net::Vni, NetworkId> Networks(const store::Picture& rows) {
   std::map<net::Vni, NetworkId> networks;
   for (const auto& [id, network] : rows.networks) {
-    if (network->vni != 0) networks[network->vni] = id;
+    if (network->vni != 0 && !network->lan) networks[network->vni] = id;
   }
   return networks;
 }
@@ -157,13 +179,12 @@ Result<MeshKeeper::Pass> MeshKeeper::Keep() {
     pass.line = {mtu - (wanted.encrypted ? net::kWireGuardOverhead : 0), wanted.encrypted};
   }
   const auto guarded = guard_.Keep(Senders(kernel));
-  if (!nics) {
-    pass.nics = tl::unexpected(nics.error());
-  } else if (rows) {
-    const auto wanted_nics = Nics(**rows, kernel);
-    pass.nics = wanted_nics ? nics_.Keep(*wanted_nics, *nics)
-                            : Result<void>(tl::unexpected(wanted_nics.error()));
-  }
+  pass.nics = [&]() -> Result<void> {
+    if (!nics) return tl::unexpected(nics.error());
+    const auto wanted_nics = TRY(Nics(*rows.value_or(rows_.Last()), kernel));
+    TRY(rows ? nics_.Keep(wanted_nics, *nics) : nics_.Reconnect(wanted_nics));
+    return CheckLanBridges(wanted_nics, kernel);
+  }();
   if (!guarded) pass.nics = guarded;
   if (guarded && pass.outcome.errors.empty()) encrypted_.Write(state);
   return pass;
@@ -231,7 +252,7 @@ Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,
       const auto network = rows.networks.find(interface.network);
       // libvirt has refused it, or its network is newer than the list.
       if (interface.state == "error" || network == rows.networks.end()) continue;
-      nics.push_back(TRY(ToGuestNic(instance, interface, *network->second, mtu)));
+      nics.push_back(TRY(ToGuestNic(instance, interface, *network->second, mtu, kernel)));
     }
   }
   return nics;
@@ -270,20 +291,23 @@ Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interf
     (void)encryption_.Keep(*rows, current, *cluster_());
   const net::Kernel kernel = TRY(mesh_.Read());
   const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
-  const net::WantedMeshes wanted{.networks = {{network.vni, network.uuid}},
-                                 .peers = Peers(current ? rows.get() : nullptr, kernel),
-                                 .all = false,
-                                 .encrypted = encrypted};
-  const auto outcome = TRY(mesh_.Keep(wanted, kernel));
-  const auto error = outcome.errors.find(network.uuid);
-  if (error != outcome.errors.end()) return tl::unexpected(error->second);
-  TRY(guard_.Cover(network.vni, Senders(kernel)));
+  if (!network.lan) {
+    const net::WantedMeshes wanted{.networks = {{network.vni, network.uuid}},
+                                   .peers = Peers(current ? rows.get() : nullptr, kernel),
+                                   .all = false,
+                                   .encrypted = encrypted};
+    const auto outcome = TRY(mesh_.Keep(wanted, kernel));
+    const auto error = outcome.errors.find(network.uuid);
+    if (error != outcome.errors.end()) return tl::unexpected(error->second);
+    TRY(guard_.Cover(network.vni, Senders(kernel)));
+  }
   const auto last = rows_.Last();
   const auto row = last->instances.find(interface.instance);
   const Instance* const instance = row == last->instances.end() ? nullptr : row->second.get();
-  const net::GuestNic nic = TRY(ToGuestNic(instance, interface, network, mtu));
+  const net::GuestNic nic = TRY(ToGuestNic(instance, interface, network, mtu, kernel));
   TRY(nics_.Make({&nic, 1}));
-  return MeshEnd{net::TapName(interface.uuid), mtu - (encrypted ? net::kWireGuardOverhead : 0)};
+  const int overhead = encrypted && !network.lan ? net::kWireGuardOverhead : 0;
+  return MeshEnd{net::TapName(interface.uuid), nic.mtu - overhead};
 }
 
 Result<void> MeshKeeper::LetMembersSend(const store::Picture& rows,

@@ -19,7 +19,8 @@ Result<net::WantedNetwork> DescribeNetwork(const Network& network,
   wanted.uuid = network.uuid;
   wanted.vni = network.vni;
   wanted.netblock = network.netblock;
-  wanted.gateway = network.netblock.gateway();
+  wanted.gateway = network.lan ? network.lan->service_address() : network.netblock.gateway();
+  if (network.lan) wanted.lan_bridge = network.lan->bridge;
   wanted.mtu = mtu;
   wanted.dhcp = network.provide_dhcp;
   wanted.dns = network.HasResolver();
