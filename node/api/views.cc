@@ -161,6 +161,12 @@ NetworkView View(const Network& network) {
   view.any_address = network.any_address;
   view.ipv6 = network.netblock6.has_value();
   if (network.netblock6) view.netblock6 = ToString(*network.netblock6);
+  if (const auto& lan = network.lan) {
+    view.bridge = lan->bridge;
+    view.range = ToString(lan->range);
+    view.router = ToString(lan->router);
+    view.dns_server = ToString(lan->dns_server);
+  }
   view.floating_gateway = IfSet(network.floating_gateway);
   view.vxid = network.vni;
   view.state = network.state;

@@ -35,6 +35,7 @@ sf_library(sf_control
   networks/network_edits.cc
   networks/network_request.cc
   networks/networks.cc
-  nodes/nodes.cc)
+  nodes/nodes.cc
+  networks/lans.cc)
 target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

@@ -16,6 +16,7 @@
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/successor.h"
+#include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
@@ -48,6 +49,7 @@ Result<ChangeView> TryNetworkStep(Context& context, const Request& request,
   const Network network =
       TRY(Owned(request.caller, step, context.store.networks.Find(NetworkId(*step.uuid))));
   if (!step.request.is_null()) return ChangeNetwork(context, request, network);
+  TRY(CheckMayChange(request.caller, network));
   TRY(context.store.networks.Delete(network.uuid, /*wait=*/true));
   return ChangeView{.verdict = ChangeVerdict::kDelete, .uuid = *step.uuid};
 }

@@ -53,6 +53,7 @@ sf_library(sf_store
   revival.cc
   nodes/shared_secrets.cc
   access/machine_keys.cc
-  backup_schedule.cc)
+  backup_schedule.cc
+  networks/lan_rules.cc)
 target_include_directories(sf_store PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_store PUBLIC sf_model sf_base PRIVATE mysqlcppconn PkgConfig::SODIUM OpenSSL::Crypto)

@@ -165,7 +165,7 @@ void ListFields(Network& network, auto field) {
   field("provide_dhcp", network.provide_dhcp);
   field("provide_nat", network.provide_nat);
   field("provide_dns", network.provide_dns);
-  field("floating_gateway", network.floating_gateway);
+  field("floating_gateway", network.floating_gateway, "IF(n.lan IS NULL, n.floating_gateway, '')");
   field("routed", network.routed);
   field("vni", network.vni);
   field("state", network.state);
@@ -177,6 +177,7 @@ void ListFields(Network& network, auto field) {
         "(SELECT s.reach FROM namespaces s WHERE s.name = n.namespace)");
   field("any_address", network.any_address);
   field("netblock6", network.netblock6);
+  field("lan", network.lan);
 }
 
 void ListFields(Group& group, auto field) {

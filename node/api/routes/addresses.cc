@@ -15,10 +15,14 @@ void AddFixed(const Network& network, std::vector<AddressView>& list) {
   const bool floating = network.uuid == kFloatingNetwork;
   list.push_back(
       {ToString(block.network()), "network", UserOf(network), "names the network itself"});
-  list.push_back({ToString(block.gateway()), "gateway", UserOf(network),
-                  floating ? "reserved for an outside router" : "the router"});
+  list.push_back({ToString(network.lan ? network.lan->router : block.gateway()), "gateway",
+                  UserOf(network), floating ? "reserved for an outside router" : "the router"});
   list.push_back(
       {ToString(block.broadcast()), "broadcast", UserOf(network), "reaches all its instances"});
+  if (network.lan) {
+    list.push_back({ToString(network.lan->service_address()), "network", UserOf(network),
+                    "the source of sf ssh and health checks"});
+  }
 }
 
 void AddOutside(const Network& network, std::vector<AddressView>& list) {

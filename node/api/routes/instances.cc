@@ -127,7 +127,8 @@ Result<std::vector<InterfaceView>> Interfaces(Context& api, const Call& call) {
 Result<InterfaceView> AddInterface(Context& api, const Call& call, const InterfaceAdd& request) {
   const Instance instance = TRY(Resolve(api, call));
   const bool names_model = IsGiven(call.body.at("network"), "model");
-  return View(TRY(control::AddInterface(api.control, instance, request.network, names_model)));
+  return View(
+      TRY(control::AddInterface(api.control, call.caller, instance, request.network, names_model)));
 }
 
 Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {

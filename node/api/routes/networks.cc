@@ -54,7 +54,8 @@ Result<NetworkView> Show(Context& api, const Call& call) {
 }
 
 Result<NetworkView> Delete(Context& api, const Call& call) {
-  const Network network = TRY(control::DeleteNetwork(api.control, TRY(Resolve(api, call))));
+  const Network network =
+      TRY(control::DeleteNetwork(api.control, call.caller, TRY(Resolve(api, call))));
   return Describe(api, call, network).value_or(View(network));
 }
 
@@ -66,8 +67,8 @@ Result<ChangeView> Change(Context& api, const Call& call, const NetworkUpdate& r
 }
 
 Result<NetworkView> Undelete(Context& api, const Call& call) {
-  const NetworkId id = TRY(Resolve(api, call, NetworkState::kDeleteWait)).uuid;
-  return View(TRY(control::UndeleteNetwork(api.control, id)));
+  const Network network = TRY(Resolve(api, call, NetworkState::kDeleteWait));
+  return View(TRY(control::UndeleteNetwork(api.control, call.caller, network)));
 }
 
 Result<NetworkView> SetReach(Context& api, const Call& call, const ReachRequest& request) {
@@ -77,7 +78,7 @@ Result<NetworkView> SetReach(Context& api, const Call& call, const ReachRequest&
 Answer DeleteAll(Context& api, const Call& call, const DeleteNetworksRequest& request) {
   const NamespaceId name_space = TRY(control::ConfirmedNamespace(call.caller, request));
   const auto networks =
-      TRY(control::DeleteAllNetworks(api.control, name_space, request.clean_wait));
+      TRY(control::DeleteAllNetworks(api.control, call.caller, name_space, request.clean_wait));
   if (networks.in_use.empty()) return FromRows(call, ToApi(networks.deleted));
   // The API requires an object as the error here, because clients read which networks are left.
   const ErrorView refusal{.error = {{"deleted", networks.deleted}, {"unable", networks.in_use}},

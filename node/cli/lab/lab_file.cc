@@ -226,7 +226,8 @@ struct References {
     const std::string name = network["name"] = Trimmed(TextAt(network, "name"));
     TRY(Once(at, "network " + name));
     const auto netblock = Netblock::Parse(TextAt(network, "netblock"));
-    if (netblock) netblocks[name] = *netblock;
+    // On a LAN, the first address need not be the router's.
+    if (netblock && TextAt(network, "bridge").empty()) netblocks[name] = *netblock;
     return {};
   }
 

@@ -162,6 +162,7 @@ std::string StatusInWords(const NetworkView& network) {
 }
 
 std::string ServicesInWords(const NetworkView& network) {
+  if (network.bridge) return "LAN on " + *network.bridge;
   std::vector<std::string> services;
   if (network.provide_dhcp) services.emplace_back("DHCP");
   if (network.provide_nat) services.emplace_back("NAT");
@@ -328,11 +329,15 @@ Result<std::string> NetworkOnTerminal(ApiClient& /*client*/, const std::string& 
        {"Netblock", network.netblock},
        {"IPv6 netblock", network.netblock6},
        {"Services", ServicesInWords(network)},
-       {"May reach outside", network.provide_nat ? ReachInWords(network.reachable) : "nothing"},
+       {"Range", network.range},
+       {"Router", network.router},
+       {"Name server", network.dns_server},
+       {"May reach outside",
+        network.provide_nat || network.bridge ? ReachInWords(network.reachable) : "nothing"},
        {"Outside address", network.floating_gateway},
        {"Addresses", network.any_address ? "guests may use any" : ""},
        {"Namespace", network.name_space},
-       {"VXLAN", network.vxid},
+       {"VXLAN", network.bridge ? std::nullopt : std::optional(network.vxid)},
        {"UUID", network.uuid},
        {"Metadata", network.metadata}},
       style);

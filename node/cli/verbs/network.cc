@@ -34,18 +34,31 @@ View NetworkRecord() {
                             {"Floating gateway", &NetworkView::floating_gateway},
                             {"VXLAN id", &NetworkView::vxid},
                             {"State", &NetworkView::state},
-                            {"Metadata", &NetworkView::metadata}}));
+                            {"Metadata", &NetworkView::metadata},
+                            {"Bridge", &NetworkView::bridge},
+                            {"Range", &NetworkView::range},
+                            {"Router", &NetworkView::router},
+                            {"Name server", &NetworkView::dns_server}}));
 }
 
 Result<json> NetworkRequest(const Arguments& given) {
-  json body = {{"provide_dhcp", !Has(given, "no-dhcp")}, {"provide_nat", !Has(given, "no-nat")}};
+  const bool is_mesh = !Has(given, "bridge");
+  json body = {{"provide_dhcp", is_mesh ? !Has(given, "no-dhcp") : Has(given, "dhcp")},
+               {"provide_nat", is_mesh ? !Has(given, "no-nat") : Has(given, "nat")}};
   if (!Has(given, "netblock")) body["netblock"] = "auto";
   if (Has(given, "dns")) body["provide_dns"] = true;
   return body;
 }
 
-Result<void> CheckIsObeyed(ApiClient&, const Arguments& given, const std::string& answer) {
-  if (Has(given, "ipv6") && !TRY(ParseAnswer<NetworkView>(answer)).ipv6)
+Result<void> CheckIsObeyed(ApiClient& client, const Arguments& given, const std::string& answer) {
+  const auto made = TRY(ParseAnswer<NetworkView>(answer));
+  if (Has(given, "bridge") && !made.bridge) {
+    const bool is_deleted = client.Call(endpoints::kDeleteNetwork, {made.uuid}).has_value();
+    return Fail(Code::kConflict,
+                "this node has an older release without --bridge, and has made a mesh instead{}",
+                is_deleted ? ", which is deleted again: upgrade all nodes" : ": delete it");
+  }
+  if (Has(given, "ipv6") && !made.ipv6)
     return Fail(
         Code::kConflict,
         "this node has an older release, and has made the network without --ipv6: delete it");
@@ -125,6 +138,16 @@ std::vector<Parameter> NetworkParameters() {
        "guests may use any address, MAC address and IPv6 among themselves, as for keepalived "
        "or Kubernetes",
        &NetworkCreate::any_address, Type::kSwitch},
+      {"--bridge",
+       "put guests on the LAN of this bridge, which you made on the nodes (administrators only)",
+       &NetworkCreate::bridge},
+      {"--range",
+       "with --bridge: addresses that no other host gets, like 192.168.1.200-192.168.1.239",
+       &NetworkCreate::range},
+      {"--router", "with --bridge: the LAN's router (default: the netblock's first address)",
+       &NetworkCreate::router},
+      {"--dns-server", "with --bridge: the name server (default: the netblock's first address)",
+       &NetworkCreate::dns_server},
       NamespaceFlag()};
 }
 

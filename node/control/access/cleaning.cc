@@ -5,6 +5,7 @@
 
 #include "node/control/access/keys.h"
 #include "node/control/access/namespaces.h"
+#include "node/control/networks/lans.h"
 
 namespace sf::control {
 namespace {
@@ -52,10 +53,11 @@ Result<std::vector<std::string>> DeleteAllInstances(Context& context, const Name
   return deleted;
 }
 
-Result<DeletedNetworks> DeleteAllNetworks(Context& context, const NamespaceId& name, bool wait) {
+Result<DeletedNetworks> DeleteAllNetworks(Context& context, const Caller& caller,
+                                          const NamespaceId& name, bool wait) {
   DeletedNetworks networks;
   for (const Network& network : TRY(context.store.networks.List({.name_space = name}))) {
-    if (network.uuid == kFloatingNetwork) continue;
+    if (network.uuid == kFloatingNetwork || !CheckMayChange(caller, network)) continue;
     const auto done = context.store.networks.Delete(network.uuid, wait);
     const bool in_use = !done && done.error().code == Code::kConflict;
     if (!done && !in_use && done.error().code != Code::kNotFound)
@@ -94,7 +96,7 @@ Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
   if (request.with_namespace) TRY(CheckMayDeleteNamespace(context, caller, name));
   CleanView cleaned;
   cleaned.instances = TRY(DeleteAllInstances(context, name));
-  cleaned.networks = TRY(DeleteAllNetworks(context, name, /*wait=*/true)).deleted;
+  cleaned.networks = TRY(DeleteAllNetworks(context, caller, name, /*wait=*/true)).deleted;
   cleaned.artifacts = TRY(DeleteAllArtifacts(context, name));
   if (!request.with_namespace) return cleaned;
   const auto done = context.store.namespaces.Delete(name);

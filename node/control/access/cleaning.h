@@ -22,8 +22,10 @@ Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequ
 /// Also deletes the groups. Returns the UUIDs of the instances.
 Result<std::vector<std::string>> DeleteAllInstances(Context& context, const NamespaceId& name);
 
-/// With `wait`, a network in use is deleted with its last interface.
-Result<DeletedNetworks> DeleteAllNetworks(Context& context, const NamespaceId& name, bool wait);
+/// With `wait`, a network in use is deleted with its last interface. Networks that the caller may
+/// not change stay.
+Result<DeletedNetworks> DeleteAllNetworks(Context& context, const Caller& caller,
+                                          const NamespaceId& name, bool wait);
 
 /// Also deletes the unfinished uploads. Returns the UUIDs of the artifacts.
 Result<std::vector<std::string>> DeleteAllArtifacts(Context& context, const NamespaceId& name);

@@ -21,6 +21,7 @@
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
+#include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/schema.h"
@@ -268,6 +269,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   TRY(FitToArchitecture(context.architecture, wanted));
   TRY(FindNetworks(context, wanted.spec));
   TRY(CheckNetworksStay(context, wanted.spec));
+  TRY(CheckMayChooseMacs(context, request.caller, wanted.spec, instance.interfaces));
   // The images are not looked up if the request names them as before, because a name may be gone by
   // now.
   const Instance is = AsRequested(instance);

@@ -13,6 +13,7 @@
 #include "node/control/instances/password.h"
 #include "node/control/instances/scheduler.h"
 #include "node/control/instances/upgrade_check.h"
+#include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/instances/device_claims.h"
@@ -27,7 +28,8 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
   TRY(ChooseDefaults(context, wanted));
   wanted.uuid = InstanceId(MakeUuid());
-  return FindNetworks(context, wanted.spec);
+  TRY(FindNetworks(context, wanted.spec));
+  return CheckMayChooseMacs(context, caller, wanted.spec);
 }
 
 /// Returns the instances that have devices, if `wanted` needs one. A namespace that may have no
@@ -78,7 +80,9 @@ Result<Placement> RankAmong(std::vector<NodeRecord> nodes, const store::Picture&
     }
   }
   auto holders = TRY(HoldersBesides(context, wanted, leaving));
-  return Place(wanted, {nodes, *cluster, neighbours, members, std::move(holders)});
+  auto bridges = TRY(BridgesFor(context, wanted.spec));
+  return Place(wanted,
+               {nodes, *cluster, neighbours, members, std::move(holders), std::move(bridges)});
 }
 
 /// Cached rows may choose a node, because the database checks that choice again.

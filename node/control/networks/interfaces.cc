@@ -5,6 +5,7 @@
 
 #include "node/base/number.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/store/features.h"
 #include "node/types/error.h"
@@ -29,11 +30,19 @@ Result<Interface> InterfaceForPort(const Context& context, const Instance& insta
 
 }  // namespace
 
-Result<Interface> AddInterface(Context& context, const Instance& instance,
+Result<Interface> AddInterface(Context& context, const Caller& caller, const Instance& instance,
                                const InterfaceCreate& wanted, bool names_model) {
   InterfaceSpec spec = TRY(ToInterfaceSpec(wanted, "network"));
   if (instance.spec.windows && !names_model) spec.model = kWindowsNic;
-  spec.network = TRY(FindNetwork(context, instance.spec.name_space, spec.network_name)).uuid;
+  const Network network = TRY(FindNetwork(context, instance.spec.name_space, spec.network_name));
+  spec.network = network.uuid;
+  TRY(CheckMayChooseMac(caller, network, spec));
+  if (network.lan) {
+    const NodeRecord node = TRY(context.store.nodes.Find(instance.node));
+    if (const std::string lack = node.hardware.LacksBridge(network.lan->bridge); !lack.empty())
+      return InField("network", Fail(Code::kConflict, "instance {} is on node {}, which {}",
+                                     instance.spec.name, node.name, lack));
+  }
   const auto add = [&](Context& within) -> Result<Interface> {
     auto added = within.store.interfaces.Add(instance.uuid, spec);
     if (!added && !added.error().field.empty())

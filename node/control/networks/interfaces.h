@@ -12,7 +12,7 @@ namespace sf::control {
 
 /// Adds a NIC, which the node of the instance plugs in. Unless the request `names_model`, the NIC
 /// gets one that the guest has a driver for.
-Result<Interface> AddInterface(Context& context, const Instance& instance,
+Result<Interface> AddInterface(Context& context, const Caller& caller, const Instance& instance,
                                const InterfaceCreate& wanted, bool names_model);
 
 /// An empty list of `open_ports` opens all ports. Without a list, they stay as they are.

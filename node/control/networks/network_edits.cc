@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "node/control/networks/lans.h"
 #include "node/store/features.h"
 
 namespace sf::control {
@@ -21,6 +22,11 @@ Result<Reach> AdmitReach(const Context& context, const nlohmann::json& list) {
 
 Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list) {
+  if (network.lan)
+    return Fail(
+        Code::kConflict,
+        "network {} is on a LAN, so its guests pass no gateway that could limit their reach",
+        network.name);
   if (!network.provide_nat)
     return Fail(Code::kConflict, "network {} has no NAT, so its guests reach nothing outside",
                 network.uuid);
@@ -29,7 +35,8 @@ Result<Network> SetNetworkReach(Context& context, const Network& network,
   return context.store.networks.Find(network.uuid);
 }
 
-Result<Network> DeleteNetwork(Context& context, Network network) {
+Result<Network> DeleteNetwork(Context& context, const Caller& caller, Network network) {
+  TRY(CheckMayChange(caller, network));
   TRY(context.store.networks.Delete(network.uuid, /*wait=*/true));
   WakeAll(context);
   // The deletion is stored, even if the database does not answer now.
@@ -37,9 +44,10 @@ Result<Network> DeleteNetwork(Context& context, Network network) {
   return context.store.networks.Find(network.uuid).value_or(network);
 }
 
-Result<Network> UndeleteNetwork(Context& context, const NetworkId& id) {
-  TRY(context.store.networks.Undelete(id));
-  return context.store.networks.Find(id);
+Result<Network> UndeleteNetwork(Context& context, const Caller& caller, const Network& network) {
+  TRY(CheckMayChange(caller, network));
+  TRY(context.store.networks.Undelete(network.uuid));
+  return context.store.networks.Find(network.uuid);
 }
 
 Result<std::string> RouteAddress(Context& context, const NetworkId& id) {

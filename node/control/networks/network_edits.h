@@ -20,9 +20,9 @@ Result<Network> SetNetworkReach(Context& context, const Network& network,
                                 const nlohmann::json& list);
 
 /// A network in use is deleted with its last interface.
-Result<Network> DeleteNetwork(Context& context, Network network);
+Result<Network> DeleteNetwork(Context& context, const Caller& caller, Network network);
 
-Result<Network> UndeleteNetwork(Context& context, const NetworkId& id);
+Result<Network> UndeleteNetwork(Context& context, const Caller& caller, const Network& network);
 
 /// Returns the floating address that is now routed to the network.
 Result<std::string> RouteAddress(Context& context, const NetworkId& id);

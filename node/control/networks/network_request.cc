@@ -2,6 +2,8 @@
 #include "node/control/networks/network_request.h"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "node/base/host_name.h"
@@ -56,6 +58,73 @@ Result<std::vector<DnsRecord>> ParseDnsRecords(const std::vector<DnsEntry>& entr
   return records;
 }
 
+/// Refuses the features of a mesh. Only `body` shows whether a caller has asked for a default.
+Result<void> CheckFitsLan(const json& body, const Network& network) {
+  const auto asks = [&body](const char* flag) {
+    return ReadField<bool>(body, flag).value_or(false);
+  };
+  for (const auto& [field, is_asked, why] :
+       {std::tuple("reach", !network.reach.empty(), "guests pass no gateway that could enforce it"),
+        {"provide_nat", asks("provide_nat"), "guests use the LAN's router"},
+        {"provide_dhcp", asks("provide_dhcp"), "it would answer other hosts of the LAN"},
+        {"dns", !network.dns_records.empty(), "guests use the LAN's name server"},
+        {"provide_dns", network.provide_dns, "guests use the LAN's name server"},
+        {"ipv6", asks("ipv6"), "IPv6 comes from the LAN's router"},
+        {"any_address", network.any_address, "guests could take the addresses of other hosts"}}) {
+    if (is_asked) return WrongField(field, "cannot be combined with bridge: {}", why);
+  }
+  return {};
+}
+
+Result<IpAddress> ParseAddressOr(const char* field, const std::optional<std::string>& text,
+                                 IpAddress otherwise) {
+  if (!text) return otherwise;
+  const auto address = IpAddress::Parse(*text);
+  if (!address) return WrongField(field, "{:.40} is not an IPv4 address", *text);
+  return *address;
+}
+
+Result<Lan> ParseLan(const NetworkSettings& request, const Netblock& block) {
+  Lan lan{.bridge = request.bridge.value_or("")};
+  if (const auto named = CheckBridgeName(lan.bridge); !named) return Blame("bridge", named.error());
+  if (block == Netblock())
+    return WrongField("netblock", "must be that of the LAN, like 192.168.1.0/24");
+  if (!request.range)
+    return WrongField("range", "is missing: name addresses that no other host of the LAN gets");
+  const auto range = AddressRange::Parse(*request.range);
+  if (!range) return Blame("range", range.error());
+  lan.range = *range;
+  lan.router = TRY(ParseAddressOr("router", request.router, block.gateway()));
+  lan.dns_server = TRY(ParseAddressOr("dns_server", request.dns_server, block.gateway()));
+
+  const AddressRange hosts{block.At(1), block.At(block.size() - 2)};
+  if (!hosts.Contains(range->first) || !hosts.Contains(range->last))
+    return WrongField("range", "must lie within {}", ToString(hosts));
+  if (range->first == range->last)
+    return WrongField("range", "needs two addresses or more: the cluster itself uses the last one");
+  if (!hosts.Contains(lan.router))
+    return WrongField("router", "must lie within {}", ToString(hosts));
+  if (range->Contains(lan.router))
+    return WrongField("range", "contains {}, the address of the router", ToString(lan.router));
+  if (lan.dns_server == lan.service_address())
+    return WrongField("dns_server",
+                      "is the last address of the range, which the cluster itself uses");
+  return lan;
+}
+
+/// Puts `network` on a LAN if the request names a bridge.
+Result<void> ReadLanFields(const json& body, const NetworkSettings& request, Network& network) {
+  if (request.bridge) {
+    TRY(CheckFitsLan(body, network));
+    network.lan = TRY(ParseLan(request, network.netblock));
+    network.provide_dhcp = network.provide_nat = false;
+  } else if (request.range || request.router || request.dns_server) {
+    return WrongField("bridge",
+                      "is missing: only a network on a LAN has range, router and dns_server");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
@@ -83,6 +152,7 @@ Result<Network> ParseNetworkRequest(const json& body, const Caller& caller) {
   network.provide_dns =
       request.provide_dns || !network.reach.empty() || !network.dns_records.empty();
   network.any_address = request.any_address;
+  TRY(ReadLanFields(body, request, network));
   if (!network.reach.empty() && !network.provide_nat) {
     return WrongField("reach", "needs provide_nat: without NAT, guests reach nothing outside");
   }

@@ -11,6 +11,7 @@
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/metadata.h"
+#include "node/control/networks/lans.h"
 #include "node/control/networks/network_edits.h"
 #include "node/control/networks/network_request.h"
 #include "node/control/references.h"
@@ -82,6 +83,7 @@ Result<void> CheckNodesCarryIpv6(const Context& context) {
 
 Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
   if (wanted.any_address) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
+  if (wanted.lan) TRY(context.store.nodes.CheckAllKnow(store::kLanSchema));
   if (wanted.netblock6) TRY(CheckNodesCarryIpv6(context));
   TRY(CheckAllObey(context, wanted.reach));
   wanted.uuid = NetworkId(MakeUuid());
@@ -93,6 +95,14 @@ Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_pla
     return records.empty() ? made : within.store.networks.Find(made.uuid);
   };
   return records.empty() ? make(context) : Together<Network>(context, store::Finish::kCommit, make);
+}
+
+void CompareLans(const Lan& is, const Lan& wanted, std::vector<Difference>& differences) {
+  NoteDifference(differences, {"bridge", is.bridge, wanted.bridge, false});
+  NoteDifference(differences,
+                 {"dns_server", ToString(is.dns_server), ToString(wanted.dns_server), true});
+  NoteDifference(differences, {"range", ToString(is.range), ToString(wanted.range), true});
+  NoteDifference(differences, {"router", ToString(is.router), ToString(wanted.router), true});
 }
 
 std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted) {
@@ -116,11 +126,15 @@ std::vector<Difference> CompareNetworks(const Network& is, const Network& wanted
                  {"provide_dns", is.provide_dns, is.provide_dns || wanted.provide_dns, true});
   NoteDifference(differences, {"provide_nat", is.provide_nat, wanted.provide_nat, false});
   NoteDifference(differences, {"reach", ReachView(is.reach), ReachView(wanted.reach), true});
+  if (is.lan && wanted.lan) CompareLans(*is.lan, *wanted.lan, differences);
+  if (!is.lan && wanted.lan)
+    NoteDifference(differences, {"bridge", nullptr, wanted.lan->bridge, false});
   return differences;
 }
 
 Result<void> ChangeNetworkInPlace(Context& context, const Network& is, const Network& wanted) {
   if (wanted.provide_dns && !is.provide_dns) TRY(context.store.networks.ProvideDns(is.uuid));
+  if (wanted.lan && wanted.lan != is.lan) TRY(context.store.networks.SetLan(is.uuid, *wanted.lan));
   if (wanted.reach != is.reach) {
     TRY(CheckAllObey(context, wanted.reach));
     TRY(context.store.networks.SetReach(is.uuid, wanted.reach));
@@ -230,7 +244,9 @@ Result<void> WithDefaultNetwork(Context& context, const Caller& caller, const In
 
 Result<Network> CreateNetwork(Context& context, const Request& request) {
   const Network wanted = TRY(ParseNetworkRequest(request.body, request.caller));
+  TRY(CheckMayChange(request.caller, wanted));
   TRY(CheckHasNoLookAlike(context, request, wanted));
+  if (wanted.lan) TRY(WarnOfMissingBridges(context, request, *wanted.lan));
   return MakeNetwork(context, wanted);
 }
 
@@ -243,6 +259,15 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
       TRY(ParseNetworkRequest(TRY(InNamespace(request.body, network.name_space)), request.caller));
   if (wanted.name != network.name) return WrongField("name", "cannot be changed");
   if (wanted.netblock == Netblock()) wanted.netblock = network.netblock;
+  // An older sf leaves the bridge out of the files that it exports.
+  if (network.lan && !wanted.lan) {
+    return InField("bridge", Fail(Code::kConflict,
+                                  "network {} is on the bridge {}, which the request lacks: add "
+                                  "bridge and range, or delete the network to get a mesh",
+                                  network.name, network.lan->bridge));
+  }
+  if (wanted.lan != network.lan || wanted.netblock != network.netblock)
+    TRY(CheckMayChange(request.caller, wanted));
   ChangeView change = VerdictOn(network.uuid.value, CompareNetworks(network, wanted));
   if (change.verdict == ChangeVerdict::kUnchanged) return change;
   TRY(CheckMayReplace(change, request.body));

@@ -9,6 +9,7 @@
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/instance_states.h"
+#include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 
@@ -322,6 +323,7 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
     TRY(LockLive(session, name));
     TRY(session.Execute("UPDATE namespaces SET reach = ?, version = version + 1 WHERE name = ?",
                         fmt::format("{}", fmt::join(reach, " ")), name));
+    TRY(CheckReachHolds(session, name));
     TRY(session.Execute(
         "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
         name));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/networks/address_pool.h"
 
+#include "node/store/networks/lan_rules.h"
 #include "node/store/records.h"
 #include "node/types/error.h"
 
@@ -9,10 +10,11 @@
 namespace sf::store {
 namespace {
 
-/// The first free address for an instance.
-Result<IpAddress> FirstFree(Session& session, const LockedNetwork& network) {
-  const IpAddress last{network.netblock.broadcast().value - 1};
-  for (IpAddress first{network.netblock.gateway().value + 1}; first <= last; ++first.value) {
+/// The first address of `range` that is neither taken nor in `skipped`.
+Result<IpAddress> FirstFree(Session& session, const LockedNetwork& network, AddressRange range,
+                            const std::set<IpAddress>& skipped) {
+  const IpAddress last = range.last;
+  for (IpAddress first = range.first; first <= last; ++first.value) {
     // The lowest free address is the first one, or follows a taken one.
     const auto rows = TRY(session.Query(
         "SELECT MIN(c.address) FROM (SELECT ? AS address UNION ALL SELECT address + 1 FROM"
@@ -21,16 +23,37 @@ Result<IpAddress> FirstFree(Session& session, const LockedNetwork& network) {
         first.value, network.uuid, first.value, last.value, network.uuid));
     if (rows.at(0).IsNull(0)) break;
     first.value = static_cast<std::uint32_t>(rows[0].Integer(0));
-    if (!network.in_use.contains(first)) return first;
+    if (!skipped.contains(first)) return first;
   }
   return WithShortage(Shortage::kAddress,
                       Fail(Code::kNoCapacity, "network {} has no free address", network.uuid));
 }
 
+// A node may have got an address of the range since the network was made.
+Result<IpAddress> ChooseOnLan(Session& session, const LockedNetwork& network, const Lan& lan,
+                              const std::string& wanted) {
+  std::set<IpAddress> skipped = TRY(SelectNodeAddresses(session));
+  if (wanted.empty()) {
+    skipped.insert(lan.dns_server);  // A guest becomes the name server only on request.
+    return FirstFree(session, network, lan.ForInstances(), skipped);
+  }
+  const auto address = IpAddress::Parse(wanted);
+  if (!address || !lan.ForInstances().Contains(*address)) {
+    return Fail(Code::kInvalid, "{:.40} is outside {}, the range for instances in network {}",
+                wanted, ToString(lan.ForInstances()), network.name);
+  }
+  if (!skipped.contains(*address)) return *address;
+  return Because(Reason::kAddressInUse,
+                 Fail(Code::kConflict, "{} is the address of a node", wanted));
+}
+
 Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
                          const std::string& wanted) {
-  if (wanted.empty()) return FirstFree(session, network);
+  if (network.lan) return ChooseOnLan(session, network, *network.lan, wanted);
   const Netblock& block = network.netblock;
+  if (wanted.empty())
+    return FirstFree(session, network, {{block.gateway().value + 1}, {block.broadcast().value - 1}},
+                     network.in_use);
   const auto address = IpAddress::Parse(wanted);
   if (!address) return Fail(Code::kInvalid, "{:.40} is not an IPv4 address", wanted);
   if (!block.Contains(*address)) {
@@ -56,7 +79,7 @@ Result<IpAddress> Choose(Session& session, const LockedNetwork& network,
 Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
   const auto rows =
       TRY(session.Query("SELECT namespace, state, netblock, provide_nat, provide_dns, "
-                        "CONCAT(floating_gateway, ' ', routed), name, netblock6"
+                        "CONCAT(floating_gateway, ' ', routed), name, netblock6, lan"
                         " FROM networks WHERE uuid = ? FOR UPDATE",
                         id));
   if (rows.empty()) return Fail(Code::kNotFound, "network {} not found", id);
@@ -72,6 +95,10 @@ Result<LockedNetwork> LockNetwork(Session& session, const NetworkId& id) {
                         .name = rows[0].Text(6)};
   if (network.state == NetworkState::kDeleted) {
     return Fail(Code::kNotFound, "network {} not found", id);
+  }
+  if (!rows[0].IsNull(8)) {
+    TRY(FromText(rows[0].Text(8), network.lan.emplace()));
+    return network;
   }
   if (!rows[0].IsNull(7)) network.netblock6 = TRY(Ipv6Netblock::Parse(rows[0].Text(7)));
   std::istringstream in_use(rows[0].Text(5));

@@ -11,6 +11,7 @@
 #include "node/base/uuid.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/networks/address_pool.h"
+#include "node/store/networks/lan_rules.h"
 #include "node/store/networks/network_store.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
@@ -29,9 +30,16 @@ std::string RandomMac() {
 }
 
 /// Uses the given MAC address, or if it is empty a random one that is free in the network.
-Result<void> InsertInterface(Session& session, Interface& interface, const std::string& mac) {
+Result<void> InsertInterface(Session& session, const LockedNetwork& network, Interface& interface,
+                             const std::string& mac) {
   for (int attempt = 1;; ++attempt) {
     interface.mac = mac.empty() ? RandomMac() : mac;
+    if (network.lan) {
+      auto unused = CheckMacIsFreeOnLans(session, network.uuid, interface.mac);
+      const bool is_taken = !unused && unused.error().code == Code::kConflict;
+      if (is_taken && mac.empty() && attempt < kMacAttempts) continue;
+      if (!unused) return unused;
+    }
     const auto inserted = session.Execute(
         "INSERT INTO interfaces (uuid, network_uuid, instance_uuid, position, mac, ipv4, floating,"
         " model, state, metadata, updated_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?, 'created', '{}',"
@@ -51,6 +59,10 @@ Result<void> InsertInterface(Session& session, Interface& interface, const std::
 /// Floating addresses need NAT, because they are reached through the network's gateway.
 Result<void> CheckFloats(const LockedNetwork& network) {
   if (network.provide_nat) return {};
+  if (network.lan)
+    return Fail(Code::kInvalid,
+                "network {} is on a LAN, which reaches its instances without floating addresses",
+                network.name);
   return Fail(
       Code::kInvalid,
       "network {} has no NAT (provide_nat), so its instances cannot have floating addresses",
@@ -77,7 +89,7 @@ Result<Interface> MakeInterface(Session& session, const LockedNetwork& network,
     TRY(CheckFloats(network));
     made.floating = TRY(TakeFloatingAddress(session, made.uuid.value));
   }
-  TRY(InsertInterface(session, made, spec.mac));
+  TRY(InsertInterface(session, network, made, spec.mac));
   return made;
 }
 
@@ -153,6 +165,7 @@ Result<Interface> HandOver(Session& session, Interface interface, const Interfac
                            const InstanceId& to) {
   const InterfaceId id = interface.uuid;
   const LockedNetwork network = TRY(LockNetwork(session, interface.network));
+  if (network.lan && !spec.mac.empty()) TRY(CheckMacIsFreeOnLans(session, network.uuid, spec.mac));
   constexpr auto kFree = "DELETE FROM addresses WHERE owner_uuid = ? AND network_uuid = ?";
   if (!spec.address.empty() && spec.address != interface.ipv4) {
     TRY(session.Execute(kFree, id, network.uuid));

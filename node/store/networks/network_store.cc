@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 #include "node/model/namespace.h"
 #include "node/store/access/namespace_limits.h"
+#include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
 
@@ -45,6 +46,13 @@ Result<Ipv6Netblock> AssignNetblock6(Session& session, const Network& network) {
   TRY(session.Execute("UPDATE networks SET netblock6 = ? WHERE uuid = ?", ToString(netblock),
                       network.uuid));
   return netblock;
+}
+
+Result<void> WriteLan(Session& session, const NetworkId& id, const Lan& lan) {
+  TRY(CheckRangeIsFree(session, id, lan));
+  TRY(session.Execute("UPDATE networks SET lan = ?, floating_gateway = ? WHERE uuid = ?",
+                      ToString(lan), kNotForOlderNodes, id));
+  return {};
 }
 
 /// Addresses of such a network would also be floating ones, which lead to other instances.
@@ -174,6 +182,10 @@ Result<Netblock> NetworkStore::EnsureFloating(const Netblock& netblock) {
     const auto taken = TRY(
         session.Query("SELECT 1 FROM addresses WHERE network_uuid = ? LIMIT 1", kFloatingNetwork));
     if (!taken.empty()) return floating.netblock;
+    for (const Network& other : TRY(SelectLans(session))) {
+      if (other.lan && other.lan->range.Overlaps({netblock.network(), netblock.broadcast()}))
+        return floating.netblock;
+    }
     TRY(session.Execute("UPDATE networks SET netblock = ?, version = version + 1 WHERE uuid = ?",
                         ToString(netblock), kFloatingNetwork));
     return netblock;
@@ -197,6 +209,10 @@ Result<Network> NetworkStore::Create(const Network& wanted, bool takes_the_place
       if (inserted || inserted.error().code != Code::kConflict) break;
     }
     TRY(std::move(inserted));
+    if (made.lan) {
+      TRY(WriteLan(session, made.uuid, *made.lan));
+      TRY(CheckReachHolds(session, made.name_space));
+    }
     if (made.netblock6) made.netblock6 = TRY(AssignNetblock6(session, made));
     TRY(events_.Add(session, {.object_type = "network",
                               .object = made.uuid.value,
@@ -264,6 +280,26 @@ Result<void> NetworkStore::ProvideDns(const NetworkId& id) {
   });
 }
 
+Result<void> NetworkStore::SetLan(const NetworkId& id, const Lan& lan) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockNetwork(session, id));
+    const AddressRange range = lan.ForInstances();
+    const auto outside =
+        TRY(session.Query("SELECT INET_NTOA(address) FROM addresses WHERE network_uuid = ?"
+                          " AND address NOT BETWEEN ? AND ? LIMIT 1",
+                          id, range.first.value, range.last.value));
+    if (!outside.empty()) {
+      return InField("range", Fail(Code::kConflict, "range leaves {} for instances, but one has {}",
+                                   ToString(range), outside[0].Text(0)));
+    }
+    TRY(WriteLan(session, id, lan));
+    return NoteChange(
+        session, events_, id,
+        fmt::format("range set to {}, router to {}, name server to {}", ToString(lan.range),
+                    ToString(lan.router), ToString(lan.dns_server)));
+  });
+}
+
 Result<void> NetworkStore::SetReach(const NetworkId& id, const Reach& reach) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockNetwork(session, id));
@@ -291,6 +327,10 @@ Result<std::string> NetworkStore::Route(const NetworkId& id) {
   return database_.Transaction<std::string>([&](Session& session) -> Result<std::string> {
     const Limits limits = TRY(LockNamespace(session, name_space));
     const LockedNetwork network = TRY(LockNetwork(session, id));
+    if (network.lan)
+      return Fail(Code::kInvalid,
+                  "network {} is on a LAN, so only the LAN's router can route addresses to it",
+                  network.name);
     if (!network.provide_nat) {
       return Fail(Code::kInvalid,
                   "network {} has no NAT (provide_nat), so no address can be routed to it", id);

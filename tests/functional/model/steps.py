@@ -247,6 +247,15 @@ class AllSteps(GroupSteps):
         return {("networks", made["uuid"]): {"name": name, "netblock": ANY if netblock == "auto" else netblock,
                                              "any_address": any_address}}
 
+    @step("POST /networks", "PUT /networks/{ref}", is_new=st.booleans())
+    def ask_for_lan(self, is_new):
+        network = self.pick("networks")
+        answer = self.send(self.owner, self.key, "POST /networks" if is_new else f"PUT /networks/{network['uuid']}", {
+            "name": network["name"], "netblock": "10.2.0.0/24", "bridge": "br0", "range": "10.2.0.8-10.2.0.9",
+            **({} if is_new else {"replace": True})})
+        promise(answer.status == 403, "no tenant gets onto a LAN", answer)
+        return {}
+
     @step("PUT /networks/{ref}/reach", "PUT /auth/namespaces/{name}/reach", of_all=st.booleans(),
           reach=one_of(None, [], ["192.0.2.0/24", "example.com"]))
     def reach(self, of_all, reach):

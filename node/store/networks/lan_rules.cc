@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/store/networks/lan_rules.h"
+
+#include <sstream>
+
+#include "node/store/networks/address_pool.h"
+#include "node/store/select.h"
+#include "node/types/error.h"
+
+namespace sf::store {
+
+Result<std::vector<Network>> SelectLans(Session& session) {
+  return SelectRecords<Network>(session, "n",
+                                "networks n WHERE n.lan IS NOT NULL AND n.state <> 'deleted'", {});
+}
+
+Result<std::set<IpAddress>> SelectNodeAddresses(Session& session) {
+  std::set<IpAddress> addresses;
+  for (const Row& row : TRY(session.Query("SELECT CONCAT_WS(' ', ip, public_ip, addresses4) FROM "
+                                          "nodes WHERE state <> 'deleted'"))) {
+    std::istringstream words(row.Text(0));
+    for (std::string word; words >> word;) {
+      if (const auto address = IpAddress::Parse(word)) addresses.insert(*address);
+    }
+  }
+  return addresses;
+}
+
+Result<void> CheckRangeIsFree(Session& session, const NetworkId& id, const Lan& lan) {
+  const auto refuse = [&lan](const std::string& why) {
+    return InField("range", Fail(Code::kConflict, "range {} {}", ToString(lan.range), why));
+  };
+  const Netblock floating = TRY(LockNetwork(session, kFloatingNetwork)).netblock;
+  if (lan.range.Overlaps({floating.network(), floating.broadcast()}))
+    return refuse("overlaps the floating network " + ToString(floating));
+  for (const IpAddress address : TRY(SelectNodeAddresses(session))) {
+    if (lan.range.Contains(address))
+      return refuse(fmt::format("contains {}, the address of a node", ToString(address)));
+  }
+  for (const Network& other : TRY(SelectLans(session))) {
+    if (other.uuid == id || !other.lan) continue;
+    const std::string name =
+        fmt::format("network {} in namespace {}", other.name, other.name_space);
+    if (lan.range.Overlaps(other.lan->range))
+      return refuse(fmt::format("overlaps {} of {}", ToString(other.lan->range), name));
+    if (lan.range.Contains(other.lan->router)) return refuse("contains the router of " + name);
+    if (other.lan->range.Contains(lan.router)) {
+      return InField("router", Fail(Code::kConflict, "router {} is in the range of {}",
+                                    ToString(lan.router), name));
+    }
+  }
+  return {};
+}
+
+Result<void> CheckMacIsFreeOnLans(Session& session, const NetworkId& id, const std::string& mac) {
+  const auto others =
+      TRY(session.Query("SELECT 1 FROM networks n JOIN interfaces f ON f.network_uuid = n.uuid"
+                        " WHERE n.lan IS NOT NULL AND n.uuid <> ? AND f.mac = ? AND f.live = 1",
+                        id, mac));
+  if (others.empty()) return {};
+  return Because(Reason::kAddressInUse,
+                 Fail(Code::kConflict, "the MAC address {} is in use on a LAN", mac));
+}
+
+Result<void> CheckReachHolds(Session& session, const NamespaceId& name) {
+  const auto lans = TRY(session.Query(
+      "SELECT n.name FROM networks n JOIN namespaces s ON s.name = n.namespace"
+      " WHERE s.name = ? AND s.reach <> '' AND n.lan IS NOT NULL AND n.state <> 'deleted'",
+      name));
+  if (lans.empty()) return {};
+  return Fail(Code::kConflict,
+              "namespace {} cannot have both a list in reach and the network {} on a LAN, whose "
+              "guests pass no gateway that could enforce the list",
+              name, lans[0].Text(0));
+}
+
+}  // namespace sf::store
