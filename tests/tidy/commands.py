@@ -39,6 +39,8 @@ FOLLOWED = {
 DONE = {
     "tests/run": (".ci/run", "tests/run"),
     "vagrant/quickstart": ("tests/package/quickstart", "vagrant/quickstart --stop"),
+    "--bridge br0": ("tests/functional/networks/test_lan.py", '"--bridge", "br0"'),
+    "sf instance create nas": ("tests/functional/networks/test_lan_guests.py", '"create", "nas"'),
     "sf node devices": ("tests/functional/instances/test_devices.py", 'sf("node", "devices")'),
     "sf instance create win": ("tests/functional/instances/test_windows.py", '"--windows"'),
     "sf login": ("tests/functional/command_line/test_sf.py", '"login"'),

@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Networks on a bridge of the operator: rights, refusals, the filter, and the bridge itself. No guest boots."""
+
+import json
+import pathlib
+import tempfile
+
+from support import lan_frames, stand_ins
+from support.cluster import slow, wait_for
+from support.lan import LAN, MTU, REQUEST, ROUTER, LanNodes, address_of, tap_of
+from support.sf_program import REFUSED, SfCommands
+
+MAC = "02:00:91:00:00:07"
+MACHINE = {"cpus": 1, "memory": 64, "disk": [{"size": 1}]}
+
+
+def instance(name: str = "box", **nic: object) -> dict:
+    return {"name": name, **MACHINE, "network": [{"network_uuid": "lan", **nic}]}
+
+
+class Lan(SfCommands, LanNodes):
+    prefix, port = "lan", 19820
+    options = {"FLOATING_NETWORK": f"{LAN}.224/28"}
+
+    def assert_bridge_is_unchanged(self) -> None:
+        bridge, = json.loads(self.on("h1", "ip -j address show br0"))
+        self.assertEqual((MTU, "fe:ff:ff:00:00:01", [address_of("h1")]),
+                         (bridge["mtu"], bridge["address"], [one["local"] for one in bridge["addr_info"]]))
+
+    def test_the_lan_and_the_bridge_are_unharmed(self) -> None:
+        self.give_role_to(self.node)
+        vxid = f"{self.network()['vxid']:06x}"
+        interface = self.free_tap()
+        wait_for(lambda: self.ports("h1") == {"lan0", tap_of(interface), f"sf-leg-{vxid}"}, 30, "br0 has its ports",
+                 self.node.services)
+        self.assert_bridge_is_unchanged()
+        self.assertNotIn(f"vxlan-{vxid}", self.on("h1", "ip link"))
+
+        frames = lan_frames.frames_of(interface, f"{LAN}.99")
+        with stand_ins.running(self.bed, "h1", "python3", "-Sc", lan_frames.SEND, tap_of(interface),
+                               *(frame.hex() for frame in frames.values())):
+            def heard() -> set[str]:
+                return set(self.bed.run("infra", "python3", "-Sc", lan_frames.HEAR, "lan-h1").split())
+
+            self.assertEqual({name for name in frames if name.startswith("own_")}, heard())
+            # Nothing but the filter has stopped the others.
+            self.on("h1", f"nft insert rule netdev shakenfist_{self.cluster_id[:8]} {tap_of(interface)} accept")
+            self.assertEqual(set(frames), heard())
+        self.clean()
+        wait_for(lambda: self.ports("h1") == {"lan0"}, 30, "our ports are gone")
+        self.assert_bridge_is_unchanged()
+
+    @slow
+    def test_ports_return_to_a_new_bridge_also_without_the_database(self) -> None:
+        self.give_role_to(self.node)
+        leg = f"sf-leg-{self.network()['vxid']:06x}"
+        tap = tap_of(self.free_tap())
+
+        def recreate(*ports: str) -> None:
+            self.on("h1", "ip link del br0")
+            self.configure("h1")
+            wait_for(lambda: self.ports("h1") >= set(ports), 30, f"{ports} return", self.node.tail)
+            self.assert_bridge_is_unchanged()
+
+        recreate(tap, leg)
+        self.bed.hosts("cut", "h1", "infra", "--port", "3306")
+        try:
+            wait_for(lambda: self.client.bare("GET", "/readyz").status == 503, 60, "the database is down")
+            recreate(tap)
+        finally:
+            self.bed.hosts("heal")
+            wait_for(lambda: self.client.bare("GET", "/readyz").status == 200, 60, "the database is back")
+
+    @slow
+    def test_a_bridge_without_ports_needs_a_fixed_address_and_may_come_after_its_guest(self) -> None:
+        self.on("h1", "ip link add br1 up type bridge")
+        self.addCleanup(self.on, "h1", "ip link del br1")
+        self.network(bridge="br1")
+        wait_for(lambda: "neither a port nor a fixed MAC" in self.client.refused(507, "POST", "/instances", instance()),
+                 20, "the node reports the bridge")
+        self.on("h1", f"ip link set br1 address {MAC}")
+        wait_for(lambda: self.client.request("POST", "/instances", instance()).status == 200, 20, "it can be used")
+        tap = tap_of(self.client.wait("box", "created")["interfaces"][0])
+        self.client.call("POST", "/instances/box/poweroff")
+        self.on("h1", f"ip link del br1; ip link del {tap}")
+        self.client.call("POST", "/instances/box/poweron")
+        self.on("h1", f"ip link add br1 up address {MAC} type bridge")
+        wait_for(lambda: tap in self.on("h1", "ip link show master br1"), 20, "the tap joins it", self.node.tail)
+
+    def test_only_an_administrator_changes_it_or_chooses_a_mac(self) -> None:
+        self.client.refused(403, "POST", "/networks", REQUEST)
+        self.client.call("POST", "/networks", {"name": "mesh", "netblock": "10.0.0.0/24"})
+        self.client.refused(403, "PUT", "/networks/mesh", {**REQUEST, "name": "mesh", "replace": True})
+        self.network()
+        self.client.refused(403, "DELETE", "/networks/lan")
+        for change in ({"range": f"{LAN}.20-{LAN}.30"}, {"netblock": "192.168.0.0/16", "router": ROUTER,
+                                                         "dns_server": ROUTER}):
+            self.client.refused(403, "PUT", "/networks/lan", {**REQUEST, **change, "replace": True})
+        self.client.call("DELETE", "/networks", {"confirm": True})
+        self.assertEqual(["lan"], [one["name"] for one in self.client.call("GET", "/networks")])
+
+        chosen, other = instance(macaddress=MAC), instance(macaddress="02:00:91:00:00:01")
+        self.client.refused(403, "POST", "/instances", chosen)
+        self.client.refused(403, "POST", "/groups",
+                            {"name": "web", "keep": 1, "instance": {**MACHINE, "network": chosen["network"]}})
+        self.admin.call("POST", "/instances", {**chosen, "namespace": "team"})
+        self.client.wait("box", "created")
+        self.assertEqual("unchanged", self.client.call("PUT", "/instances/box", chosen)["verdict"])
+        self.client.refused(403, "PUT", "/instances/box", {**other, "replace": True})
+        self.client.refused(403, "POST", "/instances/box/interfaces", {"network": other["network"][0]})
+        snapshot = self.client.take_named_snapshot("box", "good")["artifact_uuid"]
+        self.client.refused(403, "POST", f"/named-snapshots/{snapshot}/clone",
+                            {"name": "copy", "network": other["network"]})
+        self.network(namespace="system", range=f"{LAN}.20-{LAN}.30")
+        self.assertIn("in use on a LAN", self.admin.refused(409, "POST", "/instances", chosen))
+
+    def test_what_cannot_hold_is_refused(self) -> None:
+        self.network(range=f"{LAN}.200-{LAN}.201")
+        for first, last, why in ((190, 200, "of network lan"), (220, 224, "floating"), (13, 20, "of a node"),
+                                 (1, 5, "the router of network lan")):
+            self.assertIn(why, self.admin.refused(409, "POST", "/networks", {
+                **REQUEST, "range": f"{LAN}.{first}-{LAN}.{last}", "router": f"{LAN}.254"}))
+        reach = {"reach": ["example.com"]}
+        self.assertIn("LAN", self.admin.refused(409, "PUT", "/networks/lan/reach", reach))
+        self.assertIn("LAN", self.admin.refused(409, "PUT", "/auth/namespaces/team/reach", reach))
+        self.admin.call("PUT", "/auth/namespaces/strangers/reach", reach)
+        self.assertIn("reach", self.admin.refused(409, "POST", "/networks", {
+            **REQUEST, "namespace": "strangers", "range": f"{LAN}.20-{LAN}.30"}))
+        self.assertIn("LAN", self.admin.refused(400, "POST", "/networks/lan/route"))
+        for status, request, why in ((400, instance(address=f"{LAN}.199"), "outside"),
+                                     (400, instance(address=f"{LAN}.201"), "outside"),
+                                     (400, instance(float=True), "LAN"),
+                                     (400, {**instance(), "ports": [{"port": 80}]}, "NAT"),
+                                     (507, {**instance(), "placed_on": "lan-3"}, "lan-3 has no bridge br0")):
+            self.assertIn(why, self.client.refused(status, "POST", "/instances", request))
+        self.client.wait(self.client.create("far", placed_on="lan-3")["uuid"], "created")
+        self.assertIn("has no bridge br0", self.client.refused(409, "POST", "/instances/far/interfaces",
+                                                               {"network": {"network_uuid": "lan"}}))
+        self.client.call("POST", "/instances", instance())
+        self.assertIn("no free address", self.client.refused(507, "POST", "/instances", instance("second")))
+        self.assertIn(f"one has {LAN}.200", self.admin.refused(409, "PUT", "/networks/lan",
+                                                               {**REQUEST, "range": f"{LAN}.190-{LAN}.200"}))
+        self.admin.call("PUT", "/networks/lan", {**REQUEST, "dns_server": f"{LAN}.201"})
+        self.assertEqual(f"{LAN}.202", self.client.call("POST", "/instances", instance("two"))["interfaces"][0]["ipv4"])
+
+    def test_sf_and_lab_files_keep_the_bridge(self) -> None:
+        create = ("network", "create", "lan", f"{LAN}.0/24", "--bridge", "br0", "--range", REQUEST["range"],
+                  "--router", f"{LAN}.254", "--namespace", "team")
+        self.assertIn("LAN's router", self.fails(REFUSED, *create, "--nat", client=self.admin))
+        self.warns("lan-3 gets no instances of this network: it has no bridge br0", *create, client=self.admin)
+        made = self.client.call("GET", "/networks/lan")
+        expected = {**REQUEST, "router": f"{LAN}.254", "dns_server": ROUTER, "provide_dhcp": False,
+                    "provide_nat": False, "floating_gateway": None}
+        self.assertEqual(expected, {key: made[key] for key in expected})
+        self.assertRegex(self.sf("network", "addresses", "lan"), rf"(?s){LAN}.254\s+gateway.*{LAN}.219\s+network")
+
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "lab.yaml"
+        file.write_text(self.run_sf("export").stdout)
+        self.sf("apply", "--adopt", str(file))
+        self.assertEqual(made["uuid"], self.client.call("GET", "/networks/lan")["uuid"])
+        as_older_sf_exports = {key: made[key] for key in ("name", "netblock", "provide_dhcp", "provide_nat")}
+        self.assertIn("bridge br0", self.admin.refused(409, "PUT", "/networks/lan",
+                                                       {**as_older_sf_exports, "replace": True}))
+
+    def test_it_waits_for_older_nodes(self) -> None:
+        self.nodes[2].stop()
+        self.bed.sql(self.database, "UPDATE nodes SET knows_schema = 39 WHERE name = 'lan-3'")
+        self.assertIn("older release", self.admin.refused(409, "POST", "/networks", REQUEST))
