@@ -14,6 +14,7 @@
 #include "node/control/groups/group_members.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/images/image_names.h"
+#include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
@@ -91,6 +92,7 @@ Result<void> AdmitMember(Context& context, const Request& request,
   if (!described) return InMember(request.body, described.error());
   const store::NodeStore& nodes = context.store.nodes;
   WarnOfIgnored(context.architecture, described->spec, request.warnings);
+  WarnOfFewCpus(context, request, *described);
   TRY(CheckNodesUnderstand(nodes, *described));
   for (std::size_t i = 0; i < described->disks.size(); ++i) {
     if (described->disks[i].url.starts_with("http") &&

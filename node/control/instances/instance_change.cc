@@ -223,6 +223,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   if (!made) return made;
   TestPoint("replace", "record");
 
+  WarnOfFewCpus(context, request, *made);
   if (old.was_built()) change.keeps_old_disks = wanted.spec.keeps_old_disks;
   if (lacks_snapshot) {
     request.warnings.push_back(fmt::format("the last snapshot of {} has failed; the old disks {}",

@@ -139,6 +139,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
                            WakeFor(within, placed.instance);
                            return {};
                          }));
+  WarnOfFewCpus(context, request, placed.instance);
   return placed;
 }
 
@@ -174,6 +175,20 @@ Result<Placement> Rank(Context& context, const Instance& wanted, const Instance*
   if (auto placement = TryToRank(*cached, context, wanted, leaving)) return *std::move(placement);
   return RankOrRefuse(TRY(context.rows.Fresh(store::Heartbeats::kNeeded)), context, wanted,
                       leaving);
+}
+
+void WarnOfFewCpus(const Context& context, const Request& request, const Instance& instance) {
+  const auto rows = context.rows.Last();
+  const NodeRecord* largest = nullptr;
+  for (const NodeRecord& node : rows->nodes) {
+    if (!instance.node.empty() && node.name != instance.node) continue;
+    if (!node.hardware.HasFewerCpusThan(instance.spec.cpus)) return;
+    if (largest == nullptr || node.hardware.cpus > largest->hardware.cpus) largest = &node;
+  }
+  if (largest == nullptr) return;
+  request.warnings.push_back(
+      fmt::format("the guest has {} CPUs, but node {} has only {}, so it may be slow: use fewer",
+                  instance.spec.cpus, largest->name, largest->hardware.cpus));
 }
 
 // Addresses and ports are released first, so that another interface can take them.

@@ -33,6 +33,7 @@ struct Candidate {
   const NodeRecord* node = nullptr;
   const MemberView* member = nullptr;  ///< null: gossip does not know it
   bool can_build = true;
+  bool has_few_cpus = false;
   std::string unmet_affinity;  ///< which requirement it does not meet; empty if it meets all
   std::vector<PciDevice> free_devices;
   std::int64_t affinity = 0;
@@ -148,6 +149,7 @@ std::vector<Candidate> Candidates(const Instance& wanted, const Affinity& affini
     candidate.node = &node;
     candidate.member = picture.cluster.Find(node.name);
     candidate.can_build = CanBuild(picture.cluster, node.name);
+    candidate.has_few_cpus = node.hardware.HasFewerCpusThan(wanted.spec.cpus);
     candidate.unmet_affinity = affinity.Objection(node.name, picture.neighbours);
     if (!wanted.spec.devices.empty())
       candidate.free_devices = FreeDevices(node.name, node.hardware, picture.holders);
@@ -193,7 +195,7 @@ auto Rank(const Candidate& candidate, std::size_t images) {
   const std::int64_t cached =
       images == 0 ? 0 : kCacheWorth * candidate.images_cached / static_cast<std::int64_t>(images);
   return std::tuple(!candidate.can_build, in_doubt, -candidate.affinity, candidate.members,
-                    -(candidate.room_percent + cached), candidate.chance,
+                    candidate.has_few_cpus, -(candidate.room_percent + cached), candidate.chance,
                     std::string_view(candidate.node->name.value));
 }
 
@@ -206,6 +208,8 @@ std::string Why(const Instance& wanted, const Candidate& candidate, std::size_t 
     why += fmt::format(", affinity {}", candidate.affinity);
   }
   if (candidate.members > 0) why += fmt::format(", {} of its group there", candidate.members);
+  if (candidate.has_few_cpus)
+    why += fmt::format(", only {} real CPUs", candidate.node->hardware.cpus);
   if (!candidate.can_build) why += ", but it cannot build instances now";
   return why;
 }

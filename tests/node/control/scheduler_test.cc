@@ -71,6 +71,14 @@ TEST_CASE("Place: the node with most left of its scarcest resource comes first")
   CHECK(placement->ranked[1].why == "40 % of its memory left");
 }
 
+TEST_CASE("Place: a node with fewer real CPUs than the guest comes last") {
+  Scene scene({Node("small"), Node("enough", {2, 0, 0}), Node("older", {4, 0, 0})}, {4, 100, 1});
+  scene.nodes[0].hardware.cpus = 2;
+  scene.nodes[1].hardware.cpus = 4;
+  CHECK(scene.Ranked() == Names{"enough", "older", "small"});
+  CHECK(scene.Place()->ranked[2].why == "60 % of its cpus left, only 2 real CPUs");
+}
+
 TEST_CASE("Place: a preference counts 1 for each matching instance") {
   Scene scene({Node("a"), Node("b"), Node("c"), Node("d")});
   scene.wanted.metadata = json::parse(
