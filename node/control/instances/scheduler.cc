@@ -35,6 +35,7 @@ struct Candidate {
   bool can_build = true;
   bool has_few_cpus = false;
   std::string unmet_affinity;  ///< which requirement it does not meet; empty if it meets all
+  std::string lacks_bridge;
   std::vector<PciDevice> free_devices;
   std::int64_t affinity = 0;
   std::int64_t members = 0;  ///< of the same group that it has
@@ -59,6 +60,7 @@ std::string Lacks(std::int64_t wanted, std::int64_t used, std::int64_t limit,
 constexpr std::string_view kAffinityFilter = "affinity";
 
 constexpr std::string_view kArchitectureFilter = "architecture";
+constexpr std::string_view kBridgeFilter = "bridge";
 constexpr std::string_view kWindowsFilter = "windows";
 constexpr std::string_view kDevicesFilter = "devices";
 constexpr std::string_view kFreeDevicesFilter = "free_devices";
@@ -80,7 +82,11 @@ std::int64_t MemoryOn(const NodeRecord& node, const Instance& wanted) {
 }
 
 /// Most requests pass only the filters for state and room.
-bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affinity) {
+bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affinity,
+              const std::vector<Candidate>& candidates) {
+  if (filter.name == kBridgeFilter)
+    return std::ranges::any_of(candidates,
+                               [](const Candidate& one) { return !one.lacks_bridge.empty(); });
   if (filter.name == kAffinityFilter) return affinity.has_requirements();
   // A node of an older release does not check the architecture before it registers.
   if (filter.name == kArchitectureFilter) return wanted.spec.architecture != Architecture::kAmd64;
@@ -90,7 +96,7 @@ bool Concerns(const Filter& filter, const Instance& wanted, const Affinity& affi
 }
 
 // The holder of a device also takes room, so a busy device is found before a lack of room.
-constexpr std::array<Filter, 10> kFilters = {{
+constexpr std::array<Filter, 11> kFilters = {{
     {"state",
      [](const Instance&, const Candidate& candidate) -> std::string {
        if (candidate.node->state == "created") return "";
@@ -109,6 +115,8 @@ constexpr std::array<Filter, 10> kFilters = {{
        const Architecture own = candidate.node->hardware.architecture;
        return own == wanted.spec.architecture ? "" : fmt::format("runs {} guests", ToString(own));
      }},
+    {kBridgeFilter,
+     [](const Instance&, const Candidate& candidate) { return candidate.lacks_bridge; }},
     {kAffinityFilter,
      [](const Instance&, const Candidate& candidate) { return candidate.unmet_affinity; }},
     {kWindowsFilter,
@@ -151,6 +159,10 @@ std::vector<Candidate> Candidates(const Instance& wanted, const Affinity& affini
     candidate.can_build = CanBuild(picture.cluster, node.name);
     candidate.has_few_cpus = node.hardware.HasFewerCpusThan(wanted.spec.cpus);
     candidate.unmet_affinity = affinity.Objection(node.name, picture.neighbours);
+    for (const std::string& bridge : picture.bridges) {
+      if (candidate.lacks_bridge.empty())
+        candidate.lacks_bridge = node.hardware.LacksBridge(bridge);
+    }
     if (!wanted.spec.devices.empty())
       candidate.free_devices = FreeDevices(node.name, node.hardware, picture.holders);
     candidate.chance = Lot(node.name, wanted.uuid.value);
@@ -238,7 +250,7 @@ Filtered ApplyFilters(const Instance& wanted, const Affinity& affinity,
   Filtered result;
   std::size_t out = 0;
   for (const Filter& filter : kFilters) {
-    if (!Concerns(filter, wanted, affinity)) continue;
+    if (!Concerns(filter, wanted, affinity, candidates)) continue;
     std::erase_if(candidates, [&](const Candidate& candidate) {
       const std::string why = filter.objection(wanted, candidate);
       if (why.empty()) return false;
@@ -279,6 +291,8 @@ tl::unexpected<Error> NoNodeFor(const Instance& wanted, const Filtered& filtered
                    Fail(Code::kNoCapacity,
                         "no node offers that device: {}; sf node devices lists all", objections));
   }
+  if (filtered.last_to_object == kBridgeFilter)
+    return InField("network", Fail(Code::kNoCapacity, "no node can join its LAN: {}", objections));
   if (filtered.last_to_object == kWindowsFilter)
     return InField("windows", Fail(Code::kNoCapacity, "no node can run it: {}", objections));
   return Fail(Code::kNoCapacity,
@@ -305,7 +319,8 @@ tl::unexpected<Error> AddShortage(Error refusal, const Instance& wanted, const A
     node.drained = false;
     node.used = {};
   }
-  const PlacementPicture best{emptied, picture.cluster, picture.neighbours};
+  const PlacementPicture best{emptied, picture.cluster, picture.neighbours, {},
+                              {},      picture.bridges};
   if (!ApplyFilters(wanted, affinity, Candidates(wanted, affinity, best)).left.empty()) {
     refusal.shortage =
         refusal.reason == Reason::kDeviceBusy ? Shortage::kDevice : Shortage::kCapacity;
