@@ -330,6 +330,15 @@ class Https(ThreeNodes):
         done = self.sf("--apiurl", self.nodes[1].url.replace("https", "http"), "node", "list")
         self.assertIn("https://", done.stderr)
 
+    def test_a_node_that_is_off_does_not_hide_a_rejected_certificate(self):
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        urls = [self.nodes[1].url, f"https://127.0.0.1:{closed.getsockname()[1]}"]
+        for order in (urls, urls[::-1]):
+            done = self.sf("--apiurl", ",".join(order), "--cacert", str(self.stranger.file), "node", "list")
+            self.assertEqual(UNREACHABLE, done.returncode)
+            self.assertIn("its certificate is not trusted here", done.stderr)
+
     def test_a_node_that_believes_another_authority_is_told_so(self):
         node = self.nodes[2]
         (self.files(node) / "ca.pem").write_bytes(self.stranger.file.read_bytes())

@@ -132,6 +132,32 @@ groups:
         gateway = self.client.call("GET", "/networks/default")["floating_gateway"]
         self.assertRegex(self.typed("instance", "show", "dns")[1], f"Published ports: +{gateway}:53 to 53")
 
+    def test_the_own_namespace_needs_no_name(self) -> None:
+        self.assertEqual(self.client.namespace, json.loads(self.sf("--json", "namespace", "show"))["name"])
+        for word in ("whoami", "quota"):
+            self.assertIn("sf namespace show", self.fails(USAGE, word))
+
+    def test_a_trusted_user_learns_what_trust_allows(self) -> None:
+        other = self.new_namespace()
+        self.sf("namespace", "add-trust", other.namespace, self.client.namespace, client=other)
+        self.log_in(self.client.namespace, **UNSET)
+        self.assertIn("Trust does not let you see",
+                      self.fails(USAGE, "instance", "list", "--namespace", other.namespace, **UNSET))
+
+    def test_a_terminal_shows_the_ipv6_address_of_an_interface(self) -> None:
+        self.sf("network", "create", "six", "--ipv6", "--no-nat")
+        nic, = self.client.create("box", network=[{"network_uuid": "six"}])["interfaces"]
+        for words in (("instance", "interfaces", "box"), ("network", "instances", "six")):
+            self.assertIn(nic["ipv6"], self.typed(*words)[1])
+            self.assertNotIn("IPV6", self.sf(*words))
+
+    def test_dry_run_points_generated_clients_to_its_route(self) -> None:
+        document = self.client.call("GET", "/openapi.json")
+        for path in ("/instances", "/instances/{ref}/rebuild"):
+            schema = document["paths"][path]["post"]["requestBody"]["content"]["application/json"]["schema"]
+            schema = document["components"]["schemas"].get(schema.get("$ref", "").rpartition("/")[2], schema)
+            self.assertIn("POST /dry-run", schema["properties"]["dry_run"]["description"])
+
     def test_a_forgotten_image_is_named(self) -> None:
         self.assertIn("image is missing", self.apply("instances: [{name: box, memory: 128}]").stderr)
 

@@ -42,6 +42,8 @@ class SshConfig(RunTest):
         # This login waits for the boot and knows the new host key. But the added key has ended with the old disk.
         self.assertIn("Permission denied", self.shell("! ssh Box.sf true 2>&1"))
         self.assertIn("has no public key", self.fails(USAGE, "instance", "add-key", "Box", f"{self.here}/site/page"))
+        # The key belongs to the login user root, and not to the first ordinary account.
+        self.sf("instance", "execute", "Box", "echo other:x:1000:1000::/run/other:/bin/sh >>/etc/passwd")
         self.sf("instance", "add-key", "Box")
         self.assertEqual("hello\n", self.shell(copy))
         self.assertNotEqual(old_keys, self.sf("instance", "host-keys", "Box"))

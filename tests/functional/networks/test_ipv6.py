@@ -58,6 +58,10 @@ class OnALan(DualStack):
             *self.inside("six"), *"busybox nslookup -type=aaaa six.sf.internal 10.0.0.1".split()))
         self.wait_seen([address_of(self.network_node().host)], self.inside("six"), SERVER, kind="udp", size=3000)
 
+    def test_a_guest_is_pinged(self) -> None:
+        self.assertIn(f"bytes from {self.nic['ipv6']}", self.sf("network", "ping", "lab", self.nic["ipv6"]))
+        self.assertIn(self.lab["netblock6"], self.client.refused(400, "GET", f"/networks/lab/ping/{SERVER}"))
+
     def test_a_public_port_answers_at_each_node(self) -> None:
         client, outside = [f"{LAN}:254"] * 3, ("infra",)
         self.call(outside, *self.addresses, port=PUBLIC, kind="udp")  # These flows must not stay untranslated.

@@ -236,6 +236,15 @@ class Metrics(NodeTest):
         self.assertEqual(rules.count("- alert:"), len(found))
         yield from found
 
+    def test_the_rates_of_the_board_have_samples_and_a_unit_of_rates(self):
+        self.assertIn("scrape_interval: 15s", section("Prometheus"))
+        for panel in json.loads(BOARD.read_text())["panels"]:
+            for target in panel.get("targets", ()):
+                if re.fullmatch(r"[^/]*rate\(\w+(?<!seconds)_total[^/]*", target["expr"]):
+                    config = panel["fieldConfig"]
+                    units = {one["matcher"]["options"]: one["properties"][0]["value"] for one in config["overrides"]}
+                    self.assertNotEqual("percentunit", units.get(target["refId"], config["defaults"].get("unit")))
+
     def test_the_board_and_the_alerts_ask_for_what_there_is(self):
         parts = {name + part: name for name, (kind, _) in self.families.items() for part in PARTS[kind]}
         for expression in self.expressions():
