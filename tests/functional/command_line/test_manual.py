@@ -2,6 +2,7 @@
 """Runs the examples of the manual as they are printed there, except for the URL of the image.
 test_manual_sessions.py runs the examples that show output."""
 
+import json
 import os
 import pathlib
 import re
@@ -28,7 +29,7 @@ class Manual(NodeTest):
                 env={"PATH": f"{folder}:{SF.parent}:{os.environ['PATH']}",
                      "HOME": folder, "SHAKENFIST_API_URL": self.node.url,
                      "SHAKENFIST_NAMESPACE": client.namespace, "SHAKENFIST_KEY": client.key},
-                stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=240)
+                stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=960)
         self.assertEqual(0, done.returncode, f"{done.stdout}{done.stderr}\n{self.node.tail()}")
         return done.stdout
 
@@ -36,10 +37,10 @@ class Manual(NodeTest):
         settings, *script = "".join(examples("A first instance with curl")).splitlines(True)
         self.assertEqual(". build/quickstart/env\n", settings)
         shown = self.run_shell("".join(script), self.admin)
-        self.assertIn('"state":"created"', shown)
-        found = self.admin.call("GET", "/instances", {"all": True})
-        uuid = [one["uuid"] for one in found if one["namespace"] == "system"][-1]
-        self.admin.wait(uuid, "deleted", 30)
+        made, executed, deleted = json.loads("[" + re.sub(r"\}\s*\{", "},{", shown) + "]")
+        self.assertEqual(("created", "on"), (made["state"], made["power_state"]))
+        self.assertEqual("Linux\n", executed["results"]["0"]["stdout"])
+        self.assertEqual("deleted", deleted["state"])
 
     def test_an_imitated_sf_client(self):
         shown = self.run_shell("".join(examples("sf-client")), self.client)

@@ -35,8 +35,9 @@ class Description:
 
     def takes(self, route):
         """The schema of the request's JSON. Without JSON, a schema that accepts anything.
-        The server also reads the query of a GET from a body, except for a download."""
-        query = {one["name"]: one["schema"] for one in route.operation.get("parameters", ()) if one["in"] == "query"}
+        The server also reads the query of a GET from a body, except for a download, wait and deleted."""
+        query = {one["name"]: one["schema"] for one in route.operation.get("parameters", ())
+                 if one["in"] == "query" and one["name"] not in ("wait", "deleted")}
         if route.method == "GET" and query and not route.path.endswith("/data"):
             return {"type": "object", "properties": query}
         content = route.operation.get("requestBody", {"content": {}})["content"]

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""?wait and ?deleted=false. The first node does the work, and the requests go to the second. No case needs a guest."""
+
+import contextlib
+import json
+import time
+
+from support import disk_images
+from support.cluster import cluster
+from support.image_server import Held, Status
+from support.three_nodes import ThreeNodes
+from support.waiting import Pending, await_waiting
+
+MAX_WAITS = 256
+UNFINISHED = ("initial", "creating")
+
+
+class Waits(ThreeNodes):
+    prefix, port = "waits", 21710
+    hosts = ("h1", "h2")
+    options = {"LIBVIRT_URI": "test:///default", "API_THREADS": "2"}
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.make_team()
+        cls.node, cls.client = cls.nodes[1], cls.others[0]
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.wait_well()
+        self.addCleanup(self.here.call, "DELETE", "/instances", {"confirm": True})
+        self.download = self.enterContext(Held(disk_images.qcow2()))
+        self.wanted = {"name": "box", "image": cluster().images.offer(f"/{self.id()}", self.download), "memory": 64,
+                       "network": [], "placed_on": self.nodes[0].name}
+
+    def begin(self, method: str, path: str, body: dict | None = None) -> Pending:
+        pending = self.enterContext(Pending(self.client, method, f"{path}?wait=600", body))
+        await_waiting(self.node, 1)
+        return pending
+
+    def test_an_instance_is_created_and_deleted_with_one_request_each(self) -> None:
+        pending = self.begin("POST", "/instances", {**self.wanted, "password": True, "colour": "red"})
+        self.download.release()
+        made = pending.response()
+        self.assertEqual(("created", "on"), (made.json["state"], made.json["power_state"]))
+        self.assertTrue(made.json["password"])
+        self.assertEqual(['299 shakenfist "the field colour is unknown, and has no effect"'],
+                         made.headers.get_all("Warning"))
+        path = f"/instances/{made.json['uuid']}"
+        shown = self.client.request("GET", f"{path}?deleted=false&wait=600")
+        self.assertEqual((200, ""), (shown.status, shown.warning))
+        self.assertEqual("deleted", self.client.call("DELETE", f"{path}?wait=600")["state"])
+        self.assertEqual("deleted", self.client.call("GET", path)["state"])
+        self.assertIn("not found", self.client.refused(404, "GET", f"{path}?deleted=false"))
+
+    def test_a_network_is_deleted_after_its_last_instance(self) -> None:
+        made = self.client.call("POST", "/networks?wait=600",
+                                {"name": "net", "netblock": "10.1.0.0/24", "provide_nat": False})
+        self.assertEqual("created", made["state"])
+        self.client.create("user", network=[{"network_uuid": "net"}])
+        self.assertEqual(["user"], self.client.call("DELETE", "/networks/net?wait=0.1")["waits_for"])
+        pending = self.begin("DELETE", "/networks/net")
+        self.here.call("DELETE", "/instances/user")
+        self.assertEqual("deleted", pending.response().json["state"])
+        self.client.refused(404, "GET", f"/networks/{made['uuid']}?deleted=false")
+
+    def test_a_failed_build_is_a_200(self) -> None:
+        image = cluster().images.offer("/waits/missing", Status(404))
+        made = self.client.call("POST", "/instances?wait=600", {**self.wanted, "image": image})
+        self.assertEqual("error", made["state"])
+        self.assertIn("404", made["error_message"])
+
+    def test_a_timeout_is_a_200(self) -> None:
+        began = time.monotonic()
+        self.assertIn(self.client.call("POST", "/instances?wait=1", self.wanted)["state"], UNFINISHED)
+        self.assertGreaterEqual(time.monotonic() - began, 1)
+
+    def test_the_stop_of_the_daemon_is_a_200(self) -> None:
+        pending = self.begin("POST", "/instances", self.wanted)
+        self.node.stop()
+        self.assertIn(pending.response().json["state"], UNFINISHED)
+
+    def test_the_wait_is_not_in_the_latency_that_alerts_read(self) -> None:
+        metric = 'api_request_seconds_sum{method="POST",route="/instances"}'
+        pending = self.begin("POST", "/instances", self.wanted)
+        before = self.node.figure(metric)
+        self.download.release()
+        self.assertEqual("created", pending.response().json["state"])
+        self.assertEqual(before, self.node.figure(metric))
+
+    def test_a_wrong_value_and_a_dry_run_create_nothing(self) -> None:
+        wanted = {"name": "never", "cpus": 1, "memory": 64, "disk": [{"size": 1}]}
+        for value in ("", "-1", "true", "nan", "%ff"):
+            self.assertEqual("wait", self.client.call("POST", f"/instances?wait={value}", wanted, 400)["field"])
+        self.assertIn("node", self.client.call("POST", "/instances?wait=600", {**wanted, "dry_run": True}))
+        self.client.refused(404, "GET", "/instances/never?wait=600")
+
+    def test_waits_are_limited_for_each_namespace_and_end_with_their_clients(self) -> None:
+        path = f"/instances/{self.client.call('POST', '/instances', self.wanted)['uuid']}?wait=600"
+        with contextlib.ExitStack() as clients:
+            for _ in range(MAX_WAITS):
+                clients.enter_context(Pending(self.client, "GET", path))
+            await_waiting(self.node, MAX_WAITS)
+            surplus = self.client.request("GET", path)
+            self.assertIn(surplus.json["state"], UNFINISHED)
+            self.assertIn("which is the limit", surplus.warning)
+            other = self.enterContext(Pending(self.node.client(), "GET", path))
+            await_waiting(self.node, MAX_WAITS + 1)
+        await_waiting(self.node, 1)
+        self.download.release()
+        self.assertEqual("created", other.response().json["state"])
+
+    def test_a_wait_shows_no_more_than_a_read(self) -> None:
+        self.admin.call("POST", "/auth/namespaces/team/trust", {"external_namespace": "strangers"})
+        made = self.node.client("strangers", "secret").request("POST", "/instances?wait=600",
+                                                               {**self.wanted, "namespace": "team"})
+        self.assertIn("only its own namespace", made.warning)
+        self.client.call("POST", "/auth/namespaces/team/keys", {"key_name": "brief", "key": "another"})
+        with Pending(self.node.client("team", "another"), "GET", f"/instances/{made.json['uuid']}?wait=600") as pending:
+            await_waiting(self.node, 1)
+            self.client.call("DELETE", "/auth/namespaces/team/keys/brief")
+            self.download.release()
+            self.assertEqual(401, pending.response().status)
+
+    def test_a_command_waits_only_while_an_agent_may_come(self) -> None:
+        self.download.release()
+        path = f"/instances/{self.client.call('POST', '/instances?wait=600', self.wanted)['uuid']}"
+        command = {"command_line": "true"}
+        refusal = self.client.call("POST", f"{path}/agent/execute?wait=0.1", command, 400)
+        self.assertEqual("agent_not_ready", refusal["reason"])
+        pending = self.begin("POST", f"{path}/agent/execute", command)
+        self.here.call("POST", f"{path}/poweroff")
+        self.assertEqual("agent_not_ready", pending.response().json["reason"])
+        self.assertEqual([], self.client.call("GET", f"{path}/agentoperations?all=true"))
+
+    def test_the_local_socket_waits(self) -> None:
+        self.download.release()
+        printed = self.bed.run(self.node.host, "curl", "-s", "--unix-socket", f"/srv/{self.node.name}/api.sock",
+                               "http://localhost/instances?wait=600", "-d",
+                               json.dumps({**self.wanted, "namespace": "team"}))
+        self.assertEqual("created", json.loads(printed)["state"])
