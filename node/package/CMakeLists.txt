@@ -53,6 +53,8 @@ function(install_sf package overrides)
   endforeach()
   install(PROGRAMS ci/nightly ci/github ci/forgejo ci/gitlab
           DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples/ci)
+  install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} FILES_MATCHING PATTERN *.tf)
+  install(PROGRAMS examples/sandbox.py DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package}/examples)
   install(FILES ${overrides} DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME ${package})
 endfunction()
 

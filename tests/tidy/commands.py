@@ -12,6 +12,7 @@ FOLLOWED = {
     "A first instance with curl": "tests/functional/command_line/test_manual.py",
     "sf-client": "tests/functional/command_line/test_manual.py",
     "Its modules for Ansible": "tests/functional/command_line/test_manual.py",
+    "A pool of sandboxes": "tests/functional/clients/test_sandbox.py",
     "Ansible": "tests/functional/command_line/test_apply.py",
     "ssh, rsync and editors": "tests/functional/command_line/test_ssh_config.py",
     "CI jobs": "tests/functional/instances/test_cloud_init.py",
@@ -60,6 +61,7 @@ DONE = {
     "sf label set": ("tests/functional/command_line/test_sf_files.py", '"label", "set"'),
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
     "cmake -B build": ("tests/package/install", '"ctest"'),
+    "cmake --preset client": ("tests/package/client", "-DSF_CLIENT_ONLY=ON"),  # on Linux, with libc++
     "cmake --install": ("tests/package/install", '"--install"'),
     "cmake --preset dev": ("tests/stages.sh", "build \"$preset\" unit_tests"),
     "vagrant/provision.sh install": ("tests/run", "vagrant/provision.sh install"),
