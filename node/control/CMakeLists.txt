@@ -36,6 +36,8 @@ sf_library(sf_control
   networks/network_request.cc
   networks/networks.cc
   nodes/nodes.cc
-  networks/lans.cc)
+  networks/lans.cc
+  instances/earlier_guest.cc
+  instances/instance_from_snapshot.cc)
 target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

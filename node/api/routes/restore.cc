@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// These routes serve named snapshots, and the two rebuilds that keep data.
+// These routes serve named snapshots, restores, clones and undos.
 #include "node/types/restore.h"
 
 #include "node/api/resources.h"
+#include "node/control/instances/instance_from_snapshot.h"
 #include "node/control/instances/instance_restore.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/types/codec.h"
@@ -32,6 +33,27 @@ Answer Restore(Context& api, const Call& call, const InstanceRestore& request) {
   });
 }
 
+Result<std::vector<NamedSnapshotView>> Search(Context& api, const Call& call,
+                                              const NamedSnapshotQuery& query) {
+  return control::SearchNamedSnapshots(
+      api.control, call.caller, TRY(ListedNamespace(call, query.name_space)), query.instance);
+}
+
+Answer RestoreByUuid(Context& api, const Call& call, const SnapshotRestore& request) {
+  const auto snapshot = TRY(control::FindOwnSnapshot(api.control, call.caller, call.names.at(0)));
+  return instances::AnswerWithSuccessor(api, call, request.dry_run, [&](control::Context& context) {
+    return control::RestoreSnapshot(context, call.ToRequest(), snapshot, request);
+  });
+}
+
+Result<InstanceView> Clone(Context& api, const Call& call, const SnapshotClone& request) {
+  const auto snapshot = TRY(control::FindOwnSnapshot(api.control, call.caller, call.names.at(0)));
+  const auto placed = TRY(control::CloneSnapshot(api.control, call.ToRequest(), snapshot, request));
+  InstanceView made = View(placed.instance);
+  if (!placed.password.empty()) made.password = placed.password;
+  return made;
+}
+
 Answer Undo(Context& api, const Call& call, const InstanceUndo& request) {
   const Instance instance = TRY(instances::Resolve(api, call));
   return instances::AnswerWithSuccessor(api, call, request.dry_run, [&](control::Context& context) {
@@ -47,6 +69,9 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kDeleteNamedSnapshot, Delete);
   table.AddDelegable(endpoints::kRestoreInstance, Restore);
   table.AddDelegable(endpoints::kUndoRebuild, Undo);
+  table.Add(endpoints::kFindNamedSnapshots, Search);
+  table.AddDelegable(endpoints::kRestoreSnapshot, RestoreByUuid);
+  table.AddDelegable(endpoints::kCloneSnapshot, Clone);
 }
 
 }  // namespace sf::api::restore

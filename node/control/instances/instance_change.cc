@@ -10,6 +10,7 @@
 
 #include <fmt/chrono.h>
 
+#include "node/base/json_text.h"
 #include "node/base/test_point.h"
 #include "node/base/uuid.h"
 #include "node/control/differences.h"
@@ -386,7 +387,15 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   wanted.spec.interfaces = is.spec.interfaces;
   wanted.spec.lifetime_s = LifetimeOf(instance);
   TRY(CheckMayBeRebuilt(instance));
-  TRY(ResolveBases(context, request, wanted, succession));
+  if (auto found = ResolveBases(context, request, wanted, succession); !found) {
+    const auto snapshot = FindNamedSnapshot(context, instance, TextAt(request.body, "image"));
+    if (snapshot) {
+      found.error().message +=
+          fmt::format("; for the snapshot of that name: sf instance restore {} {}",
+                      instance.spec.name, snapshot->name);
+    }
+    return tl::unexpected(found.error());
+  }
   return RebuildAs(context, request, instance, TRY(Successor::Admit(context, std::move(wanted))));
 }
 

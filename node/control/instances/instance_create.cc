@@ -10,6 +10,7 @@
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/password.h"
 #include "node/control/instances/scheduler.h"
 #include "node/control/instances/upgrade_check.h"
@@ -123,12 +124,9 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
   parsed.idempotency_key = repeatable.key;
   parsed.body_digest = repeatable.body;
   PlacedInstance placed;
-  if (TRY(ReadField<bool>(request.body, "password"))) {
-    if (!parsed.spec.has_config_drive()) return WrongField("password", "needs a config drive");
-    Password password = TRY(MakePassword());
-    parsed.spec.password_hash = std::move(password.hash);
-    placed.password = std::move(password.text);
-  }
+  if (TRY(ReadField<bool>(request.body, "password")))
+    placed.password = TRY(GivePassword(parsed.spec));
+  TRY(WarnOfMissingDisks(context, request, parsed.spec));
   TRY(WithDefaultNetwork(context, request.caller, parsed.spec,
                          [&](Context& within) -> Result<void> {
                            Instance wanted = parsed;

@@ -3,11 +3,12 @@
 
 #include "node/control/context.h"
 #include "node/control/instances/instance_change.h"
+#include "node/model/snapshot.h"
 #include "node/types/restore.h"
 
 namespace sf::control {
 
-// Both functions replace an instance by an earlier state of its guest, with the settings of that
+// These functions replace an instance by an earlier state of its guest, with the settings of that
 // time. All that can change in place stays as it is now: metadata, ports, lease and deadline. For a
 // dry run, the caller rolls them back.
 
@@ -15,6 +16,11 @@ namespace sf::control {
 /// `asked` names others.
 Result<RebuiltInstance> RestoreInstance(Context& context, const Request& request,
                                         const Instance& instance, const InstanceRestore& asked);
+
+/// Does the same for the instance of `snapshot`, or creates that again if it was deleted.
+Result<RebuiltInstance> RestoreSnapshot(Context& context, const Request& request,
+                                        const NamedSnapshot& snapshot,
+                                        const SnapshotRestore& asked);
 
 /// Brings back the last predecessor that had started, on the node that has its disks.
 Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,

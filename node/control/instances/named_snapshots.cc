@@ -4,10 +4,14 @@
 #include <fmt/chrono.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <ctime>
+#include <map>
 #include <utility>
 
+#include "node/base/line_end.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_create.h"
 #include "node/store/features.h"
@@ -17,7 +21,10 @@
 namespace sf::control {
 namespace {
 
-NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance& now) {
+using InstancesByLineage = std::map<InstanceId, Instance>;
+
+/// `now` is null if the instance is deleted.
+NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* now) {
   const Instance& then = snapshot.instance;
   NamedSnapshotView view;
   view.name = snapshot.name;
@@ -26,8 +33,13 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance& 
   view.state = FromName<SnapshotState>(snapshot.state).value_or(SnapshotState::kError);
   if (!snapshot.error_message.empty()) view.error_message = snapshot.error_message;
   view.created_at = snapshot.created_at;
-  view.has_run_since =
-      MayRun(then) || MayRun(now) || now.uuid != then.uuid || now.power_ons != then.power_ons;
+  view.has_run_since = now == nullptr || MayRun(then) || MayRun(*now) || now->uuid != then.uuid ||
+                       now->power_ons != then.power_ons;
+  view.instance_name = (now != nullptr ? *now : then).spec.name;
+  view.name_space = then.spec.name_space.value;
+  if (now != nullptr && !IsEnding(now->state)) view.current_instance_uuid = now->uuid.value;
+  view.flushed = snapshot.flushed();
+  view.transfer = {snapshot.transfer_bytes, snapshot.transfer_total_bytes};
   view.has_nvram = snapshot.parts.contains(kNvramDevice);
   view.has_tpm = snapshot.parts.contains(kTpmDevice);
   view.copied_bytes = snapshot.copied_bytes;
@@ -42,6 +54,60 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance& 
       view.disks.push_back({disk.device, part->second.uuid.value, part->second.virtual_size});
   }
   return view;
+}
+
+Result<InstancesByLineage> MatchUuid(Context& context, const InstanceId& uuid,
+                                     const std::optional<NamespaceId>& name_space,
+                                     const std::vector<NamedSnapshot>& snapshots) {
+  InstancesByLineage matches;
+  for (const Instance& one :
+       TRY(context.store.instances.List({.name_space = name_space, .uuid = uuid})))
+    matches[LineageOf(one)] = one;
+  for (const NamedSnapshot& snapshot : snapshots) {
+    const Instance& then = snapshot.instance;
+    if (then.uuid == uuid || LineageOf(then) == uuid) matches[LineageOf(then)] = then;
+  }
+  return matches;
+}
+
+// A tenant's instance does not hide an administrator's own deleted one. Otherwise, a restore would
+// replace the tenant's.
+InstancesByLineage MatchName(const Caller& caller, const std::string& name,
+                             const InstancesByLineage& living,
+                             const std::vector<NamedSnapshot>& snapshots) {
+  InstancesByLineage matches;
+  for (const auto& [lineage, instance] : living) {
+    if (instance.spec.name == name) matches[lineage] = instance;
+  }
+  const auto is_own = [&](const Instance& one) { return one.spec.name_space == caller.name_space; };
+  if (std::ranges::any_of(matches, is_own, &InstancesByLineage::value_type::second)) return matches;
+  const bool only_own = !matches.empty();
+  for (const NamedSnapshot& snapshot : snapshots) {
+    const Instance& then = snapshot.instance;
+    if (then.spec.name == name && !living.contains(LineageOf(then)) && (!only_own || is_own(then)))
+      matches[LineageOf(then)] = then;
+  }
+  return matches;
+}
+
+Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::string& ref) {
+  if (matches.size() == 1) return matches.begin()->first;
+  if (matches.empty()) {
+    return Fail(
+        Code::kNotFound,
+        "instance {:.255} not found, and it has left no named snapshot; sf image list shows "
+        "those without a name",
+        ref);
+  }
+  std::vector<std::string> choices;
+  choices.reserve(matches.size());
+  for (const auto& [lineage, one] : matches) {
+    choices.push_back(fmt::format("{} (in {}, created {:%Y-%m-%d %H:%M} UTC)", one.uuid,
+                                  one.spec.name_space,
+                                  fmt::gmtime(static_cast<std::time_t>(one.created_at))));
+  }
+  return Fail(Code::kInvalid, "{} instances are or were called {}; use a UUID: {:.2000}",
+              matches.size(), ref, fmt::to_string(fmt::join(choices, ", ")));
 }
 
 }  // namespace
@@ -75,15 +141,91 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
                     "are encrypted",
                     spec.name));
   }
-  return ViewOfSnapshot(TRY(FindNamedSnapshot(context, instance, asked.name)), instance);
+  return ViewOfSnapshot(TRY(FindNamedSnapshot(context, instance, asked.name)), &instance);
 }
 
 Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
                                                           const Instance& instance) {
+  Instance now = instance;
+  if (IsEnding(now.state)) now = TRY(FindCurrentInstance(context, instance)).value_or(instance);
   std::vector<NamedSnapshotView> views;
   for (const NamedSnapshot& snapshot : TRY(context.store.named_snapshots.List(instance)))
-    views.push_back(ViewOfSnapshot(snapshot, instance));
+    views.push_back(ViewOfSnapshot(snapshot, &now));
   return views;
+}
+
+Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(Context& context, const Caller& caller,
+                                                            std::optional<NamespaceId> name_space,
+                                                            std::optional<std::string> instance) {
+  if (const std::size_t slash = instance.value_or("").find('/');
+      instance && slash != std::string::npos) {
+    const NamespaceId owner(instance->substr(0, slash));
+    if (name_space.value_or(owner) == owner) {
+      name_space = owner;
+      instance->erase(0, slash + 1);
+    }
+  }
+  auto snapshots = TRY(context.store.named_snapshots.Select({.name_space = name_space}));
+  InstancesByLineage living;
+  for (const Instance& one : TRY(context.store.instances.List({.name_space = name_space}))) {
+    if (!IsEnding(one.state)) living[LineageOf(one)] = one;
+  }
+  if (instance) {
+    const std::string ref = WithoutBlankEnd(*instance);
+    const InstancesByLineage matches =
+        IsUuid(ref) ? TRY(MatchUuid(context, InstanceId(ref), name_space, snapshots))
+                    : MatchName(caller, ref, living, snapshots);
+    const InstanceId lineage = TRY(OnlyLineage(matches, ref));
+    std::erase_if(snapshots,
+                  [&](const NamedSnapshot& one) { return LineageOf(one.instance) != lineage; });
+  }
+  std::vector<NamedSnapshotView> views;
+  views.reserve(snapshots.size());
+  for (const NamedSnapshot& snapshot : snapshots) {
+    const auto now = living.find(LineageOf(snapshot.instance));
+    views.push_back(ViewOfSnapshot(snapshot, now == living.end() ? nullptr : &now->second));
+  }
+  return views;
+}
+
+Result<NamedSnapshot> FindOwnSnapshot(Context& context, const Caller& caller,
+                                      const std::string& uuid) {
+  if (IsUuid(uuid)) {
+    for (NamedSnapshot& one :
+         TRY(context.store.named_snapshots.Select({.artifact = ArtifactId(uuid)}))) {
+      if (caller.Owns(one.instance.spec.name_space)) return std::move(one);
+    }
+  }
+  return Fail(Code::kNotFound, "snapshot {:.100} not found", uuid);
+}
+
+Result<std::optional<Instance>> FindCurrentInstance(Context& context, const Instance& then) {
+  for (Instance& one : TRY(context.store.instances.List({.name_space = then.spec.name_space}))) {
+    if (LineageOf(one) == LineageOf(then)) return std::move(one);
+  }
+  return std::nullopt;
+}
+
+void WarnIfNotFlushed(const Request& request, const NamedSnapshot& snapshot) {
+  if (snapshot.flushed() == false)
+    request.warnings.push_back(fmt::format("snapshot {} {}", snapshot.name, kNotFlushed));
+}
+
+Result<void> WarnOfMissingDisks(Context& context, const Request& request,
+                                const InstanceSpec& spec) {
+  const std::string image = spec.disks.front().base.value_or("");
+  if (!image.starts_with("sf://snapshot/") && !image.starts_with("sf://artifact/")) return {};
+  const auto snapshot =
+      FindOwnSnapshot(context, request.caller, image.substr(image.rfind('/') + 1));
+  if (!snapshot && snapshot.error().code != Code::kNotFound)
+    return tl::unexpected(snapshot.error());
+  if (!snapshot || std::ranges::count(snapshot->instance.disks, "disk", &InstanceDisk::type) < 2)
+    return {};
+  request.warnings.push_back(fmt::format(
+      "this image is only the first disk of snapshot {0}; for all disks: sf instance restore {1} "
+      "{0}, or sf instance create NAME --snapshot {1}/{0}",
+      snapshot->name, snapshot->instance.uuid));
+  return {};
 }
 
 Result<NamedSnapshot> FindNamedSnapshot(Context& context, const Instance& instance,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,26 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
 /// Returns those of `instance` through all its rebuilds, the oldest first.
 Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
                                                           const Instance& instance);
+
+/// Returns those in `name_space`, or in all, the oldest first. `instance` is a UUID, a name or
+/// NAMESPACE/NAME. The name of a living instance hides deleted ones. kInvalid lists the UUIDs if it
+/// still has several meanings.
+Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(Context& context, const Caller& caller,
+                                                            std::optional<NamespaceId> name_space,
+                                                            std::optional<std::string> instance);
+
+/// Finds a snapshot by the UUID of its artifact. It has the secrets of its instance, so neither
+/// trust nor sharing gives access.
+Result<NamedSnapshot> FindOwnSnapshot(Context& context, const Caller& caller,
+                                      const std::string& uuid);
+
+/// Returns the instance that has the lineage of `then` now, also while it is being deleted.
+Result<std::optional<Instance>> FindCurrentInstance(Context& context, const Instance& then);
+
+void WarnIfNotFlushed(const Request& request, const NamedSnapshot& snapshot);
+
+/// Warns if a new instance takes only the first of several disks of a named snapshot.
+Result<void> WarnOfMissingDisks(Context& context, const Request& request, const InstanceSpec& spec);
 
 /// kNotFound has the field `snapshot`, and names the snapshots that there are.
 Result<NamedSnapshot> FindNamedSnapshot(Context& context, const Instance& instance,

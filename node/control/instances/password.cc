@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "node/base/uuid.h"
+#include "node/types/error.h"
 
 namespace sf::control {
 
@@ -31,6 +32,13 @@ Result<Password> MakePassword() {
   if (hash == nullptr) return Fail(Code::kInternal, "libcrypt cannot hash a password with SHA-512");
   password.hash = hash;
   return password;
+}
+
+Result<std::string> GivePassword(InstanceSpec& spec) {
+  if (!spec.has_config_drive()) return WrongField("password", "needs a config drive");
+  Password password = TRY(MakePassword());
+  spec.password_hash = std::move(password.hash);
+  return std::move(password.text);
 }
 
 }  // namespace sf::control

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "node/base/result.h"
+#include "node/model/instance.h"
 
 namespace sf::control {
 
@@ -17,5 +18,8 @@ struct Password {
 
 /// Makes a random password of 77 bits, which people can read and type: "k7mp-x3td-9hvb-q2nw".
 Result<Password> MakePassword();
+
+/// Gives a new instance a password, and returns its text.
+Result<std::string> GivePassword(InstanceSpec& spec);
 
 }  // namespace sf::control

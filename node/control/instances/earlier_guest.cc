@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instances/earlier_guest.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "images/image_ref.h"
+#include "node/base/number.h"
+#include "node/control/differences.h"
+#include "node/control/images/disk_bases.h"
+#include "node/model/machine.h"
+#include "node/types/error.h"
+
+namespace sf::control {
+namespace {
+
+/// Returns nothing unless a node that answers has the blob.
+Result<std::optional<DiskSource>> ReachableSource(Context& context, const BlobId& id) {
+  for (const StoredBlob& stored : TRY(context.store.blobs.List({.uuid = id}))) {
+    if (IsOnLiveNode(context, stored))
+      return DiskSource{id, ToString(images::BlobSource(id.value, stored.blob.sha256))};
+  }
+  return std::nullopt;
+}
+
+Result<DiskSource> SourceOfPart(Context& context, const NamedSnapshot& snapshot,
+                                const std::string& device) {
+  const auto part = snapshot.parts.find(device);
+  if (part != snapshot.parts.end()) {
+    if (auto source = TRY(ReachableSource(context, part->second.uuid))) return *std::move(source);
+  }
+  return InField("snapshot", Fail(Code::kConflict, "no node that answers has {} of snapshot {}",
+                                  device, snapshot.name));
+}
+
+/// A snapshot has no copy of a CD, and must outlive its image.
+Result<DiskSource> SourceOfCd(Context& context, const Request& request, InstanceDisk& disk) {
+  if (disk.url.empty()) return DiskSource();
+  if (auto source = TRY(ReachableSource(context, disk.blob))) return *std::move(source);
+  request.warnings.push_back(
+      fmt::format("the CD {} is blank, because no node that answers has its image", disk.device));
+  disk.size_gb = std::max<std::int64_t>(disk.size_gb, 1);
+  return DiskSource();
+}
+
+Result<void> UseFilesOf(Context& context, const Request& request, const NamedSnapshot& snapshot,
+                        Instance& wanted) {
+  if (snapshot.state == "initial")
+    return Fail(Code::kNotReady, "snapshot {} is under way", snapshot.name);
+  if (snapshot.state != "created") {
+    return InField("snapshot", Fail(Code::kConflict, "snapshot {} has failed: {}", snapshot.name,
+                                    snapshot.error_message));
+  }
+  RestoredFiles files;
+  for (InstanceDisk& disk : wanted.disks) {
+    files.disks.push_back(TRY(disk.type == "cdrom" ? SourceOfCd(context, request, disk)
+                                                   : SourceOfPart(context, snapshot, disk.device)));
+  }
+  if (snapshot.parts.contains(kNvramDevice))
+    files.nvram = TRY(SourceOfPart(context, snapshot, kNvramDevice)).blob;
+  const bool is_clone = wanted.spec.guest_id.empty();
+  if (!is_clone && snapshot.parts.contains(kTpmDevice)) {
+    files.tpm = TRY(SourceOfPart(context, snapshot, kTpmDevice)).blob;
+  } else if (wanted.spec.windows) {
+    request.warnings.push_back(fmt::format(
+        "{} gets a new TPM, because {}", wanted.spec.name,
+        is_clone ? "it is a clone"
+                 : fmt::format("it was running when snapshot {} was taken", snapshot.name)));
+  }
+  wanted.spec.restored = std::move(files);
+  return {};
+}
+
+/// A snapshot has at least one disk that is no CD.
+Result<void> GrowFirstDisk(const NamedSnapshot& snapshot, std::int64_t size_gb, Instance& wanted) {
+  const auto position = static_cast<std::size_t>(
+      std::ranges::find(wanted.disks, "disk", &InstanceDisk::type) - wanted.disks.begin());
+  InstanceDisk& disk = wanted.disks.at(position);
+  constexpr auto kUnit = static_cast<std::int64_t>(kGigabyte);
+  const std::int64_t least = (snapshot.parts.at(disk.device).virtual_size + kUnit - 1) / kUnit;
+  if (size_gb < least)
+    return WrongField("disk_size", "must be at least {} GB, because a disk cannot shrink", least);
+  disk.size_gb = size_gb;
+  wanted.spec.disks.at(position).size_gb = size_gb;
+  wanted.spec.spare_disk_gb = 0;
+  return {};
+}
+
+}  // namespace
+
+Instance AsEarlierGuest(const Context& context, const Instance& now, const Instance& then) {
+  Instance wanted;
+  wanted.spec = then.spec;
+  wanted.spec.guest_id = GuestIdOf(then);
+  wanted.spec.restored.reset();
+  wanted.spec.has_agent = then.spec.has_agent && context.gives_agent;
+  // A guest prints its host keys only at its first boot.
+  wanted.login = then.login;
+  wanted.disks = then.disks;
+  for (InstanceDisk& disk : wanted.disks) disk.artifact = {};  // Its node would fetch that.
+
+  wanted.spec.name = now.spec.name;
+  wanted.spec.interfaces = AsRequested(now).spec.interfaces;
+  wanted.spec.lifetime_s = LifetimeOf(now);
+  wanted.metadata = now.metadata;
+  wanted.leased = now.leased;
+  return wanted;
+}
+
+Result<void> UseSnapshot(Context& context, const Request& request, const NamedSnapshot& snapshot,
+                         const RestoreOverrides& overrides, Instance& wanted) {
+  TRY(UseFilesOf(context, request, snapshot, wanted));
+  if (overrides.disk_size_gb) TRY(GrowFirstDisk(snapshot, *overrides.disk_size_gb, wanted));
+  InstanceSpec& spec = wanted.spec;
+  spec.cpus = overrides.cpus.value_or(spec.cpus);
+  spec.memory_mb = overrides.memory_mb.value_or(spec.memory_mb);
+  if (overrides.placed_on) spec.placed_on = NodeId(*overrides.placed_on);
+  return NameDisks(wanted);
+}
+
+}  // namespace sf::control
