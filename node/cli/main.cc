@@ -49,7 +49,8 @@ Example:
 /// others.
 constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
     {"Daily",
-     " list show add create ssh console password rebuild set take invite limit drain undrain "
+     " list show add create ssh console password rebuild snapshot restore set take invite limit "
+     "drain undrain "
      "delete "},
     {"Power", " poweron stop poweroff reboot pause unpause "},
     {"Network", " publish unpublish ports float defloat forward interfaces add-interface "},
@@ -57,7 +58,7 @@ constexpr std::pair<const char*, std::string_view> kVerbGroups[] = {
 
 constexpr std::string_view kCommonFlags =
     " cpus memory disk network sshkey userdata password device windows delete-after in out env "
-    "from keep ready ";
+    "snapshot from keep ready ";
 
 /// What the help calls the values of these flags. Other values are named after their type or flag.
 constexpr std::pair<const char*, std::string_view> kValueNames[] = {
@@ -335,6 +336,21 @@ void Print(const std::string& text) {
   if (!all && print_error == 0) print_error = errno;
 }
 
+/// An unknown name shows that a person meant something else, as in `delete INSTANCE SNAPSHOT`.
+Result<void> CheckAllExist(ApiClient& client, const Verb& verb, const Arguments& arguments) {
+  endpoints::Operation get = verb.calls.front().endpoint;
+  get.method = endpoints::kGet;
+  const std::string key = verb.parameters.front().Key();
+  for (const std::string& object : All(arguments, key)) {
+    const auto found = client.CallForText(get, {object}, nullptr);
+    if (found || found.error().code != Code::kNotFound) continue;
+    return Fail(
+        Code::kNotFound, "{}, so nothing was deleted{}", found.error().message,
+        key == "instance" ? "; for a snapshot: sf instance delete-snapshot INSTANCE NAME" : "");
+  }
+  return {};
+}
+
 /// Runs the verb for one object after the other, with a line for each. Returns the exit status of
 /// the first failure.
 int RunEach(ApiClient& client, const Verb& verb, Arguments arguments, const nlohmann::json& body,
@@ -380,6 +396,8 @@ Result<int> Run(const CommandLine& line, const CommandLine::Typed& typed) {
       std::ranges::count(verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(arguments, "namespace"));
   if (verb.TakesSeveral() && All(arguments, verb.parameters.front().Key()).size() > 1) {
+    if (verb.name == "delete" && ::isatty(STDIN_FILENO) == 1 && TerminalColumns() > 0)
+      TRY(CheckAllExist(client, verb, arguments));
     return RunEach(client, verb, arguments, body, line.style());
   }
   return Perform(client, verb, arguments, body, line.style(), &Print);
