@@ -92,6 +92,9 @@ sf_library(sf_cli
   scripts/scripts.cc
   run/waiter.cc
   ssh/shared_connection.cc
+  verbs/restore.cc
+  verbs/snapshot_series.cc
+  verbs/snapshot_waits.cc
   ${scripts})
 target_link_libraries(sf_cli PUBLIC sf_client PRIVATE sf_archive sf_sodium sf_yaml)
 

@@ -47,7 +47,8 @@ View WithIpv6(View view, const std::string& answer) {
   return view;
 }
 
-/// Only the `first` answer to a request for a password has it. This adds it to the `last` one.
+}  // namespace
+
 Result<void> AddPassword(const std::string& first, View& view, std::string& last) {
   const auto instance = TRY(ParseAnswer<InstanceView>(first));
   if (!instance.password) {
@@ -61,8 +62,6 @@ Result<void> AddPassword(const std::string& first, View& view, std::string& last
   view.columns.push_back({"Password", &InstanceView::password});
   return {};
 }
-
-}  // namespace
 
 Result<std::string> Present(ApiClient& client, const View& view, Style style, std::string answer) {
   const std::string_view opening = view.kind == View::Kind::kTable    ? "["

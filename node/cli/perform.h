@@ -23,4 +23,7 @@ Result<int> Perform(ApiClient& client, const Verb& verb, const Arguments& argume
                     const nlohmann::json& body, Style style,
                     const std::function<void(const std::string&)>& print);
 
+/// Only the `first` answer to a request for a password has it. This adds it to the `last` one.
+Result<void> AddPassword(const std::string& first, View& view, std::string& last);
+
 }  // namespace sf::cli

@@ -103,7 +103,8 @@ std::string NearestOf(const Words& candidates, std::string_view word) {
       {"launch", "create"},     {"get", "show"},        {"info", "show"},
       {"inspect", "show"},      {"restart", "reboot"},  {"shutdown", "stop"},
       {"logs", "consoledata"},  {"cp", "upload"},       {"scale", "set"},
-      {"update", "set"},        {"--ram", "--memory"},  {"passwd", "password"}};
+      {"update", "set"},        {"--ram", "--memory"},  {"passwd", "password"},
+      {"rollback", "restore"},  {"revert", "restore"}};
   for (const auto& [other, ours] : kElsewhere) {
     if (word == other && IsOneOf(candidates, ours)) return ours;
   }
@@ -193,6 +194,9 @@ std::string DidYouMean(const Words& words, const std::string& unknown) {
            " --memory 4G --disk-size 40G";
   if (first == "whoami" || first == "quota" || first == "quotas" || first == "limits")
     return "; sf namespace show prints your namespace and its quota";
+  if (first == "clone" || (first == "instance" && second == "clone"))
+    return "; to clone an instance: sf instance snapshot INSTANCE NAME, then sf instance create "
+           "COPY --snapshot INSTANCE/NAME";
   std::string meant;
   if (unknown.starts_with('-')) {
     meant = NearestOf(FlagsOf(VerbIn(words)), unknown);

@@ -32,6 +32,13 @@ std::string Done(std::string_view of_what, std::int64_t bytes, std::int64_t tota
   return fmt::format("  {}{} of {} MiB", of_what, bytes / kMiB, total / kMiB);
 }
 
+std::string Bar(const ByteProgress& progress) {
+  constexpr std::int64_t kWidth = 10;
+  if (progress.bytes <= 0 || progress.total_bytes <= 0) return "";
+  const auto filled = std::min(progress.bytes * kWidth / progress.total_bytes, kWidth);
+  return fmt::format(" [{:{}}]", std::string(static_cast<std::size_t>(filled), '#'), kWidth);
+}
+
 void Write(std::string_view text) {
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, text.data(), text.size());
 }
@@ -55,7 +62,7 @@ void Progress::Show(const std::string& name, std::string_view state, const ByteP
   const auto passed =
       std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - began_);
   Write(fmt::format("{}{}: {}{}  {} s", kClearLine, Printable(name), Printable(std::string(state)),
-                    Done("", bytes.bytes, bytes.total_bytes), passed.count()));
+                    Done("", bytes.bytes, bytes.total_bytes) + Bar(bytes), passed.count()));
 }
 
 void Progress::Show(ApiClient& client, const InstanceView& instance) {

@@ -60,6 +60,10 @@ Result<void> ConfirmDisplacement(ApiClient& client, const Arguments& given) {
 
 Result<void> PrepareSnapshot(ApiClient& client, const Arguments& given, nlohmann::json& /*body*/) {
   TRY(CheckLabel(client, given));
+  if (!Has(given, "label") && !Has(given, "device") && !Has(given, "thin")) {
+    Hint(fmt::format("only a snapshot with a name can be restored: sf instance snapshot {} NAME",
+                     Text(given, "instance")));
+  }
   return MayAsk(given) ? ConfirmDisplacement(client, given) : Result<void>();
 }
 
@@ -73,8 +77,8 @@ Result<void> AwaitSnapshots(ApiClient& client, std::string& answer) {
   std::vector<SnapshotView> listed;
   listed.reserve(asked.size());
   for (const auto& [device, snapshot] : asked) listed.push_back({.blob_uuid = snapshot.blob_uuid});
-  Progress progress;
-  return Watch(
+  std::optional<Progress> progress(std::in_place);
+  TRY(Watch(
       client, endpoints::kListSnapshots, {instance}, listed, [&](Elapsed waited) -> Result<bool> {
         for (const auto& [device, snapshot] : asked) {
           const auto row = std::ranges::find(listed, snapshot.blob_uuid, &SnapshotView::blob_uuid);
@@ -85,11 +89,17 @@ Result<void> AwaitSnapshots(ApiClient& client, std::string& answer) {
           if (waited >= client.patience())
             return Fail(Code::kNotReady, "the snapshot is not finished after {} s; it continues",
                         client.patience().count());
-          progress.Show("snapshot of " + device, ToString(row->state), row->progress);
+          progress->Show("snapshot of " + device, ToString(row->state), row->progress);
           return false;
         }
         return true;
-      });
+      }));
+  progress.reset();
+  const auto taken =
+      std::ranges::find(listed, asked.begin()->second.blob_uuid, &SnapshotView::blob_uuid);
+  if (taken != listed.end() && taken->flushed == false)
+    Warn(fmt::format("the snapshot {}", kNotFlushed));
+  return {};
 }
 
 Result<AskedSnapshot> OfFirstDisk(ApiClient& client, const Arguments& given,
@@ -120,14 +130,17 @@ Result<void> LabelSnapshot(ApiClient& client, const Arguments& given, const std:
 }
 
 Result<void> ChooseKindOfSnapshot(Verb& verb, const Arguments& given) {
-  if (!Has(given, "name")) return {};
+  if (!Has(given, "name") && !Has(given, "snapshot"))
+    return CheckLacks(given, {"keep"}, "needs a name: sf instance snapshot INSTANCE NAME --keep N");
+  if (Has(given, "snapshot")) TRY(CheckLacks(given, {"name"}, "is a second name for the snapshot"));
   verb.run = &TakeNamedSnapshot;
   return CheckLacks(given, {"device", "label", "delete-snapshot-after-label", "thin"},
-                    "does not go with --name, which keeps all disks in full");
+                    fmt::format("does not go with {}, which keeps all disks in full",
+                                Has(given, "name") ? "--name" : "a name"));
 }
 
 // Programs get one kind of row, so they must ask for the named snapshots.
-Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Style style) {
+Result<Outcome> ListSnapshotsOfInstance(ApiClient& client, const Arguments& given, Style style) {
   const std::string& instance = Text(given, "instance");
   std::string answer;
   if (Has(given, "named")) {
@@ -136,7 +149,11 @@ Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Styl
   }
   const auto unnamed =
       TRY(client.Call(endpoints::kListSnapshots, {instance}, {}, {.text = &answer}));
-  const std::string table = Render(SnapshotTable(), style, answer);
+  View view = SnapshotTable();
+  if (style.columns > 0 &&
+      std::ranges::any_of(unnamed, [](const auto& one) { return one.flushed == false; }))
+    view.columns.push_back({"FLUSHED", &SnapshotView::flushed});
+  const std::string table = Render(view, style, answer);
   if (style != Style::kPretty) return Outcome{table};
   const auto named = client.Call(endpoints::kListNamedSnapshots, {instance}, {}, {.text = &answer});
   if (!named && named.error().reason != Reason::kUpgradeNeeded)
@@ -145,24 +162,51 @@ Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Styl
   return Outcome{TRY(RenderNamedSnapshots(answer, style)) + (unnamed.empty() ? "" : "\n" + table)};
 }
 
+Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Style style) {
+  std::string answer;
+  if (Has(given, "instance")) {
+    auto listed = ListSnapshotsOfInstance(client, given, style);
+    if (listed || (style != Style::kPretty && !Has(given, "named"))) return listed;
+    TRY(SnapshotsOfDeleted(client, Text(given, "instance"), listed.error(), &answer));
+    return Outcome{TRY(RenderNamedSnapshots(answer, style))};
+  }
+  TRY(client.Call(endpoints::kFindNamedSnapshots, {}, {}, {.text = &answer}));
+  std::string text = TRY(RenderNamedSnapshots(answer, style, /*with_instances=*/true));
+  if (style != Style::kPretty || Has(given, "named")) return Outcome{text};
+  auto unnamed = TRY(client.Call(endpoints::kListArtifacts));
+  std::erase_if(unnamed, [](const ArtifactView& one) {
+    return !one.source_url.starts_with("sf://instance/") || !one.blob_uuid;
+  });
+  const View table =
+      Table({{"WITHOUT A NAME", &ArtifactView::source_url}, {"ARTIFACT", &ArtifactView::uuid}});
+  if (!unnamed.empty()) text += "\n" + Render(table, style, JsonText(ToApi(unnamed)));
+  return Outcome{text};
+}
+
 }  // namespace
 
 Verb SnapshotVerb() {
-  Verb take = MakeVerb("snapshot", endpoints::kTakeSnapshot,
-                       "Take a snapshot, and wait for it. Without --name, it has the first disk.",
-                       "snapshot web1 --all", SnapshotTable(),
-                       {{"instance", "its name or UUID"},
-                        {"--name", "keep all disks under this name, for rebuild --snapshot"},
-                        {"-a,--all", "all its disks", &SnapshotRequest::all, Type::kSwitch},
-                        {"-d,--device", "this disk: vda, vdc, ...", &SnapshotRequest::device},
-                        {"-l,--label", "label for the snapshot of the first disk"},
-                        {"--delete-snapshot-after-label",
-                         "delete the snapshot, but keep the label",
-                         {},
-                         Type::kSwitch},
-                        {"--thin", "only what the disk has besides its image",
-                         &SnapshotRequest::thin, Type::kSwitch},
-                        YesFlag()});
+  Verb take = MakeVerb(
+      "snapshot", endpoints::kTakeSnapshot,
+      "Take a snapshot, and wait for it. With a name, it has all disks, and can be restored.",
+      "snapshot web1 before", SnapshotTable(),
+      {{"instance", "its name or UUID"},
+       {"[snapshot]", "its name; without one, it has only the first disk"},
+       {"--keep",
+        "add the time to the name, and keep only so many of this series",
+        {},
+        Type::kNumber},
+       {"--name", "the name as a flag; sf then waits only as long as --async says"},
+       {"-a,--all", "all its disks", &SnapshotRequest::all, Type::kSwitch},
+       {"-d,--device", "this disk: vda, vdc, ...", &SnapshotRequest::device},
+       {"-l,--label", "label for the snapshot of the first disk"},
+       {"--delete-snapshot-after-label",
+        "delete the snapshot, but keep the label",
+        {},
+        Type::kSwitch},
+       {"--thin", "only what the disk has besides its image", &SnapshotRequest::thin,
+        Type::kSwitch},
+       YesFlag()});
   take.calls.push_back({endpoints::kListSnapshots});
   take.prepare = &PrepareSnapshot;
   take.adapt = &ChooseKindOfSnapshot;
@@ -173,7 +217,7 @@ Verb SnapshotVerb() {
 Verb ListSnapshotsVerb() {
   Verb verb = MakeVerb("snapshots", endpoints::kListSnapshots, "List snapshots, the oldest first.",
                        "snapshots web1", SnapshotTable(),
-                       {{"instance", "its name or UUID"},
+                       {{"[instance]", "its name or UUID, also of a deleted one (default: all)"},
                         {"--named",
                          "only the named ones, which --json and --simple otherwise leave out",
                          {},

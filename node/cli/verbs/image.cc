@@ -92,6 +92,7 @@ Result<Outcome> ListImages(ApiClient& client, const Arguments& /*given*/, Style 
     listed.push_back({image, UsersInWords(image)});
     if (style == Style::kPretty) listed.back().origin = OriginInWords(image);
   }
+  if (style.columns > 0) std::ranges::stable_sort(listed, {}, ListingRank);
   const View table = Table({{"NAME", &ImageView::name},
                             {"SIZE", &ImageView::size, Format::kBytes},
                             {"AGE", &ImageView::created_at, Format::kAge},

@@ -19,6 +19,7 @@
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/ports.h"
 #include "node/cli/verbs/rebuild.h"
+#include "node/cli/verbs/restore.h"
 #include "node/cli/verbs/streams.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
@@ -240,21 +241,6 @@ std::vector<Verb> FloatVerbs() {
   return {give, take};
 }
 
-/// Asks a person before a second instance gets a name. A script that reads the output goes on.
-Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
-  if (::isatty(STDERR_FILENO) != 1) return {};
-  const std::string& name = Text(given, "name");
-  const auto others = client.Call(endpoints::kListInstances);
-  const auto is_twin = [&](const InstanceView& other) {
-    return other.name == name && other.name_space == client.name_space();
-  };
-  if (!others || std::ranges::none_of(*others, is_twin)) return {};
-  Hint(fmt::format(
-      "there is an instance called {0} already; sf instance rebuild {0} would replace it", name));
-  if (!MayAsk(given) || TerminalColumns() == 0) return {};
-  return Confirm("This makes a second one, and you must then name both by UUID.");
-}
-
 Result<void> PrepareCreate(ApiClient& client, const Arguments& given, json& body) {
   TRY(ConfirmTwin(client, given));
   TRY(AddDefaults(client, given, body));
@@ -320,7 +306,8 @@ Noun InstanceNoun() {
       "instance",
       "Virtual machines",
       &ListNames<endpoints::kListInstances, &InstanceView::name>,
-      {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), CreateVerb(),
+      {ListInstancesVerb(), ShowInstanceVerb(), UsageVerb(), WithCloning(CreateVerb()),
+       RestoreVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        RebuildVerb(OnTerminal(&NewInstanceOnTerminal, InstanceRecord())),
        Waiting(&AwaitCreation,
                MakeVerb("await", endpoints::kGetInstance,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/instance_request.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <sstream>
 
@@ -17,6 +19,7 @@
 #include "node/cli/verbs/stored_images.h"
 #include "node/client/older_nodes.h"
 #include "node/types/codec.h"
+#include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/nodes.h"
 #include "node/types/image_name.h"
 #include "node/types/instance.h"
@@ -292,6 +295,26 @@ Result<json> InstanceRequest(const Arguments& typed) {
   return body;
 }
 
+void AddOwnKey(json& body) {
+  const auto key = EnsureOwnKey();
+  if (key) body["ssh_key"] = key->text;
+  if (!key) Warn(key.error().message);
+}
+
+Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
+  if (::isatty(STDERR_FILENO) != 1) return {};
+  const std::string& name = Text(given, "name");
+  const auto others = client.Call(endpoints::kListInstances);
+  const auto is_twin = [&](const InstanceView& other) {
+    return other.name == name && other.name_space == client.name_space();
+  };
+  if (!others || std::ranges::none_of(*others, is_twin)) return {};
+  Hint(fmt::format(
+      "there is an instance called {0} already; sf instance rebuild {0} would replace it", name));
+  if (!MayAsk(given) || TerminalColumns() == 0) return {};
+  return Confirm("This makes a second one, and you must then name both by UUID.");
+}
+
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) {
   // An older node would ignore these, and make an ordinary machine.
   if (Has(given, "device") || Has(given, "windows"))
@@ -299,11 +322,8 @@ Result<void> AddDefaults(ApiClient& client, const Arguments& given, json& body) 
   HintAtSecondDisk(given, body["disk"]);
   TRY(UploadLocalImages(client, body));
   if (All(given, "image").size() == 2) return {};
-  if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone)) {
-    const auto key = EnsureOwnKey();
-    if (key) body["ssh_key"] = key->text;
-    if (!key) Warn(key.error().message);
-  }
+  if (body["ssh_key"].is_null() && Text(given, "configdrive") != ToString(ConfigDrive::kNone))
+    AddOwnKey(body);
   if (!body["network"].empty()) return {};
   body["network"].push_back(InterfaceOfWord(kDefaultNetwork));
   return MakeDefaultNetworkOnOlderNode(client, body.value("namespace", client.name_space()));

@@ -21,6 +21,12 @@ Result<nlohmann::json> InstanceRequest(const Arguments& given);
 /// that are local files.
 Result<void> AddDefaults(ApiClient& client, const Arguments& given, nlohmann::json& body);
 
+/// Sets `ssh_key` to the user's key, or warns.
+void AddOwnKey(nlohmann::json& body);
+
+/// Asks a person before a second instance gets a name. A script that reads the output goes on.
+Result<void> ConfirmTwin(ApiClient& client, const Arguments& given);
+
 /// Only the fields for which there are arguments.
 Result<nlohmann::json> InstanceChange(const Arguments& given);
 

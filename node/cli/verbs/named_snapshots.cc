@@ -1,82 +1,159 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/named_snapshots.h"
 
-#include <algorithm>
+#include <fmt/ranges.h>
 
-#include "node/cli/output/progress.h"
+#include <algorithm>
+#include <thread>
+
+#include "node/base/text.h"
+#include "node/cli/output/terminal.h"
+#include "node/cli/verbs/snapshot_series.h"
+#include "node/cli/verbs/snapshot_waits.h"
+#include "node/types/endpoints/images.h"
 #include "node/types/endpoints/restore.h"
+#include "node/types/error.h"
 
 namespace sf::cli {
 namespace {
 
 struct ListedSnapshot : NamedSnapshotView {
   std::vector<std::string> devices = {};
+  std::vector<std::string> notes = {};
 };
 
 void ListApiFields(ListedSnapshot& snapshot, auto field) {
   ListApiFields(static_cast<NamedSnapshotView&>(snapshot), field);
   field("devices", snapshot.devices, {});
+  field("notes", snapshot.notes, {});
+}
+
+Result<void> RequestSnapshot(ApiClient& client, const Arguments& given, const std::string& name,
+                             std::string& answer) {
+  TRY(client.Call(endpoints::kTakeNamedSnapshot, {Text(given, "instance")}, {name},
+                  {.text = &answer}));
+  return {};
+}
+
+Result<void> TakeInSeries(ApiClient& client, const Arguments& given, const std::string& series,
+                          std::string& answer) {
+  const std::int64_t keep = TRY(WholeNumber("--keep", Text(given, "keep")));
+  if (keep < 1) return Fail(Code::kInvalid, "--keep is at least 1, for the new snapshot");
+  if (series.size() > kMaxSeriesName)
+    return Fail(Code::kInvalid, "with --keep, a name has at most {} characters", kMaxSeriesName);
+  if (client.patience().count() == 0)
+    return Fail(Code::kInvalid, "--keep needs the finished snapshot: do not use --async continue");
+  const auto request = [&] {
+    return RequestSnapshot(client, given, NameInSeries(series, std::time(nullptr)), answer);
+  };
+  if (auto first = request(); !first) {
+    if (first.error().reason != Reason::kNameInUse) return first;
+    std::this_thread::sleep_for(std::chrono::seconds(1));  // The last one began in this second.
+    TRY(request());
+  }
+  TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, answer));
+  const auto taken = TRY(ParseAnswer<NamedSnapshotView>(answer));
+  const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {taken.instance_uuid}));
+  for (const std::string& name : ExpiredInSeries(all, series, taken.name, keep)) {
+    auto deleted = client.Call(endpoints::kDeleteNamedSnapshot, {taken.instance_uuid, name});
+    if (!deleted && deleted.error().code != Code::kNotFound) return deleted;
+    Hint("deleted the older snapshot " + name);
+  }
+  return {};
+}
+
+Result<Outcome> DeleteSnapshot(ApiClient& client, const Arguments& given, Style style) {
+  const std::string& instance = Text(given, "instance");
+  const std::string& name = Text(given, "snapshot");
+  const auto answer =
+      client.CallForText(endpoints::kDeleteNamedSnapshot, {instance, name}, nullptr);
+  if (!answer) {
+    const auto all = TRY(SnapshotsOfDeleted(client, instance, answer.error()));
+    const NamedSnapshotView& snapshot = all[TRY(PositionOfSnapshot(all, name))];
+    TRY(client.Call(endpoints::kDeleteArtifact, {snapshot.artifact_uuid}));
+  }
+  return Outcome{Render(Nothing(), style, answer.value_or("null"))};
 }
 
 }  // namespace
 
-Result<std::string> RenderNamedSnapshots(const std::string& answer, Style style) {
+Result<std::string> RenderNamedSnapshots(const std::string& answer, Style style,
+                                         bool with_instances) {
   auto listed = TRY(ParseAnswer<std::vector<ListedSnapshot>>(answer));
   for (ListedSnapshot& snapshot : listed) {
     for (const SnapshotDiskView& disk : snapshot.disks) snapshot.devices.push_back(disk.device);
     if (snapshot.has_nvram) snapshot.devices.emplace_back("nvram");
     if (snapshot.has_tpm) snapshot.devices.emplace_back("tpm");
+    if (with_instances && !snapshot.current_instance_uuid)
+      snapshot.notes.emplace_back("instance deleted");
+    if (snapshot.flushed == false) snapshot.notes.emplace_back("not flushed");
   }
-  const View table = Table({{"NAME", &ListedSnapshot::name},
-                            {"STATE", &ListedSnapshot::state},
-                            {"CREATED", &ListedSnapshot::created_at, Format::kTime},
-                            {"SIZE", &ListedSnapshot::size, Format::kBytes},
-                            {"DEVICES", &ListedSnapshot::devices},
-                            {"ERROR", &ListedSnapshot::error_message}});
+  View table = Table({{"NAME", &ListedSnapshot::name},
+                      {"STATE", &ListedSnapshot::state},
+                      {"CREATED", &ListedSnapshot::created_at, Format::kTime},
+                      {"SIZE", &ListedSnapshot::size, Format::kBytes},
+                      {"DEVICES", &ListedSnapshot::devices},
+                      {"ERROR", &ListedSnapshot::error_message}});
+  if (with_instances) {
+    table.columns.insert(table.columns.begin(), {{"NAMESPACE", &ListedSnapshot::name_space},
+                                                 {"INSTANCE", &ListedSnapshot::instance_name}});
+  }
+  if (with_instances || style.columns > 0)
+    table.columns.push_back({"NOTES", &ListedSnapshot::notes});
   return Render(table, style, style == Style::kJson ? answer : JsonText(ToApi(listed)));
 }
 
 Result<std::size_t> PositionOfSnapshot(const std::vector<NamedSnapshotView>& snapshots,
                                        const std::string& name) {
   const auto found = std::ranges::find(snapshots, name, &NamedSnapshotView::name);
-  if (found == snapshots.end()) return Fail(Code::kNotFound, "snapshot {} not found", name);
-  return static_cast<std::size_t>(found - snapshots.begin());
+  if (found != snapshots.end()) return static_cast<std::size_t>(found - snapshots.begin());
+  std::vector<std::string> others(snapshots.size());
+  std::ranges::transform(snapshots, others.begin(), &NamedSnapshotView::name);
+  if (others.empty()) others.emplace_back("no named snapshot");
+  return Fail(Code::kNotFound, "snapshot {} not found; the instance has {}", name,
+              fmt::join(others, ", "));
+}
+
+Result<std::vector<NamedSnapshotView>> SnapshotsOf(ApiClient& client, const std::string& instance,
+                                                   std::string* text) {
+  // The node would take an empty name, as of an unset variable, for all instances.
+  if (Trimmed(instance).empty()) return Fail(Code::kInvalid, "the name of the instance is empty");
+  return client.Call(endpoints::kFindNamedSnapshots, {}, {{}, instance}, {.text = text});
+}
+
+Result<std::vector<NamedSnapshotView>> SnapshotsOfDeleted(ApiClient& client,
+                                                          const std::string& instance,
+                                                          const Error& error, std::string* text) {
+  if (error.code != Code::kNotFound || !error.field.empty()) return tl::unexpected(error);
+  auto found = SnapshotsOf(client, instance, text);
+  const bool is_ambiguous = !found && found.error().reason == Reason::kInvalid;
+  if (found || is_ambiguous) return found;
+  return tl::unexpected(error);
 }
 
 Result<Outcome> TakeNamedSnapshot(ApiClient& client, const Arguments& given, Style style) {
+  const bool has_flag = Has(given, "name");
+  const std::string& name = Text(given, has_flag ? "name" : "snapshot");
   std::string answer;
-  const NamedSnapshotView asked =
-      TRY(client.Call(endpoints::kTakeNamedSnapshot, {Text(given, "instance")},
-                      {Text(given, "name")}, {.text = &answer}));
-  std::vector<NamedSnapshotView> all = {asked};
-  answer = "[" + answer + "]";
-  std::size_t position = 0;
-  Progress progress;
-  const auto is_taken = [&](Elapsed waited) -> Result<bool> {
-    position = TRY(PositionOfSnapshot(all, asked.name));
-    const NamedSnapshotView& snapshot = all[position];
-    if (snapshot.state == SnapshotState::kError)
-      return Fail(Code::kConflict, "snapshot {} has failed: {}", snapshot.name,
-                  snapshot.error_message.value_or(""));
-    if (snapshot.state == SnapshotState::kCreated || client.patience().count() == 0) return true;
-    if (waited >= client.patience())
-      return Fail(Code::kNotReady, "the snapshot is not finished after {} s; it continues",
-                  client.patience().count());
-    progress.Show("snapshot " + snapshot.name, "copying",
-                  {snapshot.copied_bytes, snapshot.total_bytes});
-    return false;
-  };
-  // The name of the instance may end before the snapshot is done.
-  TRY(Watch(client, endpoints::kListNamedSnapshots, {asked.instance_uuid}, all, is_taken, &answer));
-  const std::string only = "[" + JsonText(nlohmann::json::parse(answer).at(position)) + "]";
-  return Outcome{TRY(RenderNamedSnapshots(only, style))};
+  if (Has(given, "keep")) {
+    TRY(TakeInSeries(client, given, name, answer));
+  } else {
+    TRY(RequestSnapshot(client, given, name, answer));
+    TRY(AwaitNamedSnapshot(client, has_flag ? WaitLimit::kAsyncFlag : WaitLimit::kNoProgress,
+                           answer));
+  }
+  const auto taken = TRY(ParseAnswer<NamedSnapshotView>(answer));
+  if (taken.flushed == false) Warn(fmt::format("snapshot {} {}", taken.name, kNotFlushed));
+  return Outcome{TRY(RenderNamedSnapshots("[" + answer + "]", style))};
 }
 
 Verb DeleteSnapshotVerb() {
-  return MakeVerb("delete-snapshot", endpoints::kDeleteNamedSnapshot,
-                  "Delete a named snapshot. The instance keeps its disks.",
-                  "delete-snapshot web1 before", Nothing(),
-                  {{"instance", "its name or UUID"}, {"snapshot", "its name"}});
+  Verb verb = MakeVerb("delete-snapshot", endpoints::kDeleteNamedSnapshot,
+                       "Delete a named snapshot. The instance keeps its disks.",
+                       "delete-snapshot web1 before", Nothing(),
+                       {{"instance", "its name or UUID"}, {"snapshot", "its name"}});
+  verb.run = &DeleteSnapshot;
+  return verb;
 }
 
 }  // namespace sf::cli

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/verbs/node_removal.h"
 
-#include <fmt/chrono.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <string>
 #include <thread>
 #include <vector>
@@ -15,6 +13,7 @@
 #include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
 #include "node/types/endpoints/nodes.h"
+#include "node/types/endpoints/restore.h"
 #include "node/types/endpoints/service.h"
 #include "node/types/error.h"
 #include "node/types/replicas.h"
@@ -32,16 +31,17 @@ std::string CountAndName(std::vector<std::string> names, std::string_view noun) 
       fmt::format("{} {}{} ({})", count, noun, count == 1 ? "" : "s", fmt::join(names, ", ")));
 }
 
-/// The rebuild must never use an older snapshot, so it depends on the command before it.
-std::string HowToMove(const std::string& node, const InstanceView& instance) {
-  return fmt::format(
-      "If {0} leaves for good, move each instance that is in no group, like this one:\n"
-      "  sf --namespace {1} instance stop {2} &&\n"
-      "  sf --namespace {1} instance snapshot {2} --name {3} &&\n"
-      "  sf --namespace {1} instance rebuild {2} --snapshot {3}{4}\n",
-      node, Printable(instance.name_space), Printable(instance.name),
-      fmt::format("move-{:%Y%m%d-%H%M%S}", fmt::gmtime(std::time(nullptr))),
-      instance.requested_placement ? " -p OTHER_NODE" : "");
+/// The restore takes the newest snapshot, so it depends on the command before it. With `--keep`, a
+/// repeat takes a new one.
+std::string HowToMove(const InstanceView& instance) {
+  const bool is_off = instance.power_state == PowerState::kOff;
+  const std::string sf =
+      fmt::format("  sf --namespace {} instance", Printable(instance.name_space));
+  const std::string name = Printable(instance.name);
+  return (is_off ? "" : fmt::format("{} stop {} &&\n", sf, name)) +
+         fmt::format("{0} snapshot {1} node-drain --keep 1 &&\n{0} restore {1}{2}{3}\n", sf, name,
+                     is_off ? " --stopped" : "",
+                     instance.requested_placement ? " -p OTHER_NODE" : "");
 }
 
 /// Returns an empty text if nothing is left.
@@ -51,7 +51,18 @@ std::string WhatIsLeft(const std::string& node, const NodeContentsView& left) {
   if (std::ranges::any_of(left.instances, is_member))
     text += "The members of groups are replaced on other nodes, if those have room.\n";
   const auto first = std::ranges::find_if_not(left.instances, is_member);
-  if (first != left.instances.end()) text += HowToMove(node, *first);
+  if (first != left.instances.end()) {
+    text += fmt::format(
+        "If {} leaves for good, move each instance that is in no group, like this one:\n{}", node,
+        HowToMove(*first));
+    const auto other = std::ranges::find_if(left.instances, [&](const InstanceView& one) {
+      return !is_member(one) &&
+             (one.power_state == PowerState::kOff) != (first->power_state == PowerState::kOff);
+    });
+    if (other != left.instances.end())
+      text +=
+          fmt::format("And one that is {}:\n{}", ToString(other->power_state), HowToMove(*other));
+  }
   std::vector<std::string> files, unverified;
   for (const StrandedFileView& file : left.files)
     (file.verifying ? unverified : files).push_back(file.name);
@@ -128,11 +139,32 @@ Result<Outcome> DrainNode(ApiClient& client, const Arguments& given, Style style
                   node)};
 }
 
+void NameRestorable(ApiClient& client, const std::vector<InstanceView>& instances) {
+  if (instances.empty()) return;
+  const auto snapshots = client.Call(endpoints::kFindNamedSnapshots);
+  if (!snapshots) return;
+  std::vector<std::string> names;
+  for (const InstanceView& instance : instances) {
+    const auto is_usable = [&](const NamedSnapshotView& one) {
+      return one.current_instance_uuid == instance.uuid && one.state == SnapshotState::kCreated &&
+             !one.error_message;
+    };
+    if (!instance.group_uuid && std::ranges::any_of(*snapshots, is_usable))
+      names.push_back(instance.name_space + "/" + instance.name);
+  }
+  if (names.empty()) return;
+  Warn(
+      fmt::format("these instances have snapshots: {}. After the deletion, sf instance restore "
+                  "NAMESPACE/NAME brings each back, if another node has its snapshot",
+                  fmt::join(names, ", ")));
+}
+
 Result<void> ConfirmNodeDeletion(ApiClient& client, const Arguments& given,
                                  nlohmann::json& /*body*/) {
-  if (!MayAsk(given)) return {};
   const std::string& node = Text(given, "node");
   const auto left = client.Call(endpoints::kGetNodeContents, {node});
+  if (left) NameRestorable(client, left->instances);
+  if (!MayAsk(given)) return {};
   if (!left && left.error().reason == Reason::kUpgradeNeeded)
     return Confirm(fmt::format("This deletes {} with all its instances.", node));
   if (!left) return tl::unexpected(left.error());

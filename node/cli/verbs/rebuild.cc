@@ -53,20 +53,12 @@ Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& 
 }
 
 Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& body) {
-  if (Has(given, "disk-size"))
-    body[KeyOf(&InstanceRestore::disk_size_gb)] =
-        TRY(Size("disk-size", Text(given, "disk-size"), kGigabyte));
+  TRY(AddDiskSize(given, body));
   if (!MayAsk(given)) return {};
   const ChangeView change = TRY(TryRebuild(client, given, endpoints::kRestoreInstance, body));
   const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {Text(given, "instance")}));
   const NamedSnapshotView& snapshot = all[TRY(PositionOfSnapshot(all, Text(given, "snapshot")))];
-  const char* const since = snapshot.has_run_since
-                                ? "The guest has run since, and loses what it wrote."
-                                : "The guest has not run since.";
-  return ConfirmRebuild(
-      client, given, change,
-      fmt::format("{} returns to the snapshot {}, taken {} ago. {}", Text(given, "instance"),
-                  snapshot.name, AgeInWords(snapshot.created_at), since));
+  return ConfirmRestore(client, given, change, snapshot);
 }
 
 Result<void> PrepareUndo(ApiClient& client, const Arguments& given, json& body) {
@@ -98,6 +90,29 @@ Result<void> ChooseKindOfRebuild(Verb& verb, const Arguments& given) {
 
 }  // namespace
 
+Result<void> AddDiskSize(const Arguments& given, json& body) {
+  if (Has(given, "disk-size"))
+    body[KeyOf(&InstanceRestore::disk_size_gb)] =
+        TRY(Size("disk-size", Text(given, "disk-size"), kGigabyte));
+  return {};
+}
+
+Result<void> ConfirmRestore(ApiClient& client, const Arguments& given, const ChangeView& change,
+                            const NamedSnapshotView& snapshot) {
+  if (snapshot.flushed == false)
+    client.WarnOnce(fmt::format("snapshot {} {}", snapshot.name, kNotFlushed));
+  // The typed UUID may be that of a predecessor.
+  Arguments current = given;
+  if (snapshot.current_instance_uuid) current["instance"] = {*snapshot.current_instance_uuid};
+  const char* const since = snapshot.has_run_since
+                                ? "The guest has run since, and loses what it wrote."
+                                : "The guest has not run since.";
+  return ConfirmRebuild(
+      client, current, change,
+      fmt::format("{} returns to the snapshot {}, taken {} ago. {}", Text(given, "instance"),
+                  snapshot.name, AgeInWords(snapshot.created_at), since));
+}
+
 Verb RebuildVerb(View view) {
   Verb verb = MakeVerb(
       "rebuild", endpoints::kRebuildInstance,
@@ -118,9 +133,7 @@ Verb RebuildVerb(View view) {
 }
 
 std::string WayToKeepData(const std::string& instance) {
-  return fmt::format(
-      "sf instance snapshot {0} --name NAME, then sf instance rebuild {0} --snapshot NAME",
-      instance);
+  return fmt::format("sf instance snapshot {0} NAME, then sf instance restore {0} NAME", instance);
 }
 
 }  // namespace sf::cli

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/restore.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "node/cli/output/terminal.h"
+#include "node/cli/perform.h"
+#include "node/cli/verbs/instance_request.h"
+#include "node/cli/verbs/named_snapshots.h"
+#include "node/cli/verbs/rebuild.h"
+#include "node/cli/verbs/snapshot_waits.h"
+#include "node/types/endpoints/images.h"
+#include "node/types/endpoints/instances.h"
+#include "node/types/endpoints/restore.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+using NamedSnapshots = std::vector<NamedSnapshotView>;
+
+const Verb& InstanceVerb(std::string_view name) { return *FindVerb(*FindNoun("instance"), name); }
+
+/// Returns the UUIDs that the instance has had, as far as the cluster still knows them.
+Result<std::set<std::string>> UuidsOf(ApiClient& client, const std::string& instance,
+                                      const NamedSnapshots& named) {
+  std::set<std::string> uuids;
+  if (named.empty()) uuids.insert(TRY(client.Call(endpoints::kGetInstance, {instance})).uuid);
+  for (const NamedSnapshotView& one : named)
+    uuids.insert({one.instance_uuid, one.current_instance_uuid.value_or(one.instance_uuid)});
+  InstanceQuery query;
+  query.all = true;
+  if (!named.empty()) query.name = named.back().instance_name;
+  for (const InstanceView& one : TRY(client.Call(endpoints::kListInstances, {}, query))) {
+    if (one.replaces && (uuids.contains(*one.replaces) || uuids.contains(one.uuid)))
+      uuids.insert({*one.replaces, one.uuid});
+  }
+  return uuids;
+}
+
+/// Returns, by device, the images of the unnamed snapshots that are newer than all `named` ones.
+Result<std::map<std::string, std::string>> NewerUnnamed(ApiClient& client,
+                                                        const std::string& instance,
+                                                        const NamedSnapshots& named) {
+  const std::set<std::string> uuids = TRY(UuidsOf(client, instance, named));
+  std::map<std::string, std::string> images;
+  std::map<std::string, double> times;
+  for (const ArtifactView& artifact : TRY(client.Call(endpoints::kListArtifacts))) {
+    const std::filesystem::path url = artifact.source_url;
+    if (!artifact.source_url.starts_with("sf://instance/") || !artifact.blob_uuid ||
+        !uuids.contains(url.parent_path().filename()) || url.filename() == "nvram")
+      continue;
+    const double taken = TRY(client.Call(endpoints::kGetBlob, {*artifact.blob_uuid})).fetched_at;
+    if (taken <= std::max(times[url.filename()], named.empty() ? 0 : named.back().created_at))
+      continue;
+    times[url.filename()] = taken;
+    images[url.filename()] = "sf://snapshot/" + artifact.uuid;
+  }
+  return images;
+}
+
+/// An older snapshot must not silently take the place of the one that the user has just made.
+Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& instance,
+                                         const NamedSnapshots& named) {
+  const auto unnamed = TRY(NewerUnnamed(client, instance, named));
+  if (!unnamed.empty()) {
+    std::string advice = "sf instance create NAME";
+    for (const auto& [device, image] : unnamed) advice += " --disk " + image;
+    // A rebuild would blank all other disks.
+    const auto now = client.Call(endpoints::kGetInstance, {instance});
+    if (now && !IsEnding(now->state) && now->disk_spec.size() == 1)
+      advice = fmt::format("sf instance rebuild {} {}", instance, unnamed.begin()->second);
+    if (!named.empty())
+      advice += fmt::format("; for the last named one: sf instance restore {} {}", instance,
+                            named.back().name);
+    return Fail(Code::kConflict,
+                "the newest snapshot of {} has no name, so it is only an image; to use it: {}",
+                instance, advice);
+  }
+  if (named.empty())
+    return Fail(Code::kNotFound, "{0} has no snapshot; to take one: sf instance snapshot {0} NAME",
+                instance);
+  fmt::print(stderr, "sf: using the newest snapshot, {}, taken {} ago\n",
+             Printable(named.back().name), AgeInWords(named.back().created_at));
+  return named.back();
+}
+
+/// Waits for the snapshot if it is under way.
+Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& instance,
+                                         const std::optional<std::string>& name) {
+  const NamedSnapshots all = TRY(SnapshotsOf(client, instance));
+  NamedSnapshotView chosen;
+  if (name) {
+    chosen = all[TRY(PositionOfSnapshot(all, *name))];
+  } else {
+    chosen = TRY(NewestSnapshot(client, instance, all));
+  }
+  if (chosen.name_space != client.name_space())
+    Hint(fmt::format("instance {} belongs to the namespace {}", chosen.instance_name,
+                     chosen.name_space));
+  std::string text = JsonText(ToApi(chosen));
+  TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, text));
+  return ParseAnswer<NamedSnapshotView>(text);
+}
+
+Result<Outcome> StartFrom(ApiClient& client, const endpoints::Operation& endpoint,
+                          const NamedSnapshotView& snapshot, const json& body, Style style) {
+  const std::string first = TRY(client.CallForText(endpoint, {snapshot.artifact_uuid}, body));
+  std::string answer = first;
+  TRY(AwaitInstanceFrom(client, snapshot, answer));
+  View view = InstanceVerb("restore").view;
+  if (body.contains("password")) TRY(AddPassword(first, view, answer));
+  return Outcome{TRY(Present(client, view, style, answer))};
+}
+
+Result<Outcome> RestoreFromSnapshot(ApiClient& client, const Arguments& given, Style style) {
+  json body = TRY(BodyOf(InstanceVerb("restore"), given));
+  TRY(AddDiskSize(given, body));
+  std::optional<std::string> name;
+  for (const char* const key : {"name", "snapshot"}) {
+    if (Has(given, key)) name = Text(given, key);
+  }
+  const NamedSnapshotView snapshot = TRY(ChooseSnapshot(client, Text(given, "instance"), name));
+  // If somebody else restores a deleted instance meanwhile, the node refuses to replace that.
+  body[KeyOf(&SnapshotRestore::replace)] = snapshot.current_instance_uuid.has_value();
+  if (snapshot.current_instance_uuid && MayAsk(given)) {
+    json trial = body;
+    trial[KeyOf(&SnapshotRestore::dry_run)] = true;
+    const auto change = TRY(ParseAnswer<ChangeView>(
+        TRY(client.CallForText(endpoints::kRestoreSnapshot, {snapshot.artifact_uuid}, trial))));
+    TRY(ConfirmRestore(client, given, change, snapshot));
+  }
+  return StartFrom(client, endpoints::kRestoreSnapshot, snapshot, body, style);
+}
+
+Result<void> ChooseKindOfRestore(Verb& verb, const Arguments& given) {
+  if (Has(given, "name"))
+    TRY(CheckLacks(given, {"snapshot", "undo"}, "does not go with the name of a snapshot"));
+  if (!Has(given, "undo")) return {};
+  TRY(CheckLacks(given, {"as", "stopped"}, "does not go with --undo"));
+  verb = InstanceVerb("rebuild");
+  return verb.adapt(verb, given);
+}
+
+Result<Outcome> CloneFromSnapshot(ApiClient& client, const Arguments& given, Style style) {
+  Verb flags = InstanceVerb("create");
+  flags.body = &InstanceChange;
+  json body = TRY(BodyOf(flags, given));
+  TRY(AddDiskSize(given, body));
+  body.erase("namespace");  // The snapshot is looked up there.
+  if (!Has(given, "password")) body.erase("password");
+  const std::string& source = Text(given, "snapshot");
+  const std::size_t slash = source.rfind('/');
+  const NamedSnapshotView snapshot =
+      TRY(ChooseSnapshot(client, source.substr(0, slash), source.substr(slash + 1)));
+  TRY(ConfirmTwin(client, given));
+  if (!body.contains("ssh_key")) AddOwnKey(body);
+  return StartFrom(client, endpoints::kCloneSnapshot, snapshot, body, style);
+}
+
+// If a node lacks the endpoint, sf fails. It never falls back to an ordinary instance.
+Result<void> ChooseKindOfCreation(Verb& verb, const Arguments& given) {
+  if (!Has(given, "snapshot"))
+    return CheckLacks(given, {"disk-size"},
+                      "needs --snapshot; for an image, write --disk SIZE@IMAGE");
+  if (Has(given, "image")) return Fail(Code::kInvalid, "name either an image or --snapshot");
+  if (Text(given, "snapshot").find('/') == std::string::npos)
+    return Fail(Code::kInvalid,
+                "--snapshot is INSTANCE/SNAPSHOT; sf instance snapshots lists them");
+  const std::set<std::string> allowed = {
+      "name",        "snapshot",     "cpus",        "memory", "disk-size",  "placement",
+      "floated",     "network",      "networkspec", "sshkey", "sshkeydata", "password",
+      "no-password", "delete-after", "namespace",   "yes",    "no-yes"};
+  for (const auto& [flag, values] : given) {
+    if (!allowed.contains(flag))
+      return Fail(Code::kInvalid, "--{} does not go with --snapshot, which has the settings", flag);
+  }
+  verb.body = nullptr;
+  verb.run = &CloneFromSnapshot;
+  return {};
+}
+
+}  // namespace
+
+Verb RestoreVerb(View view) {
+  Verb verb = MakeVerb(
+      "restore", endpoints::kRestoreSnapshot,
+      "Return an instance to a snapshot, also after it was deleted.", "restore web1 before",
+      std::move(view),
+      {{"instance", "its name or UUID"},
+       {"[name]", "of the snapshot (default: the newest)"},
+       {"--snapshot", "that name as a flag"},
+       {"--cpus", "how many", &SnapshotRestore::cpus, Type::kNumber},
+       {"--memory", "in MB, or with a unit: 2G", &SnapshotRestore::memory_mb, Type::kMegabytes},
+       {"--disk-size", "a larger first disk, in GB or with a unit: 40G"},
+       {"-p,--placement", "the node to run on", &SnapshotRestore::placed_on},
+       {"--stopped", "leave it switched off", &SnapshotRestore::stopped, Type::kSwitch},
+       {"--as", "a new name for a deleted instance", &SnapshotRestore::name},
+       {"--undo", "take back the last restore or rebuild", {}, Type::kSwitch},
+       YesFlag()});
+  verb.run = &RestoreFromSnapshot;
+  verb.adapt = &ChooseKindOfRestore;
+  return verb;
+}
+
+Verb WithCloning(Verb create) {
+  create.parameters.push_back(
+      {"--snapshot", "INSTANCE/SNAPSHOT: make a clone with its disks and settings"});
+  create.parameters.push_back(
+      {"--disk-size", "with --snapshot: a larger first disk, in GB or with a unit: 40G"});
+  create.adapt = &ChooseKindOfCreation;
+  return create;
+}
+
+}  // namespace sf::cli
