@@ -245,6 +245,8 @@ stage_upgrade() {
   for release in 11500d1 5172b2d; do
     rm -rf build/released && dpkg-deb -x "$(tests/package/of $release)" build/released
     SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
+    [ $release != 11500d1 ] || SF_NODE_11500D1=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset \
+      tests/functional/run -k FromRelease test_after_deletion
   done
   SF_OLDER_NODE=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset tests/functional/run -k OlderNode test_restore
   if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi

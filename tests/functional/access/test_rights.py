@@ -274,6 +274,8 @@ class Rights(ThreeNodes):
             ("POST", "/groups/{ref}"): {"keep": 0},
             ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
             ("POST", "/instances/{ref}/restore"): {"snapshot": "kept", "cpus": 1024},
+            ("POST", "/named-snapshots/{uuid}/restore"): {"cpus": 1024},
+            ("POST", "/named-snapshots/{uuid}/clone"): {"cpus": 1024},
             ("POST", "/artifacts"): {"url": self.image},
             ("POST", "/instances/{ref}/interfaces"): {
                 "network": {"network_uuid": self.objects["/networks/{ref}"]}},

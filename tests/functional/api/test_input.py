@@ -23,7 +23,9 @@ VALUES = {"--diskspec": "size=7", "--networkspec": "network_uuid=n", "--videospe
 # These flags do not change the first request of their verb.
 ELSEWHERE = {
     "the default": ("instance reboot --soft", "network create --dhcp", "network create --nat"),
-    "test_sf_files": ("instance snapshot --label",),
+    "a named snapshot has all disks": ("instance snapshot --all",),
+    "test_after_deletion": [f"instance restore --{flag}" for flag in "cpus memory disk-size placement as yes".split()],
+    "test_restore_guests": ("instance restore --stopped",),
     "test_cloud_init": ("instance ssh --login", "instance ssh --identity"),
     "test_ssh": ("instance ssh --tty",),
     "test_broken_jobs": ("instance ssh --reconnect",),

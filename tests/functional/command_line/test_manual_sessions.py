@@ -213,7 +213,7 @@ class Sessions(ThreeNodes):
 
     @slow
     def test_snapshots_and_publishing(self):
-        self.prepare("sf instance create box tiny")
+        self.prepare("sf instance create box tiny && sf --async block instance execute box true")
         self.follow(manual.page("snapshots.md"))
         self.follow(manual.page("publishing.md"))
 

@@ -105,15 +105,15 @@ class Files(SfTest):
         self.assertEqual((NOT_FOUND, "", "sf: warning: no snapshot is taken, because labelled has no disk vdx\n"
                                          "sf: the instance has no such disk\n"),
                          (done.returncode, done.stdout, done.stderr))
-        self.sf(*take, "--label", "first")
+        unflushed = "may lack the last writes"
+        self.warns(unflushed, *take, "--label", "first")
         self.assertEqual(1, len(self.client.call("GET", f"/instances/{uuid}/snapshot")))
         blob = self.client.call("GET", "/label/first")["blob_uuid"]
         self.assertIn(blob, self.sf("instance", "snapshots", "labelled"))
-        self.sf(*take, "-l", f"{self.client.namespace}/second", "--delete-snapshot-after-label",
-                "--thin")
+        self.warns(unflushed, *take, "-l", f"{self.client.namespace}/second", "--delete-snapshot-after-label", "--thin")
         self.assertEqual([blob], [one["blob_uuid"] for one in self.client.call("GET", f"/instances/{uuid}/snapshot")])
         self.client.call("GET", "/label/second")
-        self.sf(*take, "--all", "--label", "all")
+        self.warns(unflushed, *take, "--all", "--label", "all")
         devices = {one["blob_uuid"]: one["device"]
                    for one in self.client.call("GET", f"/instances/{uuid}/snapshot")}
         self.assertEqual({"nvram", "vda"}, set(devices.values()))

@@ -80,6 +80,7 @@ class Distance(ThreeNodes):
         lost = self.team.request("POST", "/instances", BOX, {"Idempotency-Key": "once"})
         self.assertEqual(503, lost.status, lost)
         self.assertIn("may or may not have been made", lost.error)
+        self.assertIsNone(lost.headers["Retry-After"])
         self.beside.ended()
         again = self.team.request("POST", "/instances", BOX, {"Idempotency-Key": "once"})
         self.assertEqual([again.json["uuid"]], [one["uuid"] for one in self.team.call("GET", "/instances")])

@@ -132,8 +132,8 @@ class Returns(MarkedBox):
         for verb in ("poweron", "poweroff"):
             self.client.call("POST", f"/instances/box/{verb}")
         self.assertIn("The guest has run since", question("--snapshot", "before"))
-        self.assertRegex(question(), "rebuild box --snapshot NAME.* for up to 1 day")
-        for status, words, text in ((USAGE, "resize box", "--snapshot NAME"),
+        self.assertRegex(question(), "restore box NAME.* for up to 1 day")
+        for status, words, text in ((USAGE, "resize box", "restore INSTANCE NAME"),
                                     (USAGE, "rebuild box --disk-size 9", "needs a snapshot"),
                                     (USAGE, "rebuild box --undo --cpus 2", "does not go with --undo"),
                                     (USAGE, "rebuild box other --snapshot before", "either an image"),

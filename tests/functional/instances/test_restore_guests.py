@@ -35,6 +35,10 @@ class Machines(SfTest):
         self.assertEqual(first + 1, starts(self.rebuild("tpm", "--snapshot", "stopped")))
         self.assertEqual(first + 2, starts(self.rebuild("tpm", "--undo")))
         self.sf("instance", "delete", "tpm")
+        self.sf("instance", "restore", "tpm", "stopped")
+        self.assertEqual(first + 1, starts(self.client.show("tpm")["uuid"]))
+        self.warns("a new TPM", "instance", "create", "twin", "--snapshot", "tpm/stopped")
+        self.sf("instance", "delete", "tpm", "twin")
 
     def test_the_uefi_variables_return(self):
         def variables(uuid):
@@ -55,12 +59,48 @@ class Machines(SfTest):
     def test_a_cd_returns_from_its_image_and_is_blank_without_that(self):
         disks = [{"base": self.offer("cd", disk_images.raw(b"a CD")), "type": "cdrom"}, {"size": 1}]
         made = self.client.wait(self.client.create("cd", disk=disks)["uuid"], "created")
-        self.sf("instance", "snapshot", "cd", "--name", "before")
+        self.warns("may lack the last writes", "instance", "snapshot", "cd", "--name", "before")
         box = self.client.show(self.rebuild("cd", "--snapshot", "before", "--disk-size", "2"))
         self.assertEqual((made["disks"][0], 2), (box["disks"][0], box["disks"][1]["size"]))
         self.bed.sql(self.node.database, f"DELETE FROM blobs WHERE uuid = '{made['disks'][0]['blob_uuid']}'")
         done = self.run_sf("instance", "rebuild", "cd", "--snapshot", "before")
         self.assertEqual((0, True), (done.returncode, "is blank" in done.stderr), done)
+
+
+@slow
+class Flushes(SfTest):
+    def execute(self, line):
+        wait_for(lambda: self.client.show("box")["agent_state"] == "ready", BOOT, "the agent is ready")
+        return self.sf("instance", "execute", "box", line)
+
+    def write(self, text):
+        """The text stays in the guest's cache until a sync."""
+        self.execute("echo 0 >/proc/sys/vm/dirty_writeback_centisecs && mount -o remount,async /boot && "
+                     f"echo {text} >/boot/note")
+
+    def test_the_last_write_is_kept_and_a_hung_sync_blocks_nothing(self):
+        self.client.create("box", self.offer("tiny", guest("tiny")), memory=128, side_channels=["sf-agent"])
+        self.write("first")
+        self.sf("instance", "snapshot", "box", "--name", "first")
+        self.write("second")
+        self.sf("instance", "rebuild", "box", "--snapshot", "first")
+        self.assertEqual("first\n", self.execute("cat /boot/note"))
+        self.sf("instance", "rebuild", "box", "--undo")
+        self.assertEqual("second\n", self.execute("cat /boot/note"))
+
+        self.write("third")
+        self.client.call("POST", "/instances/box/named-snapshots", {"name": "overtaken"})
+        self.sf("instance", "delete", "box")
+        self.sf("instance", "restore", "box", "overtaken", "--stopped")
+        self.assertEqual("off", self.client.show("box")["power_state"])
+        self.sf("instance", "poweron", "box")
+        self.assertEqual("third\n", self.execute("cat /boot/note"))
+
+        self.execute("(sleep 1; killall -STOP agent; echo FROZEN >/dev/console) &")
+        self.client.wait_console("box", "FROZEN", 10)
+        self.warns("may lack the last writes", "instance", "snapshot", "box", "hung")
+        self.assertEqual([True, True, False], [one["flushed"] for one in self.client.call("GET", "/named-snapshots")])
+        self.assertRegex(self.sf("instance", "snapshots"), "hung .* not flushed")
 
 
 @slow
@@ -72,12 +112,31 @@ class Debian13(DebianTest):
             ls /var/lib/cloud/instances | wc -l; df -BG --output=size / | tail -1'""").splitlines()[-4:]
         return facts, int(size.strip(" G"))
 
+    def test_the_last_write_is_there_after_a_deletion_and_in_a_clone(self):
+        look = "'cat note; hostname; cut -d\\  -f2 /etc/ssh/ssh_host_ed25519_key.pub; wc -l </var/runs'"
+        self.shell(f"""printf '#!/bin/sh\\necho once >>/var/runs\\n' >setup
+            sf instance create source --disk 4G@{self.debian} --memory 512 --userdata setup""")
+        key = next(one.split()[1] for one in self.wait_login("source", boot="complete")["host_keys"]
+                   if one.startswith("ssh-ed25519"))
+        self.assertNotIn("may lack", self.shell("""echo precious >note; sf cp note source:
+            sf instance snapshot source good
+            sf instance delete source
+            sf instance restore source good
+            sf instance create copy --snapshot source/good"""))
+        for name in ("source", "copy"):
+            self.wait_login(name, boot="complete")
+        self.assertEqual(["precious", "source", key, "1"], self.shell(f"sf ssh source {look}").split()[-4:])
+        note, name, own_key, runs = self.shell(f"sf ssh copy {look}").split()[-4:]
+        self.assertEqual(("precious", "copy", "1"), (note, name, runs))
+        self.assertNotEqual(key, own_key)
+        self.shell("sf instance delete source copy")
+
     def test_it_keeps_a_file_and_its_host_key_and_grows_its_file_system(self):
         self.shell(f"""sf instance create box --disk 4G@{self.debian} --memory 512
-            sf ssh box 'echo before >mine; sync'""")
+            sf ssh box 'echo before >mine'""")
         (_, key, _), size = self.look()
         self.shell("""sf instance snapshot box --name before
-            sf ssh box 'echo later >mine; sync'
+            sf ssh box 'echo later >mine'
             sf instance rebuild box --snapshot before --memory 768 --disk-size 7G""")
         self.assertEqual((["before", key, "1"], size + 3), self.look())
         self.shell("sf instance rebuild box --undo")

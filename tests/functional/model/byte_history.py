@@ -16,7 +16,7 @@ import tempfile
 from model import ledger as rules, marks
 from model.ledger import Base, Ledger, Machine, Versions, require
 from support import damage
-from support.client import DEADLINE
+from support.client import DEADLINE, SSH_KEY
 from support.cluster import wait_for
 from support.held import libvirt_held
 
@@ -92,6 +92,11 @@ class ByteHistory(contextlib.AbstractContextManager):
                                    "SHAKENFIST_KEY": client.key, "HOME": "/nonexistent"})
         self.story.append(f"{actor}: sf {' '.join(words)} {stdin}: {done.returncode} {done.stderr}")
         return done
+
+    def sf_instance(self, owner, *words):
+        done = self.sf(self.actor_for(owner), "--json", "instance", *words)
+        require(done.returncode == 0, rules.GOOD_IS_ACCEPTED)
+        return json.loads(done.stdout)
 
     def judge(self, accepted, is_good):
         require(accepted == is_good, rules.GOOD_IS_ACCEPTED if is_good else rules.BAD_IS_REFUSED)
@@ -287,7 +292,7 @@ class ByteHistory(contextlib.AbstractContextManager):
     def take_or_delete_named_snapshot(self, owner):
         if not self.can_return or not (machine := self.any_machine(owner, (*PLAIN, MEMBER))):
             return False
-        client, name = self.clients[owner], self.rng.choice(SNAPSHOTS)
+        name = self.rng.choice(SNAPSHOTS)
         path = f"/instances/{machine.uuid}/named-snapshots"
         if name in machine.snapshots:
             self.judge(self.call(owner, "POST", path, {"name": name}).status == 200, False)
@@ -295,7 +300,21 @@ class ByteHistory(contextlib.AbstractContextManager):
             del self.ledger.named[machine.snapshots.pop(name)[1]]
             return None
         self.switch_off(machine)
-        taken = client.take_named_snapshot(machine.uuid, name)
+        self.enter_snapshot(machine, self.clients[owner].take_named_snapshot(machine.uuid, name))
+
+    @step(5)
+    def take_in_series(self, owner):
+        if not self.can_return or not (machine := self.any_machine(owner, PLAIN)):
+            return False
+        self.switch_off(machine)
+        series, keep = self.rng.choice(SNAPSHOTS), self.rng.choice((1, 1, 2))
+        taken, = self.sf_instance(owner, "snapshot", f"{owner}/{machine.name}", series, "--keep", str(keep))
+        self.enter_snapshot(machine, taken)
+        for name in [name for name in machine.snapshots if name.startswith(f"{series}-")][:-keep]:
+            del self.ledger.named[machine.snapshots.pop(name)[1]]
+
+    def enter_snapshot(self, machine, taken):
+        owner, client, name = machine.owner, self.clients[machine.owner], taken["name"]
         self.story.append(f"{owner}: {taken}")
         files = [client.request("GET", f"/blobs/{disk['blob_uuid']}/data").data for disk in taken["disks"]]
         require(list(map(marks.mark_in, files)) == [machine.mark, machine.second_mark], rules.SNAPSHOT_IS_DONE, machine)
@@ -316,6 +335,31 @@ class ByteHistory(contextlib.AbstractContextManager):
         if answer.status == 200:
             self.counts["(restored)"] += 1
             self.welcome_back(answer.json["uuid"], machine.snapshots[name][0], memory or machine.memory)
+
+    @step(5)
+    def restore_deleted(self, owner):
+        gone = [one for one in self.ledger.deleted if one.owner == owner]
+        machine = self.rng.choice((*gone, self.any_machine(owner, PLAIN)))
+        if not machine or not machine.snapshots:
+            return False
+        self.delete(owner, [machine.name])
+        self.ledger.deleted.remove(machine)
+        name = self.rng.choice(list(machine.snapshots))
+        earlier = dataclasses.replace(machine.snapshots[name][0], predecessor=None)
+        self.welcome_back(self.sf_instance(owner, "restore", earlier.uuid, name)["uuid"], earlier, earlier.memory)
+
+    @step(4)
+    def clone(self, owner):
+        sources = [one for one in (*self.ledger.machines.values(), *self.ledger.deleted)
+                   if one.owner == owner and one.snapshots]
+        if not sources:
+            return False
+        source, name = self.rng.choice(sources), self.rng.choice(PLAIN)
+        self.delete(owner, [name])
+        snapshot = self.rng.choice(list(source.snapshots))
+        earlier = dataclasses.replace(source.snapshots[snapshot][0], name=name, predecessor=None, snapshots={})
+        made = self.sf_instance(owner, "create", name, "--snapshot", f"{earlier.uuid}/{snapshot}", "-I", SSH_KEY)
+        self.welcome_back(made["uuid"], earlier, earlier.memory)
 
     @step(5)
     def restore_from_damaged_replica(self, owner):
@@ -381,6 +425,8 @@ class ByteHistory(contextlib.AbstractContextManager):
             self.must(owner, "DELETE", path, {"namespace": owner})
         self.clients[owner].wait(machine.uuid, "deleted")
         del self.ledger.machines[owner, machine.name]
+        if machine.snapshots and machine.name != MEMBER:
+            self.ledger.deleted.append(machine)
 
     @step(3)
     def make_or_change_group(self, owner):

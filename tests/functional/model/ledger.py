@@ -70,6 +70,7 @@ class Ledger:
     def __init__(self, clients, rng):
         self.clients, self.rng = clients, rng
         self.machines = {}  # by owner and name
+        self.deleted = []  # machines that have left named snapshots
         self.stored = {}  # by full name
         self.named = {}  # the disks of named snapshots, by the URL of their artifact
         self.downloaded = set()

@@ -29,7 +29,8 @@ WITHOUT_STEP = {
                                                              "DELETE /apply-lock"),
     "is about the content of disks: test_bytes": (
         "POST /instances/{ref}/named-snapshots", "DELETE /instances/{ref}/named-snapshots/{snapshot}",
-        "POST /instances/{ref}/restore", "POST /instances/{ref}/undo"),
+        "POST /instances/{ref}/restore", "POST /instances/{ref}/undo",
+        "POST /named-snapshots/{uuid}/restore", "POST /named-snapshots/{uuid}/clone"),
     "begins and ends each history": ("POST /auth/namespaces", "DELETE /auth/namespaces/{name}"),
 }
 ANNOTATED = {"instances": "ref", "networks": "ref", "groups": "ref", "artifacts": "ref", "interfaces": "uuid",

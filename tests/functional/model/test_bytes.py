@@ -45,7 +45,7 @@ class Bytes(WithoutGuests):
                     self.fail("\n  ".join((*history.story, f"BROKEN with SF_SEED={seed}: {error}")))
             print(f"\nseed {seed}: {dict(self.counts)}", end=" ", flush=True)
         for case in ("(refused)", "(overlaps)", "(restored)", "(undone)", "(changed)", "(truncated)",
-                     "restore_from_damaged_replica"):
+                     "restore_from_damaged_replica", "restore_deleted", "clone", "take_in_series"):
             self.assertTrue(self.counts[case], self.counts)
 
 

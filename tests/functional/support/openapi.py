@@ -108,7 +108,7 @@ def one_of_everything(owner, image, node, other_namespace, sql):
     instance = owner.create("web1", image, placed_on=node,
                             network=[{"network_uuid": network}])["uuid"]
     owner.wait(instance, "created")
-    owner.take_named_snapshot(instance, "kept")
+    snapshot = owner.take_named_snapshot(instance, "kept")
     artifact = owner.call("POST", "/artifacts", {"url": image})["uuid"]
     blob = owner.wait(artifact, "created", kind="artifacts")["blob_uuid"]
     for label in ("mine", "there"):
@@ -138,6 +138,6 @@ def one_of_everything(owner, image, node, other_namespace, sql):
         "to be published": owner.call("POST", "/upload")["uuid"],
         "/truncate/{offset}": 0, "/artifacts/upload/{name}": "new", "/label/{name}": "mine",
         "/label/{namespace}": owner.namespace, "/label/{namespace}/{name}": "there",
-        "/images/{name}": "mine", "{snapshot}": "kept",
+        "/images/{name}": "mine", "{snapshot}": "kept", "/named-snapshots/{uuid}": snapshot["artifact_uuid"],
         "/route/{address}": routed.json if routed.status == 200 else "192.168.20.7"
     }
