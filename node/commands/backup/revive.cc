@@ -162,8 +162,7 @@ Result<std::size_t> Revive(const Config& config, const Revival& revival) {
              revival.head.taken_at);
   if (without_disks > 0) {
     fmt::print(
-        "Instances that have lost their disks: {}. For each: sf instance rebuild NAME --snapshot "
-        "SNAPSHOT\n",
+        "Instances that have lost their disks: {}. For each: sf instance restore NAME SNAPSHOT\n",
         without_disks);
   }
   fmt::print(
