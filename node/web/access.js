@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // How far the boot of an instance is, and how to log in to it.
 
+import { hasReadyAgent } from "./agent.js";
 import { progressOf } from "./artifacts.js";
 import { action } from "./controls.js";
-import { copyable, facts, h } from "./dom.js";
-import { askNewPassword, takesPassword } from "./password.js";
+import { copyable, facts, h, stepList } from "./dom.js";
+import { askNewPassword } from "./password.js";
 import { session } from "./session.js";
 
 const STEPS = ["Getting the image", "Starting the machine", "Booting", "Ready"];
@@ -25,8 +26,7 @@ export function bootOf(instance, fetched, notices) {
   const isSlow = isSlowNode(instance.node, notices);
   const present = isStarting ? Number(fetched.length === 0) : 2;
   return h("section", { class: "card", key: "boot", "aria-label": "Progress of the boot" },
-    h("ol", { class: "steps" }, STEPS.map((step, index) =>
-      h("li", { class: index < present && "done", "aria-current": index === present && "step" }, step))),
+    stepList(STEPS, present),
     fetched.map(progressOf),
     isSlow && h("p", { class: "notice" }, `Node ${instance.node} is overloaded, so the boot may take many minutes.`),
     !isStarting && !isSlow && h("p", { class: "none" }, boot === "configuring" ? "cloud-init is setting up the user and the network."
@@ -44,7 +44,8 @@ export function accessTo(instance, tools) {
   const user = instance.login?.user;
   const password = !hasIgnoredPassword(instance) && session.passwords.get(instance.uuid);
   return h("section", { class: "card", key: "access" }, h("h2", null, "Log in"),
-    takesPassword(instance) && action("New password", () => askNewPassword(instance, tools), { class: "quiet" }),
+    hasReadyAgent(instance) && action("New password", () => askNewPassword(instance, tools),
+      { class: password || instance.has_password || instance.ssh_key ? "quiet" : "quiet main" }),
     facts([
       ["User", user ? copyable(user, "the user") : h("span", { class: "none" }, "not reported yet")],
       ["Password", password ? copyable(password, "the password") : null],
@@ -59,5 +60,7 @@ function adviceFor(instance, password) {
   if (instance.has_password && hasIgnoredPassword(instance)) return "Its image has no cloud-init, so only the image's own password works.";
   if (instance.has_password && !session.mayChange) return "Its password was shown once, to the person who created it.";
   if (instance.has_password) return "Its password was shown once. If it is lost, set a new one while the instance runs.";
-  return "The cluster has made no password for its console.";
+  if (session.mayChange && hasReadyAgent(instance)) return "To log in at the console, get your own password with New password.";
+  if (session.mayChange && instance.has_agent) return "When it has booted, New password gives you a password for the console.";
+  return "It was created without a password for its console.";
 }

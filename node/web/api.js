@@ -10,6 +10,7 @@ const DEADLINE = 30000;
 const NOT_MODIFIED = 304;
 const STALE = "110"; // the code of that warning
 const FILE_DEADLINE = 300000; // for a piece of an upload by a slow line
+const NO_RESPONSE = "This node does not respond";
 const NOTE_LASTS = 10000;
 const notes = new Map(); // timers, by path
 const lists = new Map(); // the last answers that had a tag, by path: { tag, data }
@@ -54,9 +55,24 @@ export async function call(method, path, body, as = "json") {
     if (tag && method === "GET") lists.set(path, { tag, data });
     return data;
   } catch {
-    throw new ApiError(0, "This node does not answer");
+    throw new ApiError(0, NO_RESPONSE);
   }
 }
+
+/** Returns the bytes at `path` as a Blob that no browser renders. `progress` gets their count, and may throw to stop. */
+export async function download(path, progress, signal) {
+  const reader = (await authorized("GET", path, undefined, signal)).body.getReader();
+  const chunks = [];
+  for (let count = 0; ;) {
+    const { done, value } = await reader.read().catch(() => { throw new ApiError(0, NO_RESPONSE); });
+    if (done) return new Blob(chunks, { type: "application/octet-stream" });
+    chunks.push(value);
+    count += value.length;
+    progress(count);
+  }
+}
+
+export const sleep = (milliseconds) => new Promise((resolve) => { setTimeout(resolve, milliseconds); });
 
 /** Makes the dry run of a POST. Returns its answer as `change`, and its `warnings` as sentences. */
 export async function dryRun(path, body) {
@@ -84,7 +100,7 @@ export const path = (...segments) => `/${segments.map(encodeURIComponent).join("
 
 function warningsIn(header) {
   return [...header.matchAll(/(\d{3}) \S+ "([^"]*)"/g)].map(([, code, text]) =>
-    (code === STALE ? `The database does not answer. What you see is ${asOf(text)}.` : `Warning: ${text}.`));
+    (code === STALE ? `The database is unavailable. What you see is ${asOf(text)}.` : `Warning: ${text}.`));
 }
 
 function asOf(warning) {
@@ -92,10 +108,10 @@ function asOf(warning) {
   return at ? `as of ${new Date(at[1]).toLocaleTimeString("sv-SE")}` : "not the newest";
 }
 
-async function authorized(method, path, body) {
+async function authorized(method, path, body, signal) {
   const { token } = session;
   try {
-    return await send(method, path, body, token);
+    return await send(method, path, body, token, signal);
   } catch (error) {
     // The answer to a call of an earlier login does not end the present one.
     if (error.status === 401 && token && session.token === token) {
@@ -106,7 +122,7 @@ async function authorized(method, path, body) {
   }
 }
 
-async function send(method, path, body, token) {
+async function send(method, path, body, token, signal) {
   const headers = {};
   if (token) headers.Authorization = `Bearer ${token}`;
   if (method === "GET" && lists.has(path)) headers["If-None-Match"] = lists.get(path).tag;
@@ -116,10 +132,10 @@ async function send(method, path, body, token) {
   try {
     answer = await fetch(BASE + path, {
       method, headers, body: body === undefined || isFile ? body : JSON.stringify(body),
-      cache: "no-store", credentials: "omit", signal: AbortSignal.timeout(isFile ? FILE_DEADLINE : DEADLINE),
+      cache: "no-store", credentials: "omit", signal: signal ?? AbortSignal.timeout(isFile ? FILE_DEADLINE : DEADLINE),
     });
   } catch {
-    throw new ApiError(0, "This node does not answer");
+    throw new ApiError(0, NO_RESPONSE);
   }
   if (answer.ok || answer.status === NOT_MODIFIED) return answer;
   const said = await answer.json().catch(() => ({}));

@@ -5,36 +5,42 @@ import { Live, reports } from "./api.js";
 import { showArtifact } from "./artifacts.js";
 import { showClient } from "./client.js";
 import { showCluster } from "./cluster.js";
-import { button, decoded, h, link, morph, svg } from "./dom.js";
+import { DOTS } from "./controls.js";
+import { button, decoded, h, icon, link, morph } from "./dom.js";
 import { showEvents } from "./events.js";
 import { showGroup, showGroups } from "./groups.js";
 import { showImages } from "./images.js";
 import { showInstance } from "./instance.js";
 import { showInstances } from "./instances.js";
 import { readInvitation, showLogIn } from "./login.js";
-import { showNamespace } from "./namespace.js";
+import { showAccount, showNamespace } from "./namespace.js";
 import { showNamespaces } from "./namespaces.js";
 import { showNetwork, showNetworks } from "./networks.js";
+import { showNode } from "./nodes.js";
 import { logOut, onLogOutElsewhere, session } from "./session.js";
+import { showSnapshots } from "./snapshots.js";
 
 // The first word of the address -> the title of its view, how it is shown, and one of its objects.
-// `icon`: lines in a square of 16.
+// `icon`: lines in a square of 16. On a phone, the views with `isMinor` are in a menu.
 const VIEWS = {
   instances: { title: "Instances", show: showInstances, one: showInstance,
     icon: "M1.5 2.5h13v8.5h-13zM5.5 14h5M8 11v3" },
-  groups: { title: "Groups", show: showGroups, one: showGroup,
+  groups: { title: "Groups", show: showGroups, one: showGroup, isMinor: true,
     icon: "M1.5 1.5h5.5v5.5H1.5zM9 1.5h5.5v5.5H9zM1.5 9h5.5v5.5H1.5zM9 9h5.5v5.5H9z" },
+  snapshots: { title: "Snapshots", show: showSnapshots,
+    icon: "M1.5 4.5h3l1-2h5l1 2h3v9h-13zM10.5 8.8a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0z" },
   images: { title: "Images", show: showImages, one: showArtifact,
     icon: "M8 1.5 14.5 5 8 8.5 1.5 5zM1.5 8 8 11.5 14.5 8M1.5 11 8 14.5l6.5-3.5" },
-  networks: { title: "Networks", show: showNetworks, one: showNetwork,
+  networks: { title: "Networks", show: showNetworks, one: showNetwork, isMinor: true,
     icon: "M6 1.5h4v4H6zM1.5 10.5h4v4h-4zM10.5 10.5h4v4h-4zM8 5.5V8M3.5 10.5V8h9v2.5" },
-  namespaces: { title: "Namespaces", show: showNamespaces, one: showNamespace,
+  namespaces: { get title() { return session.isAdmin ? "Namespaces" : "Account"; },
+    get show() { return session.isAdmin ? showNamespaces : showAccount; }, one: showNamespace,
     icon: "M11 4.5a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM2.5 14.5a5.5 5 0 0 1 11 0z" },
-  events: { title: "Events", show: showEvents, one: showEvents,
+  events: { title: "Events", show: showEvents, one: showEvents, isMinor: true,
     icon: "M14.5 8a6.5 6.5 0 1 1-13 0 6.5 6.5 0 0 1 13 0zM8 4.5V8l2.5 1.8" },
-  cluster: { title: "Status", show: showCluster,
+  cluster: { title: "Status", show: showCluster, one: showNode, isMinor: true,
     icon: "M1 8.5h3l2-6 4 11 2-5h3" },
-  client: { title: "Get sf", show: showClient,
+  client: { title: "Get sf", show: showClient, isMinor: true,
     icon: "M1.5 2.5h13v11h-13zM4.5 6l2.5 2-2.5 2M8.5 10.5h3" },
 };
 
@@ -58,16 +64,22 @@ function route() {
   live = new Live();
   frame(name);
   const place = h("div", { class: "view" });
-  // Views of one object rename it when they know what it is called.
-  const heading = h("h1", null, view.title);
-  const [beside, actions] = [h("span", { "aria-live": "polite" }), h("div", { class: "actions" })];
-  main.replaceChildren(h("div", { class: "title" },
-    rest.length > 0 && h("p", { class: "up" }, link(view.title, name)), heading, beside, actions), place);
+  const object = JSON.stringify([name, rest[0]]);
+  const isOtherTab = main.querySelector(".tabs") && main.firstChild.dataset.key === object;
+  if (isOtherTab) main.lastChild.replaceWith(place);
+  else {
+    // Views of one object rename the heading when they know what it is called.
+    main.replaceChildren(h("div", { class: "title", key: object }, rest.length > 0 && h("p", { class: "up" }, link(view.title, name)),
+      h("h1", null, view.title), h("span", { "aria-live": "polite" }), h("div", { class: "actions" })), place);
+    main.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+  const [heading, beside, actions] = [...main.firstChild.children].slice(-3);
   document.title = `${heading.textContent} - Shaken Fist`;
-  main.focus({ preventScroll: true });
-  scrollTo(0, 0);
   const tools = { live, say, rename, offer, act, changed };
-  return rest.length > 0 ? view.one(place, tools, ...rest) : view.show(place, tools);
+  (rest.length > 0 ? view.one : view.show)(place, tools, ...rest);
+  if (isOtherTab) place.querySelector(".tabs [aria-current]")?.focus();
+  return null;
 
   /** Does `what`, and says `done`, or why it failed. */
   async function act(what, done) {
@@ -100,19 +112,18 @@ function route() {
 
 function leaveView() {
   live?.end();
-  document.querySelector("dialog")?.close();
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   notes.clear();
   note();
 }
 
 function frame(current) {
   nav.hidden = who.hidden = false;
-  morph(nav, h("ul", null, Object.entries(VIEWS).map(([name, { title, icon }]) => {
-    const to = link(title, name);
-    to.prepend(svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: icon })), " ");
-    if (name === current) to.setAttribute("aria-current", "page");
-    return h("li", null, to);
-  })));
+  const views = Object.entries(VIEWS);
+  const entry = ([name, view]) => h("a", { href: `#/${name}`, "aria-current": name === current && "page" }, icon(view.icon), view.title);
+  morph(nav, h("ul", null, views.map((one) => h("li", { class: one[1].isMinor && "minor" }, entry(one))),
+    h("li", { class: "overflow" }, h("details", { class: "menu" }, h("summary", { "aria-label": "More views" }, icon(DOTS), "More"),
+      h("div", null, views.filter(([, { isMinor }]) => isMinor).map(entry))))));
   morph(who, h("span", null, session.namespace, !session.mayChange && " (read-only)"), button("Log out", () => {
     logOut();
     route();
@@ -147,7 +158,7 @@ function note(source, text) {
 }
 
 reports.onNote = note;
-reports.onLost = () => askToLogIn({ why: "Your login has ended. Open your invitation again, or enter your key." });
+reports.onLost = () => askToLogIn({ why: "Your session has expired. Open your invitation again, or enter your key." });
 onLogOutElsewhere(route);
 addEventListener("hashchange", route);
 // The address belongs to the views.

@@ -1,21 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 // How to get sf, the command line, from this node.
 
+import { shellQuoted } from "./agent.js";
 import { apiUrl, get } from "./api.js";
-import { copyable, facts, h, morph } from "./dom.js";
+import { badge, copyable, facts, h, morph } from "./dom.js";
 import { session } from "./session.js";
 
 const PERIOD = 20000; // The node reads the whole file for each answer, so the view asks seldom.
 
-/** Returns `text` as one word for a shell. */
-const word = (text) => (/^[\w:/.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+const BREW = "brew install cmake ninja pkgconf cli11 fmt nlohmann-json tl-expected libsodium libyaml libarchive";
+const BUILD = "PKG_CONFIG_PATH=$(brew --prefix libarchive)/lib/pkgconfig cmake --preset client && " +
+  "cmake --build --preset client --target sf";
+
+/** `steps` are [text, command]. */
+function otherSystem(name, steps, ending) {
+  return h("section", { class: "card" }, h("h2", null, name, " ", badge("untested")),
+    h("dl", { class: "links" }, steps.map(([text, command]) => [h("dt", null, text), h("dd", null, copyable(command))])),
+    h("p", { class: "hint" }, ending, " We have not run these steps."));
+}
+
+const otherSystems = () => h("div", { class: "columns" },
+  otherSystem("Windows, with WSL", [["1. In PowerShell, install Debian", "wsl --install -d Debian"],
+    ["2. In Debian, install what sf needs", "sudo apt update && sudo apt install curl openssh-client"]], "Then go on as on Linux."),
+  otherSystem("macOS", [["1. Install the build tools", BREW], ["2. Build sf in the source directory", BUILD]],
+    "Then log in as on Linux, in the directory build/client/node/cli."));
 
 function commandsFor({ public_key: key, fingerprint }) {
-  // curl does not know the authority of the cluster. With -k it still refuses every key but the pinned one.
-  const trust = key ? `-fk --pinnedpubkey ${word(key)}` : "-f";
+  // curl does not know the CA of the cluster. With -k it still refuses every key but the pinned one.
+  const trust = key ? `-fk --pinnedpubkey ${shellQuoted(key)}` : "-f";
   return {
-    download: `curl ${trust} -o sf ${word(`${apiUrl}/client/sf`)} && chmod +x sf`,
-    login: `./sf login ${word(apiUrl)} --namespace ${word(session.namespace)}${fingerprint ? ` --fingerprint ${fingerprint}` : ""}`,
+    download: `curl ${trust} -o sf ${shellQuoted(`${apiUrl}/client/sf`)} && chmod +x sf`,
+    login: `./sf login ${shellQuoted(apiUrl)} --namespace ${shellQuoted(session.namespace)}` +
+      (fingerprint ? ` --fingerprint ${fingerprint}` : ""),
   };
 }
 
@@ -28,14 +44,14 @@ function protectionOf({ public_key: key }) {
 export function showClient(place, { live }) {
   live.watch(() => get("/client"), (client) => {
     const { download, login } = commandsFor(client);
-    morph(place, h("section", { class: "card" }, h("h2", null, "The command line is one file"),
+    morph(place, h("section", { class: "card" }, h("h2", null, "Linux: the CLI is one file"),
       facts([["Runs on", `${client.oldest_system} or later`], ["Architecture", client.architecture],
-        ["Needs", "curl, OpenSSH's client and tar"]])),
-    h("section", { class: "card" }, h("dl", { class: "links" },
+        ["Needs", "curl, ssh and tar"]]), h("dl", { class: "links" },
       h("dt", null, "1. Fetch it"),
-      h("dd", null, copyable(download, "the command that fetches sf"), h("p", { class: "none" }, protectionOf(client))),
+      h("dd", null, copyable(download, "the command that fetches sf"), h("p", { class: "hint" }, protectionOf(client))),
       h("dt", null, "2. Log in"),
       h("dd", null, copyable(login, "the command that logs in"),
-        h("p", { class: "none" }, "sf asks for your key. In the link of an invitation, the key follows the last slash.")))));
+        h("p", { class: "hint" }, "sf asks for your key. In the link of an invitation, the key follows the last slash.")))),
+    otherSystems());
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)), PERIOD);
 }

@@ -1,27 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // The status: problems, notices and the latest events. For administrators also the nodes.
 
-import { call, get, path } from "./api.js";
-import { action } from "./controls.js";
-import { badge, facts, h, link, morph, plural, share, table } from "./dom.js";
+import { get } from "./api.js";
+import { age, badge, facts, h, link, loading, morph, plural, table } from "./dom.js";
 import { eventList } from "./events.js";
 import { limitsOf } from "./limits.js";
-import { askToDelete, contentsOf, whatIsLeft } from "./node_removal.js";
+import { capacityOf, listNodes, stateOf, STATUS_PERIOD } from "./nodes.js";
 import { session } from "./session.js";
-import { lines, watchUsage } from "./usage.js";
-
-const STATUS_PERIOD = 5000; // Each call asks all nodes.
 
 export function showCluster(place, tools) {
   const { live } = tools;
-  const [problems, nodes, events] = [h("section", { class: "status", "aria-label": "Status" }), h("div"), h("div")];
+  const [problems, nodes, events] = [h("section", { class: "status", "aria-label": "Status" }, loading()), h("div"), h("div")];
   const devices = h("div");
   live.watch(() => get("/devices"), (found) => morph(devices, found.length > 0 && deviceList(found)), () => {}, STATUS_PERIOD);
   morph(place, problems, nodes, devices, h("section", { class: "card" }, h("h2", null, "Latest events"), events));
   const showFigures = session.isAdmin && showNodes(nodes, tools);
   live.watch(() => get("/status"), (status) => {
     morph(problems, verdict(status));
-    if (showFigures) showFigures(status.nodes);
+    if (showFigures) showFigures(status);
   }, () => {}, STATUS_PERIOD);
   live.watch(() => get("/events?limit=8"), (found) => morph(events, eventList(found, true)), () => {}, STATUS_PERIOD);
 }
@@ -50,93 +46,49 @@ function verdict({ problems, notices = [], instances, limits, used }) {
   ];
 }
 
-/** Returns a function that takes the nodes of /status, with their real load. */
+/** Returns a function that takes the status. The nodes have a request of their own, which a dead node does not delay. */
 function showNodes(place, tools) {
-  const { live } = tools;
-  const used = new Map(); // what each node used in the last hour, by its name
-  let [nodes, figures, left] = [[], new Map(), new Map()];
-  const draw = () => morph(place, summary(nodes), h("div", { class: "cards" },
-    nodes.map((node) => card({ ...node, figures: figures.get(node.name), left: left.get(node.name) }, used.get(node.name), tools))));
-  live.watch(() => get("/nodes"), (found) => {
+  const [top, list] = [h("div", { class: "columns summary" }), h("div")];
+  morph(place, top, list);
+  const show = listNodes(list, tools);
+  let [nodes, status] = [null, null];
+  const draw = () => {
+    if (!nodes) return;
+    morph(top, summary(nodes), h("section", { class: "card" }, h("h2", null, "Data protection"), status ? dataFacts(status) : loading()));
+    const figures = new Map(status?.nodes.map((node) => [node.name, node.figures]));
+    show(nodes.map((node) => ({ ...node, figures: figures.get(node.name) })));
+  };
+  tools.live.watch(() => get("/nodes"), (found) => {
     nodes = found;
-    for (const { name } of nodes.filter((node) => !used.has(node.name))) {
-      used.set(name, null);
-      watchUsage(live, "nodes", name, (usage) => {
-        used.set(name, usage);
-        draw();
-      });
-    }
     draw();
   });
-  const askDrained = () => Promise.all(nodes.filter((node) => node.drained)
-    .map(async ({ name }) => [name, await contentsOf(name).catch(() => null)]));
-  live.watch(askDrained, (found) => {
-    left = new Map(found);
-    if (left.size > 0) draw();
-  }, () => {}, STATUS_PERIOD);
-  return (measured) => {
-    figures = new Map(measured.map((node) => [node.name, node.figures]));
+  return (found) => {
+    status = found;
     draw();
   };
 }
 
-const stateOf = (node) => node.gossip?.state ?? node.state;
-
 function summary(nodes) {
-  const sum = (of, what) => nodes.reduce((total, node) => total + (node[of]?.[what] ?? 0), 0);
   const counts = new Map();
   for (const node of nodes) counts.set(stateOf(node), (counts.get(stateOf(node)) ?? 0) + 1);
-  const witness = nodes.find((node) => node.gossip?.self)?.name;
-  return h("section", { class: "card summary", "aria-label": "Summary" },
-    facts([
-      ["Nodes", [...counts].map(([state, count]) => `${count} ${state === "alive" ? "up" : state}`).join(", ")],
-      ["This page comes from", witness],
-      ["Networks served by", nodes.find((node) => node.is_network_node)?.name ?? "none"],
-    ]),
-    h("div", { class: "shares" },
-      share("CPUs reserved", sum("used", "cpus"), sum("limit", "cpus")),
-      share("Memory reserved", sum("used", "memory_mb"), sum("limit", "memory_mb"), gib),
-      share("Disk reserved", sum("used", "disk_gb"), sum("limit", "disk_gb"), gb)));
+  return h("section", { class: "card" }, h("h2", null, "Capacity"), capacityOf(nodes), facts([
+    ["Nodes", [...counts].map(([state, count]) => `${count} ${state}`).join(", ")],
+    ["Networks served by", nodes.find((node) => node.is_network_node)?.name ?? "none"],
+    ["Page served by", nodes.find((node) => node.gossip?.self)?.name],
+  ]));
 }
 
-const gib = (mib) => `${Math.round(mib / 102.4) / 10} GiB`;
-const gb = (count) => `${count} GB`;
-
-function card(node, usage, { live, say, act }) {
-  const { gossip, used, limit, figures } = node;
-  return h("article", { key: node.name, class: "card" },
-    h("h2", null, node.name, " ", badge(stateOf(node)),
-      node.is_network_node && h("span", { class: "badge role" }, "Serves the networks"),
-      node.virt_type === "qemu" && [" ", badge("emulated")],
-      node.drained && [" ", badge("drained")]),
-    h("div", { class: "shares" },
-      figures?.host_cpus && share("Load of its cores", Math.round(figures.host_load * 10) / 10, figures.host_cpus),
-      share("Memory reserved", used.memory_mb, limit.memory_mb, gib),
-      share("Disk reserved", used.disk_gb, limit.disk_gb, gb)),
-    usage?.at.length > 0 && lines(usage, { cpus: figures?.host_cpus, memory: figures?.host_memory_bytes }),
-    facts([
-      ["Address", node.ip],
-      ["Instances", gossip?.instances],
-      ["Architecture", node.architecture],
-      ["Release", node.release],
-      ["Round trip", gossip?.round_trip_ms == null ? null : `${gossip.round_trip_ms.toFixed(2)} ms`],
-    ]),
-    gossip?.evidence.length > 0 && h("ul", { class: "evidence" }, gossip.evidence.map((seen) =>
-      h("li", null, `${seen.witness} found it ${seen.found}: ${seen.paths}`))),
-    node.drained && node.left && whatIsLeft(node.name, node.left),
-    h("p", { class: "actions" }, link("Events", "events", "nodes", node.name),
-      action(node.drained ? "Undrain" : "Drain", drain, { key: "drain", class: "quiet" }),
-      ["missing", "stopped"].includes(node.state) && action("Delete", () => remove(node.name), { class: "quiet danger" })));
-
-  function drain() {
-    return act(() => call("POST", path("nodes", node.name, node.drained ? "undrain" : "drain")),
-      node.drained ? `Node ${node.name} takes instances again` : `Node ${node.name} takes no new instances`);
-  }
-
-  async function remove(name) {
-    const done = await askToDelete(name).catch((error) => { say(error.message, true); });
-    if (!done) return;
-    say(`Node ${name} is deleted`);
-    live.refresh();
-  }
+/** These are the lines of `sf status`. */
+function dataFacts({ nodes, own_database: isManaged, saved_at: savedAt }) {
+  const all = nodes.map((node) => node.figures).filter((figures) => figures.host_cpus > 0);
+  const replicas = Math.max(0, ...all.map((one) => one.database_hosts));
+  const up = Math.max(0, ...all.map((one) => one.database_up * Math.max(one.database_replicas ?? 0, 1)));
+  const missing = all.filter((one) => one.backup_missing > 0).length;
+  const daily = missing > 0 ? `today's is missing on ${missing} of ${plural(replicas, "node")}` : "daily, on each node with a replica";
+  return facts([
+    ["Database", `${up} of ${plural(replicas, "replica")} up`],
+    ["Database backups", isManaged ? daily : "none by the cluster, because the database is your own"],
+    ["Last full backup", savedAt === 0 ? withCode("never; run `sudo sf-node backup --to DIRECTORY`") : savedAt && `${age(savedAt)} ago`],
+    ["Mesh", all.length > 0 && all.every((one) => one.mesh_encrypted) ? "encrypted" : "not encrypted"],
+  ]);
 }

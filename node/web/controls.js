@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // These controls change something, so a read-only key gets none of them.
 
-import { button, h, svg } from "./dom.js";
+import { button, h, icon } from "./dom.js";
 import { session } from "./session.js";
+
+export const DOTS = "M3 8h.01M8 8h.01M13 8h.01";
 
 /** Returns a button that changes something, or false for a read-only key. */
 export const action = (text, onclick, props) => session.mayChange && button(text, onclick, { key: text, ...props });
@@ -10,9 +12,8 @@ export const action = (text, onclick, props) => session.mayChange && button(text
 /** Returns a button that opens a menu of rare and dangerous `items`. With `about`, it is a small button for that row of a list. */
 export function menu(items, about) {
   const offered = items.flat().filter(Boolean);
-  const dots = svg("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: "M3 8h.01M8 8h.01M13 8h.01" }));
   return offered.length > 0 && h("details", { class: "menu", key: "menu" },
-    h("summary", { class: about ? "button dots" : "button", "aria-label": about && `Actions for ${about}` }, about ? dots : "More"),
+    h("summary", { class: about ? "button dots" : "button", "aria-label": about && `Actions for ${about}` }, about ? icon(DOTS) : "More"),
     h("div", null, offered));
 }
 
@@ -27,6 +28,8 @@ document.addEventListener("click", ({ target }) => {
     if (!open.firstChild.contains(target)) closeMenu(open, open.contains(target));
   }
 }, true);
+
+addEventListener("hashchange", () => document.querySelector(".menu[open]")?.removeAttribute("open"));
 
 // The menu of a low row would open below the edge of the window.
 document.addEventListener("toggle", ({ target }) => {

@@ -4,17 +4,17 @@
 import { call, get, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, field, h, morph, tick } from "./dom.js";
+import { imageTiles } from "./image_tiles.js";
 import { leftOf, leftInWords } from "./limits.js";
 import { checkFields, checkRoom, chosenCheck } from "./members.js";
 import { FLOATING } from "./networks.js";
-import { session } from "./session.js";
+import { keepSshKey, lastSshKey, session } from "./session.js";
+import { readSize, sizeField } from "./sizes.js";
 
-const USUAL_IMAGE = "debian:13";
 const USUAL_MEMORY = 1024;
 const USUAL_MEMBERS = 3;
 const USUAL_DISK = 12; // GB of a vendor's image with its spare room
 const LEAST_MEMORY = 128;
-const OTHER_IMAGE = "?"; // It is no name of an image.
 
 /** Asks for an instance and goes to its view. `image` is chosen at first. */
 export function createInstance(tools, image) {
@@ -51,11 +51,17 @@ async function create({ say }, form, send) {
   let made = null;
   const done = await ask(form.title, fieldsFor(form, found), "Create", async ({ elements }) => {
     const body = bodyOf(elements);
-    const isTwin = (one) => one.name === body.name && one.namespace === (body.namespace ?? session.namespace);
-    if (form.kind === "instances" && instances.some(isTwin)) throw new Error(`There is an instance called ${body.name} already.`);
+    if (form.kind === "instances") checkNameIsFree(instances, body);
     made = await send(body, elements);
+    keepSshKey(made.namespace, body.ssh_key);
   });
   if (done) location.hash = `#${path(form.kind, made.uuid)}`;
+}
+
+/** The API allows two instances of one name, but people cannot tell them apart. */
+export function checkNameIsFree(instances, { name, namespace = session.namespace }) {
+  const isTaken = instances.some((one) => one.name === name && one.namespace === namespace);
+  if (isTaken) throw new Error(`There is an instance called ${name} already.`);
 }
 
 const spaceOf = (name) => get(path("auth", "namespaces", name)).catch(() => ({ limits: {} }));
@@ -64,27 +70,11 @@ const spaceOf = (name) => get(path("auth", "namespaces", name)).catch(() => ({ l
 function networkOptions(networks, namespace) {
   const own = networks.filter((one) => one.namespace === namespace && one.state === "created" && one.uuid !== FLOATING)
     .sort((one, other) => (other.name === "default") - (one.name === "default"));
-  return [...own.map((one) => h("option", { value: one.uuid }, `${one.name} (${one.netblock})`)),
-    ...own.length ? [] : [h("option", { value: "default" }, "default (a new one)")],
+  const option = (one) => h("option", { value: one.uuid }, `${one.name} (${one.bridge ? "LAN, " : ""}${one.netblock})`);
+  // A guest joins the LAN only by choice.
+  const [meshes, lans] = [own.filter((one) => !one.bridge), own.filter((one) => one.bridge)];
+  return [...meshes.length > 0 ? meshes.map(option) : [h("option", { value: "default" }, "default")], ...lans.map(option),
     h("option", { value: "" }, "none")];
-}
-
-/** The newest image that the teacher has shared by name is the likeliest, and then the usual one. */
-function imageField(images, wanted) {
-  const isNamed = (one) => ["label", "upload"].includes(one.kind);
-  const [newest] = images.filter((one) => one.shared && isNamed(one)).sort((one, other) => other.created_at - one.created_at);
-  const chosen = wanted ?? (newest ?? images.find((one) => one.name === USUAL_IMAGE) ?? images[0])?.name;
-  const kindOf = (one) =>
-    (one.kind === "short_name" ? "From their vendors" : one.namespace === session.namespace ? "Yours" : "Shared with you");
-  const groups = ["Shared with you", "Yours", "From their vendors"].map((label) => [label, images.filter((one) => kindOf(one) === label)]);
-  const options = groups.filter(([, members]) => members.length > 0).map(([label, members]) =>
-    h("optgroup", { label }, members.map(({ name }) => h("option", { value: name, selected: name === chosen }, name))));
-  const url = field("URL of the image", "url", { autocomplete: "off", placeholder: "https://…" },
-    "Without a URL, the disk is blank, and needs a size");
-  url.hidden = images.length > 0;
-  const onchange = ({ target }) => { url.hidden = target.value !== OTHER_IMAGE; };
-  return [field("Image", "image",
-    { tag: "select", onchange, options: [options, h("option", { value: OTHER_IMAGE }, "Another one …")] }), url];
 }
 
 function deviceField(devices) {
@@ -96,28 +86,39 @@ function deviceField(devices) {
   return options.length > 0 && field("PCI device", "device", { tag: "select", options: [h("option", { value: "" }, "none"), options] });
 }
 
-function fieldsFor({ more, image, keyHint }, { networks, instances, images, devices, spaces, space }) {
+export const nameField = (value) => field("Name", "name", { required: true, maxlength: 63, pattern: "[A-Za-z0-9\\-]+", value,
+  title: "Letters, digits and hyphens", autocomplete: "off", autocapitalize: "none", autofocus: true },
+"Its host name: letters, digits and hyphens");
+
+/** `space` is the namespace that is selected at first, and `spaces` are those to choose from. */
+export function fieldsFor({ more, image, keyHint }, { images, space, networks = [], instances = [], devices = [], spaces = [] }) {
+  let offeredKey = lastSshKey(space.name);
   const quota = h("p", { class: "hint quota" }, leftInWords(space));
   const onchange = async ({ target }) => {
-    target.form.elements.network.replaceChildren(...networkOptions(networks, target.value));
+    const { network, ssh_key: key } = target.form.elements;
+    const isUntouched = key.value === offeredKey;
+    offeredKey = lastSshKey(target.value);
+    if (isUntouched) key.value = offeredKey;
+    network.replaceChildren(...networkOptions(networks, target.value));
     morph(quota, leftInWords(await spaceOf(target.value)));
   };
   const left = leftOf(space).memory ?? Infinity;
   const memory = left < LEAST_MEMORY ? USUAL_MEMORY : Math.min(USUAL_MEMORY, left);
   const keys = new Set(instances.filter((one) => one.namespace === session.namespace).map((one) => one.ssh_key?.trim()).filter(Boolean));
   return [
-    field("Name", "name", { required: true, maxlength: 63, pattern: "[A-Za-z0-9\\-]+", title: "Letters, digits and hyphens",
-      autocomplete: "off", autocapitalize: "none", autofocus: true }, "Letters, digits and hyphens. It is the host name, too"),
+    nameField(),
     spaces.length > 1 && field("Namespace", "namespace", { tag: "select", onchange,
       options: spaces.map(({ name }) => h("option", { selected: name === session.namespace }, name)) }),
     more?.(leftOf(space), memory),
-    imageField(images, image),
-    h("div", { class: "row" },
+    imageTiles(images, image),
+    h("div", { class: "row sizes" },
       field("CPUs", "cpus", { type: "number", required: true, min: 1, max: 1024, value: 1 }),
-      field("Memory in MiB", "memory", { type: "number", required: true, min: 16, value: memory })),
+      sizeField("Memory", "memory", "M", { required: true, value: memory }),
+      sizeField("Disk", "size", "G", { placeholder: "image + 8G" })),
     (session.isAdmin || space.limits.devices > 0) && deviceField(devices),
     quota,
-    field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys" }, keyHint),
+    field("SSH public key (optional)", "ssh_key", { autocomplete: "off", placeholder: "ssh-ed25519 …", list: "keys", value: offeredKey },
+      keyHint),
     h("datalist", { id: "keys" }, [...keys].map((key) => h("option", { value: key }, key.split(/\s+/).slice(2).join(" ")))),
     rareFields(networks),
   ];
@@ -127,7 +128,6 @@ function rareFields(networks) {
   const disks = h("div");
   let count = 0;
   return h("details", { class: "rare" }, h("summary", null, "More options"),
-    field("Disk size in GB", "size", { type: "number", min: 1 }, "If it is empty, the disk is 8 GB larger than its image"),
     disks, h("p", null, button("Add a disk", () => disks.append(diskFields(++count)), { class: "quiet" })),
     h("div", { class: "row" },
       field("Network", "network", { tag: "select", options: networkOptions(networks, session.namespace) }),
@@ -141,24 +141,24 @@ function rareFields(networks) {
 function diskFields(number) {
   const fields = h("div", { class: "row disk" },
     field(`Image of disk ${number + 1}`, `base-${number}`, { autocomplete: "off", placeholder: "blank" }),
-    field("Size in GB", `size-${number}`, { type: "number", min: 1, value: 1 }),
+    sizeField("Size", `size-${number}`, "G", { value: 1 }),
     button("Remove", () => fields.remove(), { class: "quiet", "aria-label": `Remove disk ${number + 1}` }));
   return fields;
 }
 
-function bodyOf(elements) {
+export function bodyOf(elements, image = elements.image.value) {
   const value = (name) => elements[name].value.trim();
-  const diskOf = (base, size) => ({ base: base || null, size: size ? Number(size) : null, type: "disk", bus: null });
+  const diskOf = (base, size) => ({ base: base.trim() || null, size: readSize(size), type: "disk", bus: null });
   const disk = [...elements.name.form.querySelectorAll(".disk")]
-    .map((row) => diskOf(...[...row.querySelectorAll("input")].map((one) => one.value.trim())));
-  const base = value("image") === OTHER_IMAGE ? value("url") : value("image");
+    .map((row) => row.querySelectorAll("input")).map(([source, size]) => diskOf(source.value, size));
+  const base = image || value("url");
   if (!base && !value("size")) throw new Error("Enter the URL of an image, or the size of a blank disk.");
   // The node sizes a first disk that is only an image.
-  if (value("size")) disk.unshift(diskOf(base, value("size")));
+  if (value("size")) disk.unshift(diskOf(base, elements.size));
   const nic = { network_uuid: value("network"), float: elements.float.checked, address: value("address") || undefined };
   if (!nic.network_uuid && (nic.float || nic.address)) throw new Error("An address needs a network. Choose one.");
   return {
-    name: value("name"), cpus: Number(value("cpus")), memory: Number(value("memory")), image: value("size") ? null : base, disk,
+    name: value("name"), cpus: Number(value("cpus")), memory: readSize(elements.memory), image: value("size") ? null : base, disk,
     namespace: elements.namespace?.value,
     network: nic.network_uuid ? [nic] : [], ssh_key: value("ssh_key") || null,
     devices: elements.device?.value ? [elements.device.value] : [], windows: elements.windows.checked,

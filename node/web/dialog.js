@@ -2,11 +2,12 @@
 // Questions: forms and confirmations, in <dialog>, which keeps the keyboard inside and gives the focus
 // back to where it was.
 
-import { button, h, morph } from "./dom.js";
+import { button, h, morph, progressBar } from "./dom.js";
 
 /**
  * Asks by a form of `fields`. `submit` is given the form and promises to be done; what it throws is
  * shown in the dialog, which then stays. An error about one of its fields marks that field. True if it was done.
+ * `submit` also gets a signal that aborts when the dialog closes.
  */
 export function ask(title, fields, verb, submit, danger = false) {
   return new Promise((resolve) => {
@@ -15,11 +16,13 @@ export function ask(title, fields, verb, submit, danger = false) {
     const form = h("form", { onsubmit }, h("h2", { id: "dialog-title" }, title), fields,
       h("footer", null, error, h("p", { class: "actions" }, button("Cancel", () => dialog.close()), doIt)));
     const dialog = h("dialog", { "aria-labelledby": "dialog-title" }, form);
+    const closed = new AbortController();
     let done = false;
     // A browser cannot point to a wrong field that is folded away.
     form.addEventListener("invalid", ({ target }) => target.closest("details")?.setAttribute("open", ""), true);
     dialog.onclose = () => {
       dialog.remove();
+      closed.abort();
       resolve(done);
     };
     document.body.append(dialog);
@@ -31,7 +34,7 @@ export function ask(title, fields, verb, submit, danger = false) {
       morph(error);
       for (const control of form.elements) control.removeAttribute("aria-invalid");
       try {
-        await submit(form);
+        await submit(form, closed.signal);
         done = true;
         dialog.close();
       } catch (problem) {
@@ -58,6 +61,32 @@ export function inform(title, content, more) {
     h("footer", null, h("p", { class: "actions" }, more, button("Close", () => dialog.close(), { class: "main" }))));
   document.body.append(dialog);
   dialog.showModal();
+  return new Promise((resolve) => { dialog.addEventListener("close", resolve); });
+}
+
+/**
+ * Shows a dialog while `work` runs. `work` gets `report`, which takes the arguments of progressBar(), and the `signal`
+ * of the button Cancel. Returns false if it was cancelled.
+ */
+export async function withProgress(title, work) {
+  const [closed, bar] = [new AbortController(), h("div")];
+  const onclose = () => {
+    closed.abort();
+    dialog.remove();
+  };
+  const dialog = h("dialog", { "aria-label": title, onclose }, h("h2", null, title), bar,
+    h("footer", null, h("p", { class: "actions" }, button("Cancel", () => dialog.close()))));
+  document.body.append(dialog);
+  dialog.showModal();
+  try {
+    await work({ signal: closed.signal, report: (...state) => morph(bar, progressBar(...state)) });
+    return true;
+  } catch (error) {
+    if (closed.signal.aborted) return false;
+    throw error;
+  } finally {
+    dialog.close();
+  }
 }
 
 /** Asks before something is destroyed; `object` is named in the question. */

@@ -31,7 +31,7 @@ export function dnsRecordsOf({ live, say }, ref) {
       field("Name", "name", { required: true, autocomplete: "off", autofocus: true, placeholder: "db.internal" }),
       field("Address", "value", { required: true, autocomplete: "off", placeholder: "10.0.0.9" }),
     ], "Add", ({ elements }) => call("POST", records,
-      { name: elements.name.value.trim(), value: elements.value.value.trim() })), "The DNS record is there");
+      { name: elements.name.value.trim(), value: elements.value.value.trim() })), "The DNS record is added");
   }
 
   async function remove({ name }) {

@@ -22,7 +22,7 @@ export function visible(text) {
 export const h = (tag, props, ...children) => fill(document.createElement(tag), props, children);
 
 /** Likewise one of a drawing. */
-export const svg = (tag, props, ...children) =>
+const svg = (tag, props, ...children) =>
   fill(document.createElementNS("http://www.w3.org/2000/svg", tag), props, children);
 
 function fill(element, props, children) {
@@ -102,6 +102,11 @@ export function table(caption, columns, items, key, none) {
     h("thead", null, h("tr", null, columns.map(([title]) => h("th", { scope: "col" }, title || unseen("Actions"))))),
     h("tbody", null, items.map((item) => h("tr", { key: key(item) }, cells(item)))));
 }
+
+export const loading = (text = "Loading") => h("p", { class: "loading", role: "status" }, `${text} …`);
+
+/** `lines` are drawn in a square of 16. */
+export const icon = (lines) => svg("svg", { class: "icon", viewBox: "0 0 16 16", "aria-hidden": "true" }, svg("path", { d: lines }));
 
 /** Text for screen readers only. */
 export const unseen = (text) => h("span", { class: "unseen" }, text);
@@ -219,7 +224,26 @@ export function time(seconds) {
   return h("time", { datetime: date.toISOString() }, CLOCK.format(date));
 }
 
-const FULL = 0.9;
+const TIME_UNITS = [[86400, "day"], [3600, "hour"], [60, "minute"]];
+
+export function duration(seconds) {
+  const [length, unit] = TIME_UNITS.find(([one]) => seconds >= one) ?? [1, "second"];
+  return plural(Math.max(0, Math.floor(seconds / length)), unit);
+}
+
+export const age = (since) => duration(Date.now() / 1000 - since);
+
+export const stepList = (steps, present) => h("ol", { class: "steps" }, steps.map((step, index) =>
+  h("li", { class: index < present && "done", "aria-current": index === present && "step" }, step)));
+
+/** Without a `total`, a spinner shows that work goes on. */
+export function progressBar(text, done, total, write = bytes) {
+  if (!total) return loading(text);
+  return h("div", { class: "progress" }, h("span", null, `${text}: ${write(done)} of ${write(total)}`),
+    h("progress", { max: total, value: done, "aria-label": text }));
+}
+
+export const FULL = 0.9;
 
 /** How much of `total` is `used`, as a bar beside the figures. `write` gives an amount its unit. */
 export function share(label, used, total, write = String) {

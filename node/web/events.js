@@ -2,18 +2,18 @@
 // What happened to an object, by kind and number; the part of other views that tells of theirs, too.
 
 import { get, path } from "./api.js";
-import { field, h, link, morph, table, time } from "./dom.js";
+import { field, h, link, loading, morph, table, time } from "./dom.js";
 
-const TYPES = ["audit", "mutate", "status", "usage", "resources", "prune"];
+const TYPES = { audit: "action", mutate: "change", status: "status", usage: "usage", resources: "resources", prune: "cleanup" };
 const LIMITS = [20, 100, 1000];
 
 /** The events of one object, followed. Without an object, all that the user may see. */
 export function eventsOf(live, kind, ref) {
-  const place = h("div", null, h("p", { class: "none" }, "Asking …"));
+  const place = h("div", null, loading());
   const choose = h("form", { class: "filters", onchange: () => live.refresh(), onsubmit: (event) => event.preventDefault() },
     !ref && field("Name", "name", { type: "search" }),
-    field("Kind", "type", { tag: "select", options: [h("option", { value: "" }, "all"), ...TYPES.map(option)] }),
-    field("At most", "limit", { tag: "select", options: LIMITS.map(option) }));
+    field("Kind", "type", { tag: "select", options: Object.entries({ "": "all", ...TYPES }).map((type) => option(...type)) }),
+    field("At most", "limit", { tag: "select", options: LIMITS.map((limit) => option(limit, limit)) }));
   const ask = () => {
     const query = new URLSearchParams({ limit: choose.elements.limit.value });
     if (choose.elements.type.value) query.set("event_type", choose.elements.type.value);
@@ -24,11 +24,11 @@ export function eventsOf(live, kind, ref) {
   return h("section", { class: "card events" }, ref && h("h2", null, "Events"), choose, place);
 }
 
-function option(value) {
-  return h("option", null, String(value));
-}
+const option = (value, text) => h("option", { value }, text);
 
-const actorOf = ({ by = {} }) => (by.key ? `${by.namespace}/${by.key} from ${by.address}` : by.part ?? by.namespace);
+// The cluster's own work has the name of the part of the daemon that did it.
+const PARTS = { reconciler: "the cluster", "group keeper": "the cluster", timer: "a timer", "watch for lost nodes": "the cluster" };
+const actorOf = ({ by = {} }) => (by.key ? `${by.namespace}/${by.key} from ${by.address}` : PARTS[by.part] ?? by.part ?? by.namespace);
 
 // The kind of an event's object -> the view that shows it.
 const VIEWS = { instance: "instances", group: "groups", network: "networks", artifact: "images", namespace: "namespaces" };
@@ -36,7 +36,7 @@ const VIEWS = { instance: "instances", group: "groups", network: "networks", art
 function objectOf({ object_type: kind, object, name }) {
   const text = name || object;
   // The event of an interface has the name of its instance.
-  const at = kind === "node" ? ["cluster"] : kind === "interface" ? ["instances", text] : [VIEWS[kind], object];
+  const at = kind === "node" ? ["cluster", text] : kind === "interface" ? ["instances", text] : [VIEWS[kind], object];
   return [h("span", { class: "none" }, kind === "artifact" ? "image" : kind), " ", link(text, ...at)];
 }
 
@@ -55,8 +55,8 @@ function sentence({ message, duration }) {
 
 function details(event) {
   const { type, fqdn, extra } = event;
-  return h("p", null, `By: ${actorOf(event) ?? "unknown"}. Kind: ${type}. Node: ${fqdn}`, extra && Object.keys(extra).length > 0 &&
-    [". ", h("code", { class: "more" }, JSON.stringify(extra))]);
+  return h("p", null, `By: ${actorOf(event) ?? "unknown"}. Kind: ${TYPES[type] ?? type}. Node: ${fqdn}`,
+    extra && Object.keys(extra).length > 0 && [". ", h("code", { class: "more" }, JSON.stringify(extra))]);
 }
 
 export function showEvents(place, { live }, kind, ref) {

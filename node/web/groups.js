@@ -12,6 +12,7 @@ import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js"
 import { checkFields, checkInWords, checkRoom, chosenCheck } from "./members.js";
 import { metadataOf } from "./metadata.js";
 import { portLink, publish } from "./ports.js";
+import { readSize, sizeField } from "./sizes.js";
 
 function reachedAt(group, port) {
   const places = port.public ? group.public_addresses ?? [] : [group];
@@ -36,7 +37,7 @@ export function showGroups(place, tools) {
       ["Size", (one) => sizeOf(one.instance), (one) => one.instance.memory],
       ["Ports", (one) => one.published.map(({ port }) => `:${port}`).join(", ")],
     ],
-    actions: (one) => [action("Change the number", () => resize(one, tools)), menuItems(one, tools)],
+    actions: (one) => [action("Scale", () => resize(one, tools)), menuItems(one, tools)],
     several: [["Delete", (groups) => remove(groups, tools)]],
   });
   tools.live.watch(() => get("/groups"), (groups) => {
@@ -65,7 +66,7 @@ export function showGroup(place, tools, ref) {
   morph(place, top, eventsOf(live, "groups", ref));
   live.watch(() => get(path("groups", ref)), (group) => {
     rename(group.name, badge(stateOf(group)));
-    offer(action("Change the number", () => resize(group, tools), { class: "main" }), menu(menuItems(group, tools)));
+    offer(action("Scale", () => resize(group, tools), { class: "main" }), menu(menuItems(group, tools)));
     morph(top, group.problem && h("p", { class: "problem" }, group.problem), details(group, tools),
       h("section", { class: "card" }, h("h2", null, "Members"), table("Members", [
         ["Name", (one) => link(one.name, "instances", one.uuid)],
@@ -115,10 +116,10 @@ async function change(group, { changed }) {
   const fields = [h("p", null, "They are replaced one by one. All data on their disks is lost."),
     field("Image", "base", { autocomplete: "off", autofocus: true, value: first.base }),
     field("CPUs", "cpus", { type: "number", min: 1, required: true, value: instance.cpus }),
-    field("Memory in MiB", "memory", { type: "number", min: 1, required: true, value: instance.memory })];
+    sizeField("Memory", "memory", "M", { required: true, value: instance.memory })];
   const done = await ask(`Change the instances of ${name}`, fields, "Replace", async ({ elements: { base, cpus, memory } }) => {
     const disk = [{ ...first, base: base.value.trim() || null }, ...others];
-    const wanted = { cpus: Number(cpus.value), memory: Number(memory.value), disk };
+    const wanted = { cpus: Number(cpus.value), memory: readSize(memory), disk };
     await checkRoom({ ...wholeRequest(group), instance: { ...instance, ...wanted } }, uuid);
     await call("POST", path("groups", uuid), { instance: wanted });
   }, true);

@@ -72,7 +72,7 @@ function uploadsOf(uploads, { changed }) {
     ["Upload", (one) => h("code", null, one.uuid)],
     ["Namespace", (one) => one.namespace],
     ["Node", (one) => one.node],
-    ["Begun", (one) => time(one.created_at)],
+    ["Started", (one) => time(one.created_at)],
     ["", (one) => action("Delete", () => end(one), { class: "quiet danger", "aria-label": `Delete upload ${one.uuid}` })],
   ], uploads, (one) => one.uuid));
 }

@@ -4,15 +4,17 @@
 import { accessTo, bootOf, isBooting } from "./access.js";
 import { get, path } from "./api.js";
 import { menu } from "./controls.js";
-import { badge, copyable, facts, h, link, memory, morph, table, time } from "./dom.js";
+import { badge, copyable, facts, h, link, loading, memory, morph, table, time } from "./dom.js";
 import { eventsOf } from "./events.js";
+import { filesOf, obstacleToFiles } from "./files.js";
 import { addressesOf, imageOf } from "./instances.js";
-import { interfacesOf } from "./interfaces.js";
+import { interfacesOf, isOnLan } from "./interfaces.js";
 import { metadataOf } from "./metadata.js";
 import { consoleOf, screenOf } from "./output.js";
 import { portLink, publishedPortsOf } from "./ports.js";
 import { menuItems, powerButton, streamLink } from "./power.js";
 import { followRebuild } from "./rebuild.js";
+import { resizeSteps } from "./resize.js";
 import { session } from "./session.js";
 import { snapshotsOf } from "./snapshots.js";
 import { showStream } from "./stream.js";
@@ -20,17 +22,25 @@ import { usageOf } from "./usage.js";
 
 const NOTICES_PERIOD = 10000;
 
-// `now` is drawn at each change of the instance. `once` is added when it is built, and keeps itself up to date.
+// `now` is drawn at each change of the instance. `once` keeps itself up to date. It is added `when` that holds,
+// by default when the instance is built. A part without a title is shown `under` another tab.
 const TABS = {
   overview: { title: "Overview",
     now: ({ instance, fetched, notices, ports }, tools) =>
       [bootOf(instance, fetched, notices), accessTo(instance, tools), details(instance, ports)],
-    once: ({ live }, instance) =>
-      [consoleOf(live, instance.uuid), usageOf(live, instance), session.mayChange && screenOf(instance.uuid, instance.name)] },
+    once: ({ live }, instance) => [consoleOf(live, instance.uuid), session.mayChange && screenOf(instance.uuid, instance.name)] },
+  files: { title: "Files", now: ({ instance }) => obstacleToFiles(instance), once: filesOf,
+    when: ({ instance }) => !obstacleToFiles(instance) },
+  snapshots: { title: "Snapshots", once: snapshotsOf,
+    // A snapshot is the way out for an instance that has failed.
+    when: ({ instance }) => instance.status !== "deleted" },
+  resize: { under: "snapshots", once: (tools, instance) => [resizeSteps(tools, instance), snapshotsOf(tools, instance)] },
+  usage: { title: "Usage", once: ({ live }, instance) => usageOf(live, instance), when: () => true },
   network: { title: "Network",
     now: ({ instance, networks }, tools) => interfacesOf(instance, networks, tools),
-    once: (tools, { uuid }) => [publishedPortsOf(tools, uuid)] },
-  disks: { title: "Disks", now: ({ instance }) => disks(instance), once: (tools, instance) => [snapshotsOf(tools, instance)] },
+    once: (tools, { uuid }) => [publishedPortsOf(tools, uuid)],
+    when: ({ instance, networks }) => instance.state === "created" && instance.interfaces.some((nic) => !isOnLan(nic, networks)) },
+  disks: { title: "Disks", now: ({ instance }) => disks(instance) },
   metadata: { title: "Metadata", now: ({ instance }, tools) => metadataOf(tools, ["instances", instance.uuid], instance) },
   events: { title: "Events" },
 };
@@ -40,10 +50,12 @@ export function showInstance(place, tools, ref, part) {
   if (part === "console" || part === "screen") return showStream(place, tools, ref, part);
   const { live, rename, offer } = tools;
   const tab = Object.hasOwn(TABS, part) ? TABS[part] : TABS.overview;
-  const [problem, now, once] = [h("div"), h("div"), h("div")];
-  morph(place, problem, h("nav", { class: "tabs", "aria-label": "Parts of the instance" }, Object.entries(TABS).map(([name, one]) =>
-    h("a", { href: `#${path("instances", ref, name)}`, "aria-current": one === tab && "page" }, one.title))),
-  h("div", { class: tab === TABS.overview && "columns" }, now, once), tab === TABS.events && eventsOf(live, "instances", ref));
+  const [problem, now, once] = [h("div"), h("div", null, tab !== TABS.events && loading()), h("div")];
+  const links = Object.entries(TABS).map(([name, one]) => one.title &&
+    h("a", { href: `#${path("instances", ref, name)}`, "aria-current": (one === tab || name === tab.under) && "page" }, one.title));
+  morph(place, h("nav", { class: "tabs", "aria-label": "Parts of the instance" }, links), problem,
+    h("div", { class: tab === TABS.overview && "columns" }, now, once), tab === TABS.events && eventsOf(live, "instances", ref));
+  place.querySelector("[aria-current]").scrollIntoView({ block: "nearest", inline: "center" });
   let [notices, noticesDue] = [[], 0];
   return live.watch(look, show, (error) => morph(place, h("p", { class: "problem" }, error.message)));
 
@@ -73,10 +85,11 @@ export function showInstance(place, tools, ref, part) {
     rename(instance.name, badge(instance.status));
     offer(streamLink("Console", "console", instance, { class: instance.status === "running" ? "button main" : "button" }),
       powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
-    morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message));
+    morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message),
+      instance.status === "deleted" &&
+        h("p", { class: "notice" }, "This instance is deleted. If it has a snapshot, restore it in ", link("Snapshots", "snapshots"), "."));
     morph(now, tab.now?.(found, tools));
-    // A snapshot is the way out for an instance that has failed.
-    if (instance.state !== "created" && !(tab === TABS.disks && instance.state === "error")) once.replaceChildren();
+    if (!(tab.when?.(found) ?? instance.state === "created")) once.replaceChildren();
     else if (!once.firstChild) morph(once, tab.once?.(tools, instance));
   }
 }
@@ -93,7 +106,7 @@ function details(instance, ports) {
     ["TPM", instance.windows ? "2.0" : null], ["PCI devices", instance.devices.join(", ")],
     ["Will be deleted", time(instance.delete_at)], ["Undo until", time(instance.undo_until)],
     ["Namespace", session.isAdmin ? link(instance.namespace, "namespaces", instance.namespace) : null],
-    ["Node", instance.node],
+    ["Node", session.isAdmin && instance.node ? link(instance.node, "cluster", instance.node) : instance.node],
     ["Agent", instance.agent_state === "not ready (no contact)" ? null : instance.agent_state],
   ]), h("p", { class: "none" }, copyable(instance.uuid, "the UUID")));
 }

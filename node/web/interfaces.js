@@ -7,6 +7,8 @@ import { ask } from "./dialog.js";
 import { field, h, link, table } from "./dom.js";
 import { openPorts } from "./ports.js";
 
+export const isOnLan = (nic, networks) => networks.some(({ uuid, bridge }) => bridge && uuid === nic.network_uuid);
+
 export function interfacesOf(instance, networks, tools) {
   const { act, changed } = tools;
   const nameOf = (uuid) => networks.find((one) => one.uuid === uuid)?.name ?? uuid;
@@ -27,7 +29,7 @@ export function interfacesOf(instance, networks, tools) {
       ["MAC", (nic) => h("code", null, nic.macaddr)],
       ["Floating address", (nic) =>
         [nic.floating ?? "none", nic.open_ports && h("span", { class: "line" }, `ports ${nic.open_ports.join(", ")}`)]],
-      ["", (nic) => nic.ipv4 && h("span", { class: "actions" },
+      ["", (nic) => nic.ipv4 && !isOnLan(nic, networks) && h("span", { class: "actions" },
         action(nic.floating ? "Remove floating address" : "Add floating address", () => float(nic), { class: "quiet" }),
         nic.floating && action("Open ports", () => openPorts(nic, tools), { class: "quiet" }))],
     ], instance.interfaces, (nic) => nic.uuid, "It has none, so only its console reaches it."));

@@ -26,7 +26,7 @@ function checkAreNew(people, spaces) {
   }
 }
 
-const daysField = () => field("Days until the link ends", "days", { type: "number", min: 1, placeholder: "never" });
+const daysField = () => field("Days until the link expires", "days", { type: "number", min: 1, placeholder: "never" });
 
 /** With `limits`, the namespace must be new. */
 async function invite(name, { days, read_only: readOnly }, limits) {
@@ -48,12 +48,14 @@ function showLinks(invited) {
   ], made.length > 1 && copyButton("Copy all", made.map(({ name, url }) => `${name}\t${url}\n`).join("")));
 }
 
-export async function invitePeople({ live }) {
+/** Returns the names of the new namespaces. */
+export async function invitePeople() {
+  const invited = [];
   const preview = h("p", { class: "hint" });
   const oninput = ({ target }) => {
-    const { people, headings } = readPeople(target.value);
+    const { people, leftOut } = readPeople(target.value);
     morph(preview, people.length > 0 && `${plural(people.length, "namespace")}: ${people.map(({ name }) => name || "?").join(", ")}`,
-      headings.length > 0 && `. Left out as a heading: ${headings.join(" ")}`);
+      leftOut.length > 0 && `. Left out: ${leftOut.join(" | ")}`);
   };
   await ask("Invite people", [
     field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput },
@@ -62,11 +64,10 @@ export async function invitePeople({ live }) {
   ], "Invite", async ({ elements }) => {
     const { people } = readPeople(elements.people.value);
     checkAreNew(people, await get("/auth/namespaces"));
-    const invited = [];
     for (const { name } of people) invited.push(await invite(name, elements, readLimits(elements)));
     showLinks(invited);
   });
-  live.refresh();
+  return invited.filter((one) => one.url).map((one) => one.name);
 }
 
 /** Makes another link for each of the `spaces`, which exist. */

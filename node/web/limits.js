@@ -5,12 +5,13 @@ import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { field, h, memory, plural, share } from "./dom.js";
 import { forEach, named } from "./list.js";
+import { readSize, sizeField } from "./sizes.js";
 
 // `write` gives an amount its unit, and `say` makes it a part of a sentence.
 const LIMITED = {
   cpus: { label: "CPUs", say: (count) => plural(count, "CPU") },
-  memory: { label: "Memory", unit: "MiB", write: memory, say: (mib) => `${memory(mib)} of memory` },
-  disk: { label: "Disk", unit: "GB", write: (gb) => `${gb} GB`, say: (gb) => `${gb} GB of disk` },
+  memory: { label: "Memory", unit: "M", write: memory, say: (mib) => `${memory(mib)} of memory` },
+  disk: { label: "Disk", unit: "G", write: (gb) => `${gb} GB`, say: (gb) => `${gb} GB of disk` },
   instances: { label: "Instances", say: (count) => plural(count, "instance") },
   addresses: { label: "Floating addresses", say: (count) => `${count} floating ${count === 1 ? "address" : "addresses"}` },
   networks: { label: "Networks", say: (count) => plural(count, "network") },
@@ -37,13 +38,14 @@ export function leftInWords(space) {
 /** The fields of a quota, with these `limits`. */
 export function limitFields(limits) {
   return h("div", { class: "row thirds" }, Object.entries(LIMITED).map(([name, { label, unit, unset = "no limit" }]) =>
-    field(unit ? `${label} in ${unit}` : label, name, { type: "number", min: 0, value: limits[name], placeholder: unset })));
+    (unit ? sizeField(label, name, unit, { value: limits[name], placeholder: unset })
+      : field(label, name, { type: "number", min: 0, value: limits[name], placeholder: unset }))));
 }
 
 /** Returns the quota in the `elements` of a form. */
 export function readLimits(elements) {
-  const wanted = Object.keys(LIMITED).map((what) => [what, elements[what].value === "" ? null : Number(elements[what].value)]);
-  return Object.fromEntries(wanted);
+  const readCount = ({ value }) => (value === "" ? null : Number(value));
+  return Object.fromEntries(Object.entries(LIMITED).map(([name, { unit }]) => [name, (unit ? readSize : readCount)(elements[name])]));
 }
 
 /** Asks for one quota for each of the `spaces`. */

@@ -2,14 +2,14 @@
 // This module draws the list of a view, with a filter, sorting, and actions for several rows.
 
 import { action, menu } from "./controls.js";
-import { button, h, morph, plural, unseen } from "./dom.js";
+import { button, h, loading, morph, plural, unseen } from "./dom.js";
 import { session } from "./session.js";
 
 const PAGE = 100; // A page has this many rows.
 const order = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /**
- * Fills `place` with a list, and returns the function that gives it its items.
+ * Fills `place` with a list, and returns the function that gives it its items, and optionally the keys to select.
  * `columns` are [title, cell of an item, what it is sorted by]. The filter searches the texts that they are sorted by.
  * A fourth entry { isMeasured: true } keeps a column out of that search, and sorts its highest figure first.
  * With { isMinor: true }, a narrow table leaves the column out.
@@ -17,17 +17,19 @@ const order = new Intl.Collator(undefined, { numeric: true }).compare;
  * `several` are [text, function of the chosen items].
  */
 export function makeList(place, { noun, columns, key, name, empty, actions = () => [], several = [] }) {
-  const [count, bar, rows] = [h("span", { class: "none", role: "status" }), h("div", { class: "actions chosen" }), h("div")];
+  const count = h("span", { class: "none", role: "status" });
+  const [bar, rows] = [h("div", { class: "actions chosen" }), h("div", null, loading())];
   const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`, oninput: draw });
   const top = h("div", { class: "tools", hidden: true }, filter, count, bar);
   const mayChoose = several.length > 0 && session.mayChange;
-  const chosen = new Set();
+  let chosen = new Set();
   let all = [];
   let sorting = { column: columns[0], sign: 1 };
   let most = PAGE;
   morph(place, top, rows);
-  return (items) => {
+  return (items, selection) => {
     all = items;
+    if (selection) [chosen, filter.value] = [new Set(selection), ""];
     draw();
   };
 
@@ -49,11 +51,11 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
     top.hidden = all.length === 0;
     morph(count, items.length < all.length && `${items.length} of `, plural(all.length, noun));
     const picked = items.filter((item) => chosen.has(key(item)));
-    morph(bar, picked.length > 0 && [h("strong", null, `${picked.length} chosen`),
+    morph(bar, picked.length > 0 && [h("strong", null, `${picked.length} selected`),
       several.map(([text, run]) => action(text, () => run(picked), { class: "quiet" }))]);
     if (items.length === 0) return morph(rows, all.length === 0 ? empty : h("p", { class: "none" }, "Nothing matches the filter."));
     return morph(rows, h("table", { class: "list" }, h("caption", null, `The ${noun}s`),
-      h("thead", null, h("tr", null, mayChoose && h("td", { class: "choice" }, box("Choose all", items)),
+      h("thead", null, h("tr", null, mayChoose && h("td", { class: "choice" }, box("Select all", items)),
         columns.map(heading), h("th", { scope: "col", class: "row-menu" }, unseen("Actions")))),
       h("tbody", null, items.slice(0, most).map(row))),
     items.length > most && h("p", { class: "further" }, button(`Show ${Math.min(PAGE, items.length - most)} more`, () => {
@@ -80,13 +82,13 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
     };
     return h("th", { scope: "col", class: kind?.isMinor && "minor",
       "aria-sort": isPresent && (sorting.sign > 0 ? "ascending" : "descending") },
-      value ? button(title, sort, { "aria-label": `Sort by ${title}` }) : h("span", null, title));
+      value ? button(title, sort, { "aria-label": `Sort by ${title}` }) : h("span", null, title || unseen("Main actions")));
   }
 
   function row(item) {
-    return h("tr", { key: key(item) }, mayChoose && h("td", { class: "choice" }, box(`Choose ${name(item)}`, [item])),
-      columns.map(([, cell, , kind], index) =>
-        (index === 0 ? h("th", { scope: "row" }, cell(item)) : h("td", { class: kind?.isMinor && "minor" }, cell(item)))),
+    return h("tr", { key: key(item) }, mayChoose && h("td", { class: "choice" }, box(`Select ${name(item)}`, [item])),
+      columns.map(([title, cell, , kind], index) => (index === 0 ? h("th", { scope: "row" }, cell(item))
+        : h("td", { class: kind?.isMinor && "minor", "data-title": title }, cell(item)))),
       h("td", { class: "row-menu" }, menu(actions(item), name(item))));
   }
 }

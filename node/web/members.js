@@ -6,9 +6,9 @@ import { field, h } from "./dom.js";
 
 const [NOT_READY, NO_ROOM] = [406, 507];
 const SPARE_DISK = 8; // GB that a first disk has besides its image
-const CHECKS = { created: "it runs", tcp: "it answers on a port", agent: "its agent reports the end of the boot" };
+const CHECKS = { created: "it runs", tcp: "it responds on a port", agent: "its agent reports the end of the boot" };
 
-export const checkInWords = (ready) => CHECKS[ready] ?? `it answers on port ${ready.split("/")[1]}`;
+export const checkInWords = (ready) => CHECKS[ready] ?? `it responds on port ${ready.split("/")[1]}`;
 
 /** Returns the fields for the health check. */
 export function checkFields(ready = "created") {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The namespaces that the caller manages, with their quotas.
+// All namespaces with their quotas, for administrators.
 
-import { call, get, path } from "./api.js";
+import { call, get, path, sleep } from "./api.js";
 import { action } from "./controls.js";
+import { createForEach } from "./create_each.js";
 import { ask, confirm } from "./dialog.js";
 import { field, h, link, plural } from "./dom.js";
 import { askNewLinks, invitePeople } from "./invite.js";
@@ -15,19 +16,28 @@ const ATTEMPTS = 60;
 
 export function showNamespaces(place, tools) {
   const { live, offer } = tools;
-  offer(session.isAdmin && [action("Create namespace", () => create(tools)),
-    session.managesKeys && action("Invite people", () => invitePeople(tools), { class: "main" })]);
+  let invited = []; // The list selects them as soon as it has them all.
+  offer(action("Create namespace", () => create(tools)),
+    session.managesKeys && action("Invite people", invite, { class: "main" }));
   const show = makeList(place, {
     noun: "namespace", key: (one) => one.name, name: (one) => one.name, actions: (one) => namespaceActions(one, tools),
     columns: [
       ["Name", (one) => link(one.name, "namespaces", one.name), (one) => one.name],
-      ["Instances", (one) => h("span", { class: "figure" }, plural(one.instances, "instance")), (one) => one.instances],
-      ["Keys", (one) => h("span", { class: "figure" }, plural(one.keys.length, "key")), (one) => one.keys.length],
+      ["Instances", (one) => one.instances, (one) => one.instances],
+      ["Keys", (one) => one.keys.length, (one) => one.keys.length],
       ["Quota", (one) => limitsOf(one) || h("span", { class: "none" }, "no quota")],
     ],
-    several: session.isAdmin && session.managesKeys ? actionsForSeveral(tools) : [],
+    several: actionsForSeveral(tools),
   });
-  live.watch(look, show, undefined, PERIOD);
+  live.watch(async () => ({ spaces: await look(), invited }), ({ spaces }) => {
+    const hasInvited = invited.length > 0 && invited.every((name) => spaces.some((one) => one.name === name));
+    show(spaces, hasInvited && invited.splice(0));
+  }, undefined, PERIOD);
+
+  async function invite() {
+    invited = await invitePeople();
+    live.refresh();
+  }
 
   // Only the answer about a single namespace says what is used.
   async function look() {
@@ -39,9 +49,11 @@ export function showNamespaces(place, tools) {
   }
 }
 
-/** "Choose all" includes the namespace system, which must not get the quota of a class. */
+/** "Select all" includes the namespace system, which must not get the quota of a class. */
 function actionsForSeveral(tools) {
-  return [["New links", askNewLinks], ["Set quota", askLimits], ["Delete", remove]].map(([text, run]) => [text, (spaces) => {
+  const actions = [["Create instances", createForEach], ["Set quota", askLimits],
+    ...session.managesKeys ? [["New links", askNewLinks], ["Delete", remove]] : []];
+  return actions.map(([text, run]) => [text, (spaces) => {
     const others = spaces.filter(({ name }) => name !== "system");
     return others.length > 0 ? run(others, tools) : tools.say("Use the menu of the namespace system for that");
   }]);
@@ -61,7 +73,7 @@ async function create({ changed }) {
   const done = await ask("Create a namespace", field("Name", "namespace", { required: true, autocomplete: "off", autofocus: true },
     "It has no key until you add one"), "Create",
   ({ elements }) => call("POST", "/auth/namespaces", { namespace: elements.namespace.value.trim() }));
-  if (done) changed("The namespace is there");
+  if (done) changed("The namespace is created");
 }
 
 /** Deletes a namespace with all that is in it. Its nodes need a moment for the instances. */
@@ -69,9 +81,9 @@ async function removeOne({ name }) {
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
     const cleaned = await call("DELETE", "/objects", { confirm: true, namespace: name, with_namespace: true });
     if (cleaned.namespace_deleted) return;
-    await new Promise((resolve) => { setTimeout(resolve, 1000); });
+    await sleep(1000);
   }
-  throw new Error(`The instances of ${name} are still being deleted. Is their node away? Try again later.`);
+  throw new Error(`The instances of ${name} are still being deleted. Is their node down? Try again later.`);
 }
 
 async function remove(spaces, { changed }) {

@@ -9,13 +9,15 @@ import { badge, copyable, facts, field, h, link, morph, table, tick } from "./do
 import { eventsOf } from "./events.js";
 import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
+import { session } from "./session.js";
 
 /** The network of floating addresses: it stays, and no instance is in it. */
 export const FLOATING = "f10a7176-0000-4000-8000-000000000000";
 
-const services = (one) =>
-  ["dhcp", "nat", "dns"].filter((kind) => one[`provide_${kind}`]).map((kind) => kind.toUpperCase()).join(", ");
-const mayDelete = (network) => network.state === "created" && network.uuid !== FLOATING;
+const services = (one) => (one.bridge ? `LAN on ${one.bridge}`
+  : ["dhcp", "nat", "dns"].filter((kind) => one[`provide_${kind}`]).map((kind) => kind.toUpperCase()).join(", "));
+const mayManage = (network) => !network.bridge || session.isAdmin;
+const mayDelete = (network) => network.state === "created" && network.uuid !== FLOATING && mayManage(network);
 
 /** The instances that the deletion of a network waits for. */
 const users = (network) =>
@@ -30,14 +32,14 @@ export function showNetworks(place, tools) {
       ["Name", (one) => link(one.name, "networks", one.uuid), (one) => one.name],
       ["State", (one) => badge(one.state), (one) => one.state],
       ...namespaceColumn(),
-      ["Netblock", (one) => one.netblock, (one) => one.netblock],
+      ["Subnet", (one) => one.netblock, (one) => one.netblock],
       ["Services", services, services],
     ],
     actions: (one) => menuItems(one, tools),
     several: [["Delete", (networks) => remove(networks.filter(mayDelete), tools)]],
   });
   tools.live.watch(() => get("/networks"), (networks) => {
-    tools.offer(networks.length > 0 && create());
+    tools.offer(session.isAdmin && action("Create LAN network", () => createLan(tools)), networks.length > 0 && create());
     show(networks);
   });
 }
@@ -45,7 +47,7 @@ export function showNetworks(place, tools) {
 async function createNetwork({ changed }) {
   const done = await ask("Create a network", [
     field("Name", "name", { required: true, autocomplete: "off", autofocus: true, maxlength: 255 }),
-    field("Netblock", "netblock", { autocomplete: "off", placeholder: "a free one" },
+    field("Subnet", "netblock", { autocomplete: "off", placeholder: "a free one" },
       "Such as 10.0.0.0/24. Networks do not see each other"),
     tick("DHCP gives guests their addresses", "provide_dhcp", true),
     tick("NAT lets guests reach the outside", "provide_nat", true),
@@ -61,9 +63,28 @@ async function createNetwork({ changed }) {
   if (done) changed("The network is being created");
 }
 
+async function createLan({ changed }) {
+  const spaces = await get("/auth/namespaces").catch(() => [{ name: session.namespace }]);
+  const text = (label, name, props, hint) => field(label, name, { autocomplete: "off", autocapitalize: "none", ...props }, hint);
+  const done = await ask("Create a LAN network", [
+    h("p", { class: "none" }, "Its guests are hosts on your LAN. They run only on nodes that have the bridge."),
+    h("div", { class: "row" }, text("Name", "name", { required: true, autofocus: true }),
+      field("Namespace", "namespace",
+        { tag: "select", options: spaces.map(({ name }) => h("option", { selected: name === session.namespace }, name)) })),
+    h("div", { class: "row" }, text("Bridge", "bridge", { required: true, placeholder: "br0" }),
+      text("Subnet", "netblock", { required: true, placeholder: "192.168.1.0/24" })),
+    text("Addresses for guests", "range", { required: true, placeholder: "192.168.1.200-192.168.1.239" },
+      "The LAN's DHCP server must not hand these out"),
+    h("div", { class: "row" }, text("Router", "router", { placeholder: "first address" }),
+      text("DNS server", "dns_server", { placeholder: "first address" })),
+  ], "Create", (form) =>
+    call("POST", "/networks", Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim() || undefined]))));
+  if (done) changed("The network is being created");
+}
+
 const reachField = (list) =>
   field("May reach outside", "reach", { autocomplete: "off", placeholder: "everything", value: list && (list.join(", ") || "none") },
-  "Names and netblocks with commas, or the word none");
+  "Names and subnets with commas, or the word none");
 
 function reachOf({ reach }) {
   const words = reach.value.split(/[\s,]+/).filter(Boolean);
@@ -84,16 +105,17 @@ export function showNetwork(place, tools, ref) {
   morph(place, top, who, names, notes, eventsOf(live, "networks", ref));
   live.watch(() => get(path("networks", ref)), (network) => {
     rename(network.name, badge(network.state));
-    offer(network.state === "delete-wait" && action("Keep this network", () => act(
+    offer(network.state === "delete-wait" && mayManage(network) && action("Keep this network", () => act(
       () => call("POST", path("networks", network.uuid, "undelete")), `Network ${network.name} is kept`), { class: "main" }),
     menu(menuItems(network, tools)));
     if (network.provide_dns && !names.hasChildNodes()) names.append(dnsRecordsOf(tools, ref));
-    const reach = network.provide_nat ? network.reachable : [];
+    const reach = network.provide_nat ? network.reachable : !network.bridge && [];
     morph(top, h("section", { class: "card" }, h("h2", null, "Details"),
-      facts([["Waits for", users(network)], ["Netblock", network.netblock], ["IPv6 netblock", network.netblock6],
-        ["Services", services(network) || "none"],
+      facts([["Waits for", users(network)], ["Subnet", network.netblock], ["IPv6 subnet", network.netblock6],
+        ["Services", services(network) || "none"], ["Router", network.router], ["DNS server", network.dns_server],
         ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Outside address", network.floating_gateway],
-        ["Addresses of guests", network.any_address ? "any" : null], ["Namespace", network.namespace], ["VXLAN", network.vxid]]),
+        ["Addresses of guests", network.any_address ? "any" : network.range && h("span", { class: "line" }, network.range)],
+        ["Namespace", network.namespace], ["VXLAN", network.bridge ? null : network.vxid]]),
       h("p", { class: "none" }, copyable(network.uuid, "the UUID"))));
     morph(notes, metadataOf(tools, ["networks", network.uuid], network));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));

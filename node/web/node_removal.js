@@ -24,7 +24,7 @@ export function whatIsLeft(name, { instances, files }) {
         h("code", null, `sf node drain ${name}`), " shows how to move one."),
       some(instances, (one) => link(fullName(one), "instances", one.uuid))],
     files.length > 0 &&
-      [h("p", null, `An undrained node with room has yet to ${files.some((file) => file.verifying) ? "copy or verify" : "copy"} ` +
+      [h("p", null, `An undrained node with disk space has yet to ${files.some((file) => file.verifying) ? "copy or verify" : "copy"} ` +
         `${plural(files.length, "file")}:`), some(files, fileName)]);
 }
 
@@ -34,7 +34,7 @@ export async function askToDelete(name) {
   const last = files.filter((file) => file.last_copy);
   return ask(`Delete node ${name}?`, [
     instances.length > 0 && [h("p", null, `This also deletes ${plural(instances.length, "instance")}:`), some(instances, fullName)],
-    last.length > 0 && [h("p", null, `It has the last copy of ${plural(last.length, "file")}. To lose none, start and drain it first.`),
+    last.length > 0 && [h("p", null, `It has the last replica of ${plural(last.length, "file")}. To lose none, start and drain it first.`),
       some(last, fileName), tick("Accept the loss of these files", "force")],
     h("p", null, "The machine keeps its access until you type ", h("code", null, "sudo sf-node rotate-secrets"), " on a node."),
   ], "Delete", ({ elements }) => call("DELETE", path("nodes", name), { force: Boolean(elements.force?.checked) }), true);

@@ -9,6 +9,10 @@ const ADDRESS = /[^\s<(,;:"]+@[^\s>),;"]+/g;
 const NAME_TITLE = new RegExp("^(((first|last|given|family|full|sur|fore|student|vor|nach|familien)[-_]?)?names?|first|last|" +
   "students?|participants?|people|person|teilnehmer|(pre)?nom|nombre|apellidos?|(cog)?nome|(voor|achter)?naam)$");
 const ACCOUNT_TITLE = /(^|[-_])(e?mails?|user[-_]?name|login)($|[-_])/;
+// This matches a whole row, such as "Total;24", "Number of students: 24" or "24 students". Sum and Count alone are names.
+const COUNTED = "(students|participants|people|persons|rows|teilnehmer|personen)";
+const SUMMARY = new RegExp(`^(((grand-|sub-?)?totaa?l[es]?|summe|(ins)?gesamt|anzahl|average|(sum|count|number)(?=-))` +
+  `(-(number|count|of|${COUNTED}|[\\d.]+))*|\\d+-${COUNTED}(-in)?(-total)?|(page|seite)-\\d+-(of|von)-\\d+)$`);
 
 /** "Zoë Smith" becomes zoe-smith, and ann@example.com becomes ann. */
 function namespaceFor(person) {
@@ -43,6 +47,18 @@ function countHeadings(rows) {
   return rows.length > 1 && isHeading(rows[0]) ? 1 : 0;
 }
 
+/** Returns the `heading` of the columns, and the `rows` with people. Each page or group of a list may repeat the headings. */
+function findTable(all) {
+  const textOf = ({ filled }) => filled.join("\t").toLowerCase();
+  const body = all.filter(({ line, addresses }) => addresses || !SUMMARY.test(namespaceFor(line)));
+  const distinct = [...new Map(body.map((row) => [textOf(row), row])).values()];
+  const headings = distinct.slice(0, countHeadings(distinct));
+  const isHeading = (row) => headings.some((one) => textOf(one) === textOf(row));
+  const isGroupTitle = ({ filled, addresses }, next) => next && !addresses && filled.length === 1 &&
+    (filled[0].endsWith(":") || (headings.length > 1 && textOf(next) === textOf(headings.at(-1))));
+  return { heading: headings.at(-1), rows: body.filter((row, index) => !isHeading(row) && !isGroupTitle(row, body[index + 1])) };
+}
+
 /** Returns whether the cells of `row` describe one person. Otherwise each cell is a person. */
 function isOnePerson(row, rows) {
   if (row.separator === "\t" || rows.some((other) => other !== row && haveOneShape(row, other))) return true;
@@ -66,18 +82,18 @@ function nameIn({ cells, filled }, titles) {
   return [titled, filled.filter((cell) => /\p{L}/u.test(cell)), filled].find((some) => some.length > 0).join(" ");
 }
 
-/** Returns the `people`, each with the `name` of their namespace, and the lines that were taken for `headings`. */
+/** Returns the `people`, each with the `name` of their namespace, and the lines that are `leftOut`. */
 export function readPeople(text) {
   // A cell in quotes may have several lines.
   const lines = text.replace(/^\ufeff?(sep=.)?/, "")
     .replace(/(^|[,;\t])"[^"]*"/gm, (cell) => cell[0] + cell.slice(1).replace(/\s+/g, " ")).split(/[\r\n]+/);
   const all = lines.map((line) => rowOf(line.replace(/^\s*(\d+[.)]|[-*•]) /, ""))).filter(({ filled }) => filled.length > 0);
-  const count = countHeadings(all);
-  const [titles, rows] = [all[count - 1]?.cells ?? [], all.slice(count)];
+  const { heading, rows } = findTable(all);
+  const titles = heading?.cells ?? [];
   const people = rows.flatMap((row) => {
-    if (titles.length > 1 && haveOneShape(row, all[count - 1])) return row.addresses?.[0] ?? nameIn(row, titles);
+    if (titles.length > 1 && haveOneShape(row, heading)) return row.addresses?.[0] ?? nameIn(row, titles);
     return titles.length > 1 || isOnePerson(row, rows) ? row.addresses ?? nameIn(row, titles) : listedIn(row);
   });
   return { people: people.map((person) => ({ person, name: namespaceFor(person) })),
-    headings: all.slice(0, count).map(({ line }) => line) };
+    leftOut: all.filter((row) => !rows.includes(row)).map(({ line }) => line) };
 }

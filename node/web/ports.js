@@ -4,7 +4,7 @@
 import { call, get, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask } from "./dialog.js";
-import { copyButton, field, h, morph, table, tick } from "./dom.js";
+import { copyButton, field, h, loading, morph, table, tick } from "./dom.js";
 
 const PORT = { type: "number", min: 1, max: 65535 };
 const HTTPS_PORTS = [443, 8443];
@@ -24,7 +24,7 @@ export function portLink(address, { port, to }) {
 /** A section that keeps up with the published ports of instance `ref`. */
 export function publishedPortsOf(tools, ref) {
   const { live, act } = tools;
-  const section = h("section", { class: "card" });
+  const section = h("section", { class: "card" }, loading());
   const at = path("instances", ref, "ports");
   live.watch(() => get(at), (ports) => morph(section, h("h2", null, "Published ports"),
     action("Publish a port", () => publish(at, tools), { class: "quiet" }),
@@ -33,7 +33,7 @@ export function publishedPortsOf(tools, ref) {
         h("span", { class: "line copyable" }, portLink(address, one), " ",
           copyButton("Copy", withPort(address, one.port),
             { class: "quiet", "aria-label": `Copy ${withPort(address, one.port)}` })))],
-      ["Leads to port", (one) => one.to],
+      ["Forwards to port", (one) => one.to],
       ["", (one) => action("Close", () => act(() => call("DELETE", `${at}/${one.port}`), `Port ${one.port} is closed`),
         { class: "quiet", "aria-label": `Close port ${one.port}` })],
     ], ports, (one) => `${one.interface_uuid} ${one.port}`, "A published port lets others reach a service of the instance.")),
@@ -45,7 +45,7 @@ export function publishedPortsOf(tools, ref) {
 export async function publish(at, { changed }) {
   const fields = [field("Port", "port", { ...PORT, required: true, autofocus: true }, "Others connect to this port, by TCP or UDP"),
     field("Port of the instance", "to", PORT, "Leave it empty for the same port"),
-    tick("Public: each node answers it at its own address", "public", false)];
+    tick("Public: each node forwards it from its own address", "public", false)];
   let port = 0;
   const done = await ask("Publish a port", fields, "Publish", ({ elements }) => {
     port = Number(elements.port.value);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // These actions apply to one instance in its view or its row, or to several in a list.
 
+import { hasReadyAgent } from "./agent.js";
 import { call, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
-import { field, h } from "./dom.js";
+import { field, h, link } from "./dom.js";
 import { forEach, named } from "./list.js";
-import { askNewPassword, takesPassword } from "./password.js";
+import { askNewPassword } from "./password.js";
 import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
 
@@ -28,7 +29,7 @@ const ACTIONS = {
   rebuild: { text: "Rebuild", done: "Rebuilding", fits: isReplaceable, question: askRebuild },
   undo: { text: "Undo the rebuild", done: "Bringing back", fits: (one) => isReplaceable(one) && one.undo_until, question: askUndo },
   remove: { text: "Delete", done: "Deleting", fits: (one) => !["deleting", "deleted"].includes(one.status),
-    loss: "All data on the disks is lost. This cannot be undone." },
+    loss: "All data on the disks is lost. Only a snapshot can bring it back." },
 };
 
 const send = ({ verb }, { uuid }) => (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
@@ -49,14 +50,16 @@ function buttonsFor(names, instance, tools, props) {
 }
 
 /** Returns the button that starts or stops `instance`. It is the main one if the instance does not run. */
-export const powerButton = (instance, tools) =>
-  buttonsFor(["start", "stop", "resume"], instance, tools, { class: instance.status !== "running" && "main" });
+export const powerButton = (instance, tools, isMain = instance.status !== "running") =>
+  buttonsFor(["start", "stop", "resume"], instance, tools, { class: isMain && "main" });
 
 /** Returns the items of the menu of `instance`. In a list, they include its power button. */
 export function menuItems(instance, tools, inList = false) {
   return [
     ...buttonsFor([...inList ? ["start", "stop", "resume"] : [], "reboot", "pause"], instance, tools),
-    takesPassword(instance) && action("New password", () => askNewPassword(instance, tools)),
+    hasReadyAgent(instance) && action("New password", () => askNewPassword(instance, tools)),
+    session.mayChange && isBuilt(instance) && link("Snapshots", "instances", instance.uuid, "snapshots"),
+    session.mayChange && isBuilt(instance) && isReplaceable(instance) && link("Resize", "instances", instance.uuid, "resize"),
     ACTIONS.remove.fits(instance) && action("Delete later", () => askEnd(instance, tools)),
     ...buttonsFor(["off", "reset", "rebuild", "undo", "remove"], instance, tools),
   ];
@@ -75,5 +78,5 @@ async function askEnd({ name, uuid }, { changed }) {
   const hours = field("Hours from now", "hours", { type: "number", min: 0, step: "any", autofocus: true, placeholder: "never" });
   const done = await ask(`Delete ${name} later`, hours, "Save", ({ elements }) =>
     call("POST", path("instances", uuid, "deleteafter"), { delete_after: Math.round(elements.hours.value * 3600) || null }));
-  if (done) changed(`The end of ${name} is saved`);
+  if (done) changed(`The deadline of ${name} is saved`);
 }

@@ -24,6 +24,11 @@ function write(name, value, item = ITEM) {
 export const remember = (item, value) => write("sessionStorage", value, item);
 export const recall = (item) => read("sessionStorage", item) ?? undefined;
 
+/** The browser keeps the SSH public key that was last used in each namespace. */
+export const lastSshKey = (namespace) => read("localStorage", `shakenfist.ssh.${namespace}`) ?? "";
+export const keepSshKey = (namespace, key) =>
+  write("localStorage", !/PRIVATE KEY|Private-Lines/.test(key) && key, `shakenfist.ssh.${namespace}`);
+
 const stored = () => read("sessionStorage") ?? read("localStorage") ?? {};
 
 let login = stored();

@@ -2,49 +2,79 @@
 // Copies of an instance's disks, and names that make them images.
 
 import { call, get, path } from "./api.js";
-import { action } from "./controls.js";
+import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
-import { badge, bytes, field, h, morph, table, time } from "./dom.js";
-import { askRestore } from "./rebuild.js";
+import { badge, bytes, field, h, link, loading, morph, table, time } from "./dom.js";
+import { firstStep, makeList, namespaceColumn } from "./list.js";
+import { askClone, askRestore } from "./restore.js";
 
-const stateOf = ({ state, error_message: why }, copied) =>
-  [badge(state), state === "initial" && copied > 0 && ` ${bytes(copied)} so far`, why && h("span", { class: "why" }, why)];
-const imageAction = (blob, tools) => action("Make an image", () => labelBlob(blob, tools), { class: "quiet" });
+const PERIOD = 3000; // The list of all snapshots reads the database.
+const PURPOSE = "A snapshot is a copy of all disks. You can restore or clone it, also after its instance is deleted.";
+
+const stateOf = ({ state, flushed, error_message: why }, copied) =>
+  [badge(state), state === "initial" && copied > 0 && ` ${bytes(copied)} so far`, why && h("span", { class: "why" }, why),
+    flushed === false && h("span", { class: "line hint" }, "Not flushed: it may lack the last writes")];
+const sizeOf = ({ size }) => size > 0 && h("span", { class: "figure" }, bytes(size));
+const imageAction = (blob, tools, props) => action("Make an image", () => labelBlob(blob, tools), props);
+
+/** The named snapshots of all instances, also of deleted ones. */
+export function showSnapshots(place, tools) {
+  const instanceOf = ({ instance_name: name, current_instance_uuid: uuid }) =>
+    (uuid ? link(name, "instances", uuid, "snapshots") : [name, " ", badge("deleted")]);
+  const show = makeList(place, {
+    noun: "snapshot", key: (one) => one.artifact_uuid, name: (one) => `${one.instance_name}/${one.name}`,
+    empty: firstStep("No snapshots yet", `${PURPOSE} Take one in the tab Snapshots of an instance.`),
+    columns: [
+      ["Instance", instanceOf, (one) => `${one.instance_name} ${one.current_instance_uuid ? "" : "deleted"}`],
+      ["Snapshot", (one) => one.name, (one) => one.name],
+      ...namespaceColumn(),
+      ["Size", sizeOf, (one) => one.size, { isMeasured: true, isMinor: true }],
+      ["Taken", (one) => time(one.created_at), (one) => Math.round(one.created_at), { isMeasured: true }],
+      ["State", (one) => stateOf(one, one.copied_bytes)],
+      ["", (one) => h("span", { class: "actions" }, buttonsFor(one, tools))],
+    ],
+    actions: (one) => menuItems(one, tools),
+  });
+  tools.live.watch(() => get("/named-snapshots"), show, undefined, PERIOD);
+}
 
 /** A section that keeps up with the snapshots of one instance. */
 export function snapshotsOf(tools, instance) {
-  const section = h("section", { class: "card" });
+  const section = h("section", { class: "card" }, loading());
   const look = () => Promise.all(["named-snapshots", "snapshot"].map((kind) => get(path("instances", instance.uuid, kind))));
   tools.live.watch(look, ([named, unnamed]) => morph(section, h("h2", null, "Snapshots"),
     action("Take a snapshot", () => takeSnapshot(instance, named, tools), { class: "quiet" }),
     table("Snapshots", [
       ["Name", (one) => one.name],
       ["Taken", (one) => time(one.created_at)],
-      ["Size", (one) => one.size > 0 && bytes(one.size)],
+      ["Size", sizeOf],
       ["State", (one) => stateOf(one, one.copied_bytes)],
-      ["", (one) => actionsFor(instance, one, tools)],
-    ], named, (one) => one.artifact_uuid, "A snapshot is a copy of all disks. You can go back to it, also with other sizes."),
+      ["", (one) => h("div", { class: "actions" }, buttonsFor(one, tools, instance), menu(menuItems(one, tools), one.name))],
+    ], named, (one) => one.artifact_uuid, PURPOSE),
     unnamed.length > 0 && [h("h3", null, "Without a name"), table("Snapshots without a name", [
       ["Taken", (one) => time(one.created)],
       ["Disk", (one) => one.device],
       ["State", (one) => stateOf(one, one.progress.bytes)],
-      ["", (one) => one.state === "created" && imageAction(one.blob_uuid, tools)],
+      ["", (one) => one.state === "created" && imageAction(one.blob_uuid, tools, { class: "quiet" })],
     ], unnamed, (one) => one.blob_uuid)]),
   () => morph(section));
   return section;
 }
 
-function actionsFor(instance, snapshot, tools) {
-  const restore = () => askRestore(instance.uuid, snapshot)
-    .then((done) => done && tools.changed(`Restoring ${instance.name}`), (error) => tools.say(error.message, true));
-  const remove = async () => await confirm("Delete", `the snapshot ${snapshot.name}`, "The instance keeps its disks, but cannot go back.",
-    () => call("DELETE", path("instances", instance.uuid, "named-snapshots", snapshot.name))) && tools.changed("The snapshot is deleted");
-  const [first] = snapshot.disks;
-  return [first && !instance.group_uuid && action("Restore", restore, { class: "quiet" }), " ",
-    first && imageAction(first.blob_uuid, tools), " ", action("Delete", remove, { class: "quiet danger" })];
+function buttonsFor(snapshot, tools, instance) {
+  return snapshot.state === "created" && [!instance?.group_uuid && action("Restore", () => askRestore(snapshot, tools), { class: "quiet" }),
+    action("Clone", () => askClone(snapshot), { class: "quiet" })];
 }
 
-async function takeSnapshot({ uuid }, others, { changed }) {
+function menuItems({ name, instance_name: of, current_instance_uuid: instance, artifact_uuid: artifact, disks }, tools) {
+  const [route, loss] = instance ? [path("instances", instance, "named-snapshots", name), "The instance keeps its present disks."]
+    : [path("artifacts", artifact), "The instance is deleted, so this may be the last copy of its data."];
+  const remove = async () =>
+    await confirm("Delete", `the snapshot ${of}/${name}`, loss, () => call("DELETE", route)) && tools.changed("The snapshot is deleted");
+  return [disks.length > 0 && imageAction(disks[0].blob_uuid, tools), action("Delete", remove, { class: "danger" })];
+}
+
+export async function takeSnapshot({ uuid }, others, { changed }) {
   const last = Math.max(0, ...others.map(({ name }) => Number(/^snapshot-(\d{1,9})$/.exec(name)?.[1] ?? 0)));
   const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value: `snapshot-${last + 1}` },
     "It counts for your quota until you delete it");

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The serial console or the screen of one instance, in the whole window.
 
+import { hasReadyAgent } from "./agent.js";
 import { call, get, openStream, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { badge, button, copyable, field, h, morph } from "./dom.js";
 import { makeKeys } from "./keys.js";
+import { askNewPassword } from "./password.js";
 import { loadScreen } from "./screen.js";
 import { recall, remember, session } from "./session.js";
 import { loadTerminal } from "./terminal.js";
@@ -19,11 +21,14 @@ const STEADY = 10000; // A connection that ends sooner is part of the same outag
 const REFUSED = "The node has refused the connection";
 
 /** The login is at hand while it is typed. The prompt may have scrolled away during the boot. */
-function helpFor({ uuid, login }, kind) {
+function showHelp(place, instance, kind) {
+  const { uuid, login } = instance;
   const password = session.passwords.get(uuid);
-  return [login?.user && h("span", null, "User ", h("code", null, login.user)),
+  morph(place, login?.user && h("span", null, "User ", h("code", null, login.user)),
     password && h("span", null, "Password ", copyable(password, "the password")),
-    kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit uses the whole window.")];
+    !password && hasReadyAgent(instance) &&
+      button("New password", () => askNewPassword(instance, { changed: () => showHelp(place, instance, kind) }), { class: "link" }),
+    kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit uses the whole window."));
 }
 
 /** The view of `kind`: "console" or "screen". */
@@ -60,7 +65,7 @@ export function showStream(place, { live, rename }, ref, kind) {
     try {
       const [open, instance] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
       if (connection === present) rename(`${instance.name}: ${kind}`);
-      morph(help, helpFor(instance, kind));
+      showHelp(help, instance, kind);
       const ticket = await call("POST", path("instances", ref, "ticket"), { to: kind, take });
       if (connection !== present) return;
       present = replace({ stream: openStream(ticket.path), sizeItem: `shakenfist.console.${instance.uuid}` });

@@ -2,7 +2,7 @@
 // A terminal for serial consoles: xterm.js, version 3 of Debian 12 or version 5 of Debian 13.
 
 import { copy, h } from "./dom.js";
-import { library } from "./library.js";
+import { addToHead, library } from "./library.js";
 
 const SCROLLBACK = 10000; // lines
 const FONT = '"DejaVu Sans Mono", monospace';
@@ -18,12 +18,6 @@ export async function loadTerminal() {
     await library("xterm.js", (src) => addToHead("script", { src }));
   }
   return openTerminal;
-}
-
-function addToHead(tag, props) {
-  return new Promise((resolve, reject) => {
-    document.head.append(h(tag, { ...props, onload: resolve, onerror: reject }));
-  });
 }
 
 /**

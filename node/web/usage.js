@@ -2,35 +2,25 @@
 // Draws the usage of an instance or a node in the last hour, and the present usage in lists.
 
 import { get, path } from "./api.js";
-import { bytes, h, morph, svg } from "./dom.js";
+import { drawChart, loadCharts, removeChart } from "./chart.js";
+import { bytes, FULL, h, loading, morph } from "./dom.js";
 
-const GAP = 60; // seconds between samples that no line bridges
 const PERIOD = 10000; // Nodes look every 20 s.
 const MIB = 2 ** 20;
-const SHORTEST_AXIS = 300; // seconds
-const CLOCK = new Intl.DateTimeFormat("sv-SE", { timeStyle: "short" });
-const [WIDTH, HEIGHT] = [240, 40];
 
-const sum = (a, b) => a.map((value, index) => value + b[index]);
 const rate = (value) => `${bytes(value)}/s`;
-const cpuCount = (value) => value.toFixed(2);
+const cpuCount = (value) => String(Number(value.toFixed(2)));
 
-/** Returns the figures of `usage`. Those with a `total` are drawn against it, and the others against their peak. */
-function figuresOf(usage, { cpus, memory, isGuest }) {
+/** Returns the graphs of `usage`. Those with a `total` are drawn against it, and the others against their peak. */
+function graphsOf(usage, { cpus, memory, isGuest }) {
   const isReported = usage.guest_memory?.some((value) => value != null);
   return [
-    { title: "CPUs", values: usage.cpus, total: cpus, write: cpuCount, writeTotal: String },
-    isGuest && !isReported ? { title: "Memory on its node", values: usage.memory, write: bytes, note: "with QEMU; the guest reports none" }
-      : { title: "Memory", values: isGuest ? usage.guest_memory : usage.memory, total: memory, write: bytes },
-    { title: "Disk", values: sum(usage.disk_read, usage.disk_written), write: rate },
-    { title: "Network", values: sum(usage.received, usage.sent), write: rate },
+    { title: "CPUs", series: { Busy: usage.cpus.map((busy) => Math.min(busy, cpus ?? busy)) }, total: cpus, write: cpuCount },
+    isGuest && !isReported ? { title: "Memory", series: { "On its node, with QEMU": usage.memory }, write: bytes }
+      : { title: "Memory", series: { Used: isGuest ? usage.guest_memory : usage.memory }, total: memory, write: bytes },
+    { title: "Disk", series: { Read: usage.disk_read, Written: usage.disk_written }, write: rate },
+    { title: "Network", series: { Received: usage.received, Sent: usage.sent }, write: rate },
   ];
-}
-
-/** Calls `show` with the usage of an instance or node, again and again. */
-export function watchUsage(live, kind, ref, show) {
-  // Neither a node that is away nor one of an older release needs a word here.
-  live.watch(() => get(path(kind, ref, "usage")).catch(() => null), (usage) => usage && show(usage), undefined, PERIOD);
 }
 
 /** Calls `show` with the present usage of all instances by their UUID, again and again. */
@@ -38,53 +28,57 @@ export function watchAllUsage(live, show) {
   live.watch(() => get("/usage").catch(() => []), (all) => show(new Map(all.map((one) => [one.uuid, one]))), undefined, PERIOD);
 }
 
+/** Returns a column of meters for a list. A cell is empty if the `ratio` of its item is not a number. */
+export function percentColumn(title, ratio) {
+  const percent = (one) => (Number.isFinite(ratio(one)) ? Math.round(100 * ratio(one)) : null);
+  const cell = (one) => percent(one) != null && h("span", { class: ratio(one) >= FULL ? "use figure full" : "use figure" },
+    `${percent(one)}%`, h("meter", { max: 100, value: percent(one), "aria-label": `${title} of ${one.name}` }));
+  return [title, cell, percent, { isMeasured: true }];
+}
+
 /** Returns the columns for a list of instances that have their `usage`. QEMU's own work may exceed the guest's CPUs. */
 export function usageColumns() {
-  const column = (title, word, used, total) => {
-    const percent = (one) => (one.status === "running" && one.usage?.[used] != null
-      ? Math.min(100, Math.round(100 * one.usage[used] / total(one))) : null);
-    const cell = (one) => percent(one) != null && h("span", { class: "use figure", "data-word": word }, `${percent(one)}%`,
-      h("meter", { max: 100, value: percent(one), "aria-label": `${title} of ${one.name}` }));
-    return [title, cell, percent, { isMeasured: true }];
-  };
-  return [column("CPU use", "CPU", "busy_cpus", (one) => one.cpus),
-    column("Memory use", "Memory", "guest_memory", (one) => one.memory * MIB)];
+  const ratio = ({ status }, used, total) => (status === "running" && used != null ? Math.min(1, used / total) : null);
+  return [percentColumn("CPU use", (one) => ratio(one, one.usage?.busy_cpus, one.cpus)),
+    percentColumn("Memory use", (one) => ratio(one, one.usage?.guest_memory, one.memory * MIB))];
 }
 
-/** A section that keeps up with one instance. */
-export function usageOf(live, { uuid, cpus, memory }) {
-  const place = h("div", null, h("p", { class: "none" }, "The first figures come within a minute."));
-  const size = { cpus, memory: memory * MIB, isGuest: true };
-  watchUsage(live, "instances", uuid, (usage) => usage.at.length > 0 && morph(place, lines(usage, size)));
-  return h("section", { class: "card" }, h("h2", null, "Usage"), place);
+export const usageOf = (live, { uuid, cpus, memory }) =>
+  usageGraphs(live, path("instances", uuid, "usage"), { cpus, memory: memory * MIB, isGuest: true });
+
+/** Returns graphs that keep up with the usage at the path `source`. `size` has the machine's CPUs, and its memory in bytes. */
+export function usageGraphs(live, source, size) {
+  const [note, grid] = [h("div", null, loading()), h("div", { class: "graphs" })];
+  const libraryError = loadCharts().then(() => null, (error) => error.message);
+  // A canvas does not follow the colour scheme by itself.
+  const dark = matchMedia("(prefers-color-scheme: dark)");
+  dark.onchange = () => live.refresh();
+  live.atEnd(() => {
+    dark.onchange = null;
+    grid.querySelectorAll("canvas").forEach(removeChart);
+  });
+  // A node that is down needs no banner here.
+  live.watch(() => Promise.all([get(source).catch(() => null), libraryError, dark.matches]), ([usage, error]) => {
+    grid.hidden = !usage?.at.length;
+    morph(note, grid.hidden ? h("p", { class: "card none" }, "No usage data. A running machine reports within a minute.")
+      : error && h("p", { class: "notice" }, error));
+    if (grid.hidden) return;
+    graphsOf(usage, size).forEach((graph, index) => {
+      const card = grid.children[index] ?? grid.appendChild(h("section", { class: "card" }, h("h2", null, graph.title),
+        h("p", { class: "legend" }), !error && h("div", { class: "plot" }, h("canvas", { role: "img" }))));
+      drawGraph(card, usage.at, graph);
+    });
+  }, undefined, PERIOD);
+  return h("div", null, note, grid);
 }
 
-/** A line for each figure, with the newest in words. `size` has the machine's CPUs, and its memory in bytes. */
-export function lines(usage, size) {
-  const end = usage.at.at(-1);
-  const start = Math.min(usage.at[0], end - SHORTEST_AXIS);
-  return h("div", { class: "lines" }, figuresOf(usage, size).map(({ title, values, total, write, writeTotal = write, note }) => {
-    const most = Math.max(...values);
-    // The noise of an idle machine stays flat.
-    const top = total || Math.max(most, write === rate ? MIB : 1);
-    const newest = values.at(-1) == null ? "unknown" : write(Math.min(values.at(-1), top));
-    const now = total ? `${newest} of ${writeTotal(total)}` : newest;
-    return h("div", { class: "share" }, h("span", null, title), h("span", { class: "figure" }, now),
-      svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img",
-        "aria-label": `${title}: now ${now}, at most ${write(most)} in the last hour` },
-      svg("path", { d: draw(usage.at, values, start, top), "vector-effect": "non-scaling-stroke" })),
-      h("span", { class: "scale" }, h("time", null, CLOCK.format(start * 1000)), !total && h("span", null, `0 to ${write(top)}`),
-        h("time", null, CLOCK.format(end * 1000))),
-      note && h("span", { class: "scale" }, note));
-  }));
-}
-
-function draw(at, values, start, top) {
-  return values.map((value, index) => {
-    if (value == null) return "";
-    const x = WIDTH * (at[index] - start) / (at.at(-1) - start);
-    const y = (HEIGHT - 2) * (1 - Math.min(value / top, 1)) + 1;
-    const begins = values[index - 1] == null || at[index] - at[index - 1] > GAP;
-    return `${begins ? "M" : "L"}${x.toFixed(1)} ${y.toFixed(1)}`;
-  }).join("");
+function drawGraph(card, at, { title, series, total, write }) {
+  morph(card.querySelector(".legend"), Object.entries(series).map(([label, values]) =>
+    h("span", null, `${label}: ${values.at(-1) == null ? "unknown" : write(values.at(-1))}`, total > 0 && ` of ${write(total)}`)));
+  const canvas = card.querySelector("canvas");
+  if (!canvas) return;
+  const peak = Math.max(...Object.values(series).flat());
+  canvas.setAttribute("aria-label", `${title}: at most ${write(peak)} in the last hour`);
+  // A power of two gives round ticks, and the noise of an idle machine stays flat.
+  drawChart(canvas, at, { series, write, top: total || 2 ** Math.ceil(Math.log2(Math.max(peak, write === rate ? MIB : 1))) });
 }

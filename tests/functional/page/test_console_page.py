@@ -244,9 +244,15 @@ class Consoles(InBrowser, NodeTest):
         browser = self.browser
         used = wait_for(lambda: self.client.call("GET", "/usage")[0]["guest_memory"], 60, "the guest has reported")
         self.assertTrue(16 << 20 < used < 128 << 20, used)
-        self.view("instances", self.guest)
+        self.view("instances", self.guest, "usage")
         browser.wait_text("MiB of 128 MiB")
-        self.assertRegex(browser.texts(".lines .share")[0], r"\ACPUs\d\.\d\d of 1\d\d:\d\d\d\d:\d\d\Z")
+        self.assertRegex(browser.texts(".legend")[0], r"\ABusy: [\d.]+ of 1\Z")
+        plot = browser.js("document.querySelector('canvas').getBoundingClientRect().toJSON()")
+        self.assertGreater(plot["height"], 200)
+        browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=plot["right"] - 60, y=plot["y"] + 80)
+        self.assertRegex(browser.wait("Chart.getChart(document.querySelector('canvas')).tooltip.body?.[0].lines[0]"),
+                         r"Busy: [\d.]+")
+        browser.click("Overview")
         gateway = self.client.call("GET", "/networks/default")["floating_gateway"]
         browser.wait_text(f"{gateway}:2222 to 22")
         self.assertEqual([f"http://{gateway}:8080/"],

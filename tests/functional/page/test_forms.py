@@ -33,6 +33,13 @@ LISTS = {
     "student1,Math\nstudent2,Art": "student1-math, student2-art",
     'Eva "Evi Berg\nFinn\nGus "G" Lee': "eva-evi-berg, finn, gus-g-lee",
     "Name,Email,Parent email\nEva,eb@example.org,parent@example.org": "eb",
+    "Surname;First name\nBerg;Eva\nDahl;Finn\nTotal;24": "berg-eva, dahl-finn",
+    "Eva\nFinn\nNumber of students: 2": "eva, finn",
+    "Nimi;Osoite\nEva;eb@example.org\nNimi;Osoite\nFinn;fd@example.org\n;2 students": "eb, fd",
+    "Name;Room\nEva;1\nPage 1 of 2\nNAME;ROOM\nFinn;2": "eva, finn",
+    "Course 7\nName;Room\nEva;1\nCourse 8\nName;Room\nFinn;2": "eva, finn",
+    "Monday:\nEva\nTuesday:\nFinn": "eva, finn",
+    "Sum;Wei\nTotal;Eva\nSummer;17": "sum-wei, total-eva, summer",
 }
 
 
@@ -76,8 +83,20 @@ class Forms(InBrowser, NodeTest):
             read[text] = self.browser.texts("dialog p.hint")[0].partition(": ")[2].partition(". Left out")[0]
         self.assertEqual(LISTS, read)
         self.browser.fill("people", "Surname;First name\nBerg;Eva")
-        self.browser.wait_text("1 namespace: berg-eva. Left out as a heading: Surname;First name")
+        self.browser.wait_text("1 namespace: berg-eva. Left out: Surname;First name")
         self.look_on_both("people")
+
+    def test_sizes_take_units(self) -> None:
+        sizes = {"4G": 4096, " 1.5 gib": 1536, "1,5GB": 1536, "512": 512, "512m": 512, "1T": 1 << 20, "0": 0, "": None,
+                 "1,024": "refused", "0.5M": "refused", "-1": "refused", "4X": "refused"}
+        self.browser.js(f"""import("/ui/sizes.js").then(({{ readSize, sizeField }}) => {{
+          const control = document.body.appendChild(sizeField("Memory", "refused", "M")).lastChild;
+          window.sizes = {list(sizes)}.map((text) => {{
+            control.value = text;
+            try {{ return readSize(control); }} catch (error) {{ return error.field; }}
+          }});
+        }})""")
+        self.assertEqual(sizes, dict(zip(sizes, self.browser.wait("window.sizes"))))
 
     def test_a_restore_an_undo_and_the_warning_before_a_rebuild(self) -> None:
         browser, client = self.browser, self.new_namespace()
@@ -91,7 +110,7 @@ class Forms(InBrowser, NodeTest):
 
         box = client.wait(client.create("box")["uuid"], "created")
         self.log_in(client.namespace, "secret")
-        self.view("instances", box["uuid"], "disks")
+        self.view("instances", box["uuid"], "snapshots")
         browser.click("Take a snapshot")
         browser.fill("name", "no name")
         browser.click("Take it")
@@ -100,6 +119,7 @@ class Forms(InBrowser, NodeTest):
         browser.click("Take it")
         browser.click("Restore")
         browser.wait_text("The guest has run since")
+        self.assertEqual(["CPUs", "Memory", "Disk"], browser.texts("dialog label"))
         self.look_on_both("restore")
         browser.fill("memory", "96")
         browser.click("Restore", "dialog button")
@@ -118,7 +138,7 @@ class Forms(InBrowser, NodeTest):
         self.addCleanup(client.delete, box["uuid"])
         browser.pick("Rebuild")
         browser.wait_text("To keep the data, take a snapshot")
-        self.assertIn("no room for both", browser.texts("dialog .problem")[0])
+        self.assertIn("no room for both", " ".join(browser.texts("dialog .problem")))
         self.look_on_both("rebuild")
         self.assertEqual("created", client.show(box["uuid"])["state"])
 
@@ -129,8 +149,8 @@ class Forms(InBrowser, NodeTest):
         browser.click("Groups")
         browser.click("Create group")
         self.assertEqual("2", browser.wait("document.querySelector('[name=keep]')?.value"))
-        browser.choose("image", "Another one")
-        browser.choose("ready", "it answers")
+        browser.click_tile("")
+        browser.choose("ready", "it responds")
         with Held(disk_images.qcow2()) as held:
             for name, value in (("name", "web"), ("keep", "3"), ("memory", "64"), ("ready_port", "8080"),
                                 ("url", self.offer("slow.qcow2", held))):
@@ -141,8 +161,8 @@ class Forms(InBrowser, NodeTest):
         self.assertEqual([], self.client.call("GET", "/groups"))
         browser.fill("keep", "0")
         browser.click("Create")
-        browser.wait_text("it answers on port 8080")
-        browser.click("Change the number")
+        browser.wait_text("it responds on port 8080")
+        browser.click("Scale")
         browser.fill("keep", "3")
         browser.click("Save")
         browser.wait_text("This group does not fit")

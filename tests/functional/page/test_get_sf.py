@@ -71,7 +71,7 @@ class GetSf(InBrowser, ThreeNodes):
         self.log_in("team", "secret")
         self.browser.click("Get sf")
         self.browser.wait_text("Fetch it")
-        return self.browser.texts("main code")
+        return self.browser.texts(".view > section code")
 
     def test_the_commands_lead_to_a_job_also_in_a_bare_debian(self):
         download, login = self.commands()

@@ -62,9 +62,9 @@ class Invited(InBrowser, SfTest):
         self.view("networks")
         browser.wait_text("No networks yet")
         self.admin.call("DELETE", f"/auth/namespaces/{student.namespace}/keys/link")
-        browser.wait_text("Your login has ended")
+        browser.wait_text("Your session has expired")
         browser.open(link)
-        browser.wait_text("This invitation has ended")
+        browser.wait_text("This invitation has expired")
         self.assertNotIn(key, browser.js("location.href"))
 
     def test_the_form_takes_a_pasted_invitation(self):
@@ -84,7 +84,7 @@ class Invited(InBrowser, SfTest):
         self.browser.wait_text("This address has no HTTPS")
         self.assertEqual([f"curl -f -o sf {self.node.url}/client/sf && chmod +x sf",
                           f"./sf login {self.node.url} --namespace {self.client.namespace}"],
-                         self.browser.texts("main code"))
+                         self.browser.texts(".view > section code"))
 
     def test_a_read_only_key_sees_no_button_that_it_cannot_use(self):
         browser, student = self.browser, self.new_namespace()
@@ -93,11 +93,12 @@ class Invited(InBrowser, SfTest):
         student.wait(instance, "created")
         group = student.call("POST", "/groups", {"name": "herd", "keep": 0, "instance": {"image": self.empty}})["uuid"]
         self.follow(self.invite(student, "--link", "--read-only"))
-        views = {("instances",): "web1", ("instances", instance): "Usage",
-                 ("instances", instance, "network"): "Published ports", ("instances", instance, "disks"): "Snapshots",
+        views = {("instances",): "web1", ("instances", instance): "Console output",
+                 ("instances", instance, "network"): "Published ports",
+                 ("instances", instance, "snapshots"): "a copy of all", ("instances", instance, "files"): "No access",
                  ("instances", instance, "metadata"): "Value", ("groups",): "herd", ("groups", group): "Members",
                  ("networks",): "lan", ("networks", network): "DNS records", ("images",): "empty.qcow2",
-                 ("namespaces",): "no quota", ("namespaces", student.namespace): "Rights"}
+                 ("namespaces",): "no limits", ("namespaces", student.namespace): "Rights"}
         for path, text in views.items():
             with self.subTest(path):
                 self.view(*path)
@@ -117,8 +118,8 @@ class Invited(InBrowser, SfTest):
         browser.pick("Power off", row="db")
         browser.click("Power off", "dialog button")
         browser.wait_texts(".list .badge", ["Running", "Running", "Off"])
-        browser.click("Choose all", "input")
-        browser.wait_text("3 chosen")
+        browser.click("Select all", "input")
+        browser.wait_text("3 selected")
         browser.fill("filter", "RUN")
         browser.wait_text("2 of 3 instances")
         browser.click("Delete", ".chosen button")
@@ -189,7 +190,7 @@ class Invited(InBrowser, SfTest):
         browser.click("Namespaces")
         browser.fill("filter", mark)
         browser.wait_texts(NAMES, [bob, cy, zoe])
-        browser.click("Choose all", "input")
+        browser.click("Select all", "input")
         browser.click("Delete", ".chosen button")
         browser.wait_text("This deletes 1 instance")
         browser.click("Delete", "dialog button")

@@ -80,7 +80,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Networks")
         browser.wait_text("Create network")
         self.admin.call("POST", keys, {"key_name": "page", "key": "second"})
-        browser.wait_text("Your login has ended")
+        browser.wait_text("Your session has expired")
         browser.fill("key", "second")
         browser.press("Enter")
         browser.wait_text("Create network")  # the view that was open before
@@ -93,13 +93,13 @@ class Dashboard(InBrowser, NodeTest):
         self.be_user()
         browser.click("Groups")
         browser.click("Create group")
-        browser.choose("image", "Another one")
+        browser.click_tile("")
         for name, value in (("name", "web"), ("keep", "1"), ("cpus", "1"), ("memory", "64"), ("url", self.empty)):
             browser.fill(name, value)
         browser.click("Create")
         browser.wait_text("1 of 1", BOOT)
         browser.wait_text("web-1")
-        browser.click("Change the number")
+        browser.click("Scale")
         browser.fill("keep", "2")
         browser.click("Save")
         browser.wait_text("2 of 2", BOOT)
@@ -127,7 +127,7 @@ class Dashboard(InBrowser, NodeTest):
         url = self.offer("like-cirros", held)  # It has neither cloud-init nor an agent.
         self.be_user()
         browser.click("Create instance")
-        browser.choose("image", "Another one")
+        browser.click_tile("")
         browser.click("More options", "summary")
         for name, value in (("name", "web1"), ("cpus", "1"), ("memory", "128"), ("url", url),
                             ("user_data", "#!/bin/sh\necho hello from ä user\n")):
@@ -169,7 +169,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.wait_text("Port 443 is closed")
         browser.click("Publish a port")
         browser.fill("port", "443")
-        browser.click("Public: each node answers it at its own address", "dialog label")
+        browser.click("Public: each node forwards it from its own address", "dialog label")
         browser.click("Publish")
         browser.wait_text("port 443 cannot be public")
         browser.click("Cancel")
@@ -224,7 +224,7 @@ class Dashboard(InBrowser, NodeTest):
 
         browser.click("Instances")
         browser.click("Create instance")
-        browser.choose("image", "debian")
+        browser.click_tile("debian")
         # The form has selected the only network, and offers the only key.
         self.assertEqual(["front (10.0.0.0/24)", key], browser.js(
             "[document.querySelector('[name=network]').selectedOptions[0].label, document.querySelector('#keys option').value]"))
@@ -260,14 +260,18 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("Save")
         browser.wait_text("The metadata is saved")
         self.assertEqual({"tags": ["web"]}, self.client.show("web1")["metadata"])
-        browser.click("Disks")
+        browser.click("Snapshots", ".tabs a")
         browser.click("Take a snapshot")
         browser.click("Take it")
         browser.wait("[...document.querySelectorAll('button')].some((one) => one.textContent === 'Make an image')")
         self.assertEqual(["snapshot-1"],
                          [one["name"] for one in self.client.call("GET", "/instances/web1/named-snapshots")])
-        browser.click("Overview")
-        browser.wait("!!document.querySelector('svg[aria-label^=\"CPUs: now\"] path')?.getAttribute('d')")
+        browser.click("Usage")
+        browser.wait("!!document.querySelector('canvas[aria-label^=CPUs]')")
+        self.view("instances")
+        browser.reload()
+        browser.click("Create instance")
+        self.assertEqual(key, browser.wait("document.querySelector('[name=ssh_key]')?.value"))
 
     def test_what_is_refused_is_said_in_the_form_which_keeps_what_was_typed(self):
         browser = self.browser
@@ -345,7 +349,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.click(url, ".list a")
         browser.wait_text("SHA-256")
         browser.wait("!!document.querySelector('.events tbody tr')")
-        browser.choose("type", "prune")
+        browser.choose("type", "cleanup")
         browser.wait_text("Nothing has happened of this kind.")
 
     def test_a_namespace_and_its_keys(self):
@@ -370,7 +374,8 @@ class Dashboard(InBrowser, NodeTest):
         browser.click("It can only read", "dialog label")
         browser.fill("days", "30")
         browser.click("Add")
-        browser.wait("document.querySelector('[data-key=second]:has(time)')?.innerText.includes('read-only')")
+        browser.wait("document.querySelector('[data-key=second]:has([data-title=Expires] time)')?.innerText.includes('read-only')")
+        browser.wait("document.querySelectorAll('[data-title=Created] time').length === 2")
         browser.click("Set quota")
         browser.fill("cpus", "16")
         browser.click("Save")
@@ -452,7 +457,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.press("Enter")
         browser.wait("document.activeElement.name === 'name'")
         browser.type("keyed")
-        browser.tab_to("Netblock")
+        browser.tab_to("Subnet")
         browser.type("10.0.0.0/24")
         browser.tab_to("Create")
         browser.press("Enter")
@@ -505,7 +510,7 @@ class Dashboard(InBrowser, NodeTest):
         for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
             browser.screen(width, scheme=scheme)
             for name, (rest, element) in views.items():
-                browser.js("document.querySelector('.view').remove()")
+                browser.js("document.querySelector('.view').replaceChildren()")
                 self.view(name.split("-")[0], *rest)
                 browser.wait(f"!!document.querySelector('.view {element}')")
                 self.look(name, scheme, width)
@@ -528,13 +533,13 @@ class Outages(InBrowser, ThreeNodes):
     def asked(self):
         return self.nodes[0]
 
-    def card(self, node):
-        """The text on the card of that node."""
-        cards = self.browser.js("[...document.querySelectorAll('article')].map((one) => one.innerText)")
-        return next((card for card in cards if card.startswith(node.name)), "")
+    def row(self, node):
+        """The text in the row of that node."""
+        rows = self.browser.js("[...document.querySelectorAll('.list tr')].map((one) => one.innerText)")
+        return next((row for row in rows if row.startswith(node.name)), "")
 
-    def wait_card(self, node, text, seconds=30):
-        wait_for(lambda: text in self.card(node), seconds, f"{node.name} is said to be {text}",
+    def wait_row(self, node, text, seconds=30):
+        wait_for(lambda: text in self.row(node), seconds, f"{node.name} is said to be {text}",
                  self.browser.text)
 
     @slow
@@ -552,7 +557,7 @@ class Outages(InBrowser, ThreeNodes):
                 client.create(f"job-{number}", missing, memory=16)
             for scheme, width in (("light", 1440), ("dark", 1440), ("light", 360), ("dark", 360)):
                 self.browser.screen(width, scheme=scheme)
-                for view, text in (("instances", f"{count or 'No'} instances"), ("cluster", "its cores")):
+                for view, text in (("instances", f"{count or 'No'} instances"), ("cluster", "CPU load")):
                     self.view(view)
                     self.browser.wait_text(text)
                     self.look(f"{count}-{view}", scheme, width)
@@ -562,31 +567,35 @@ class Outages(InBrowser, ThreeNodes):
         self.log_in("system", SYSTEM_KEY)
         self.browser.wait_text("3 up")
         holder = self.holder(self.nodes[0])[0]
-        self.assertIn("Serves the networks", self.card(self.node_named(holder)))
+        self.assertIn("Network node", self.row(self.node_named(holder)))
         last = self.nodes[2]
-        for verb in ("Drain", "Undrain"):
-            self.browser.click(verb, f'[data-key="{last.name}"] button')
-            self.wait_card(last, {"Drain": "Drained", "Undrain": "Drain"}[verb])
+        self.browser.pick("Drain", row=last.name)
+        self.wait_row(last, "Drained")
+        self.browser.click(last.name, ".list a")
+        self.browser.click("Undrain")
+        self.browser.wait_texts(".title button", ["Drain"])
         last.kill()
-        self.wait_card(last, "Dead")
-        self.assertRegex(self.card(last), rf"{self.prefix}-[12] found it \w+: ")
+        self.browser.wait_text("Dead")
+        self.assertRegex(self.browser.text(), rf"{self.prefix}-[12] found it \w+: ")
+        self.browser.click("Status")
+        self.wait_row(last, "Dead")
         self.browser.picture(LOGS / "ui" / "cluster-with-a-dead-node.png")
         last.start()
-        self.wait_card(last, "Up")
+        self.wait_row(last, "Up")
 
     def test_a_banner_says_who_is_away_and_how_old_the_picture_is(self):
         browser = self.browser
         self.log_in("system", SYSTEM_KEY)
         browser.wait_text("Networks served by")
-        self.wait_card(self.nodes[0], "Up")
+        self.wait_row(self.nodes[0], "Up")
         self.addCleanup(self.bed.hosts, "db", "start")
         self.bed.hosts("db", "stop")
-        browser.wait_text("The database does not answer. What you see is as of ")
-        self.assertIn("Up", self.card(self.nodes[0]))
+        browser.wait_text("The database is unavailable. What you see is as of ")
+        self.assertIn("Up", self.row(self.nodes[0]))
         browser.picture(LOGS / "ui" / "cluster-without-a-database.png")
         self.bed.hosts("db", "start")
         browser.wait("document.getElementById('banner').textContent === ''")
         self.nodes[0].stop()
-        browser.wait_text("This node does not answer. Trying again.")
+        browser.wait_text("This node does not respond. Trying again.")
         self.nodes[0].start()
         browser.wait("document.getElementById('banner').textContent === ''")

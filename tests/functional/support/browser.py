@@ -217,6 +217,10 @@ class Browser:
         self.click(f"Actions for {row}" if row else "More", "summary")
         self.click(text, ".menu[open] div > *")
 
+    def click_tile(self, image):
+        """Selects an image in the create form. The tile for a URL or a blank disk has no name."""
+        self.click("", f".tile input[value={json.dumps(image)}]")
+
     def texts(self, selector):
         """The texts of all elements that match."""
         return self.js(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.textContent.trim())")

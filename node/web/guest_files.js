@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Lists, writes and reads the files of a guest, through its agent. The scripts also run in BusyBox.
+
+import { awaitOperation, runScript } from "./agent.js";
+import { call, download, path } from "./api.js";
+import { bytes } from "./dom.js";
+import { withUpload } from "./upload.js";
+
+/** The browser holds a download in memory, and the agent does nothing else during a transfer. */
+export const MAX_FILE_SIZE = 256 * 2 ** 20;
+export const MAX_ENTRIES = 2000;
+const KINDS = { 4: "directory", 8: "file" }; // by the first hexadecimal digit of the mode
+
+// If the guest has not reported its login user $1, this is the account that New password changes.
+const FIND_USER = `user=$(grep -m 1 "^$1:" /etc/passwd || grep -m 1 '^[^:]*:[^:]*:1000:' /etc/passwd || grep -m 1 ^root: /etc/passwd)`;
+
+// Arguments: USER DIRECTORY. A name may contain a line end but no slash, so slashes end the records.
+const LIST = `${FIND_USER}
+cd "$(echo "$user" | cut -d: -f6)" 2>/dev/null || cd /
+cd -- "$2" 2>/dev/null || { printf '%s is not a directory' "$2" >&2; exit 1; }
+pwd -P
+echo //
+find . -mindepth 1 -maxdepth 1 -exec stat -L -c '%f %s %Y %n/' {} + 2>/dev/null | head -n ${MAX_ENTRIES}`;
+
+// Arguments: PATH...
+const EXIST = `for path; do
+  if test -d "$path"; then printf '%s is a directory' "$path" >&2; exit 1; fi
+  if test -e "$path" || test -L "$path"; then echo yes; else echo no; fi
+done`;
+
+// Arguments: USER PART PATH MAY_REPLACE
+const INSTALL = `${FIND_USER}
+if test -e "$3" || test -L "$3" && test "$4" != true; then printf '%s exists now. Upload it again.' "$3" >&2; exit 1; fi
+owner=$(echo "$user" | cut -d: -f3,4) mode=644
+if test -f "$3" && test ! -L "$3"; then owner=$(stat -c %u:%g "$3") mode=$(stat -c %a "$3"); fi
+chown -h "$owner" "$2"
+chmod "$mode" "$2"
+mv -fT "$2" "$3"`;
+
+const userOf = (instance) => instance.login?.user ?? "";
+
+export const joinPath = (directory, name) => `${directory.replace(/\/$/, "")}/${name}`;
+
+export function checkSize({ name, size }) {
+  if (size > MAX_FILE_SIZE) throw new Error(`${name} is larger than ${bytes(MAX_FILE_SIZE)}. Copy it with sf cp.`);
+}
+
+/** A relative path begins at the home of the login user. Returns the absolute `directory` and its `entries`. */
+export async function listDirectory(instance, wanted, signal) {
+  const output = await runScript(instance, LIST, [userOf(instance), wanted.replace(/^~(?=\/|$)/, ".") || "."], signal);
+  const [directory, records = ""] = output.split("\n//\n");
+  const entries = [...records.matchAll(/^([\da-f])[\da-f]{3} (\d+) (-?\d{1,12}) \.\/([^/]+)\/$/gm)]
+    .map(([, kind, size, modified, name]) => ({ name, kind: KINDS[kind], size: Number(size), modified: Number(modified) }));
+  return { directory, entries };
+}
+
+/** Returns those of the `files` whose name is taken in `directory`. */
+export async function findExisting(instance, directory, files, signal) {
+  const lines = (await runScript(instance, EXIST, files.map(({ name }) => joinPath(directory, name)), signal)).split("\n");
+  return files.filter((file, index) => lines[index] === "yes");
+}
+
+/** The file gets its name only when it is complete. `progress` is that of withProgress(). */
+export async function putFile(instance, directory, file, mayReplace, progress) {
+  const name = `for-instance-${crypto.getRandomValues(new Uint32Array(2)).join("")}`;
+  const part = joinPath(directory, `.${name}`);
+  const artifact = await withUpload(file, { name, artifact_type: "other" }, progress,
+    (uuid) => call("POST", path("artifacts", "upload", name), { upload_uuid: uuid, artifact_type: "other" }));
+  progress.report(`Writing ${file.name} in the guest`);
+  // The operation keeps the data that it needs.
+  const request = { blob_uuid: artifact.blob_uuid, path: part, mode: 0o600 };
+  const operation = await call("POST", path("instances", instance.uuid, "agent", "put"), request)
+    .finally(() => call("DELETE", path("artifacts", artifact.uuid)).catch(() => {}));
+  try {
+    await awaitOperation(operation.uuid, progress.signal);
+    progress.signal.throwIfAborted();
+    await runScript(instance, INSTALL, [userOf(instance), part, joinPath(directory, file.name), String(mayReplace)]);
+  } catch (error) {
+    runScript(instance, 'rm -f "$1"', [part]).catch(() => {});
+    throw error;
+  }
+}
+
+/** Returns the content of an entry of listDirectory(), as a Blob. */
+export async function getFile(instance, directory, { name, size }, { report, signal }) {
+  checkSize({ name, size });
+  report(`Reading ${name} in the guest`);
+  const operation = await call("POST", path("instances", instance.uuid, "agent", "get"), { path: joinPath(directory, name) });
+  const { content_blob: blob } = await awaitOperation(operation.uuid, signal);
+  return download(path("blobs", blob, "data"), (count) => {
+    checkSize({ name, size: count }); // The file may have grown since it was listed.
+    report(`Downloading ${name}`, count, Math.max(size, count));
+  }, signal);
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+// The choice of an image in the create form.
+
+import { button, field, h } from "./dom.js";
+import { session } from "./session.js";
+
+const DEFAULT_IMAGE = "debian:13";
+const MAX_TILES = 11; // The others are shown on request.
+const TINTS = 4;
+
+const isNamed = (one) => ["label", "upload"].includes(one.kind);
+const familyOf = ({ name }) => name.split(":")[0];
+const compare = new Intl.Collator("en", { numeric: true }).compare;
+
+/** Named images come first, then the distributions with their newest release first, and then the rest. */
+function inOrder(images) {
+  const rank = (one) => [isNamed(one), one.kind === "short_name", true].indexOf(true);
+  return images.toSorted((one, other) =>
+    rank(one) - rank(other) || compare(familyOf(one), familyOf(other)) || compare(other.name, one.name));
+}
+
+function describe({ name, kind, origin, namespace }) {
+  if (kind === "short_name") return [name, "Distribution"];
+  if (kind === "snapshot") return [origin.replace(/^snapshot /, ""), "Snapshot"];
+  return [name.replace(/.*\/(?=.)/, ""), namespace === session.namespace ? "Yours" : "Shared with you"];
+}
+
+function tile(value, [title, note], { checked, hidden, tint = 0 }) {
+  return h("label", { class: "tile", title: value, hidden }, h("input", { type: "radio", name: "image", value, checked }),
+    h("span", { class: `initial tint-${tint}`, "aria-hidden": "true", "data-letter": value ? [...title][0] : "+" }),
+    h("strong", null, title), h("span", { class: "hint" }, note));
+}
+
+/** The field `image` is empty for the tile that asks for a `url`. The newest image that a teacher has shared is the default. */
+export function imageTiles(images, wanted) {
+  const [newest] = images.filter((one) => one.shared && isNamed(one)).sort((one, other) => other.created_at - one.created_at);
+  const withName = (name) => images.find((one) => one.name === name);
+  const sorted = inOrder(images);
+  const chosen = withName(wanted) ?? newest ?? withName(DEFAULT_IMAGE) ?? sorted[0];
+  const families = [...new Set(sorted.map(familyOf))];
+  const newestOfEach = families.map((family) => sorted.find((one) => familyOf(one) === family));
+  const shown = [...new Set([chosen, ...newestOfEach, ...sorted])].slice(0, MAX_TILES);
+  const tiles = sorted.map((one) => tile(one.name, describe(one),
+    { checked: one === chosen, hidden: !shown.includes(one), tint: 1 + families.indexOf(familyOf(one)) % TINTS }));
+  const url = field("URL of the image", "url", { autocomplete: "off", placeholder: "https://…" },
+    "Without a URL, the disk is blank, and needs a size");
+  url.hidden = Boolean(chosen);
+  const showAll = ({ target }) => {
+    for (const one of tiles) one.hidden = false;
+    target.parentNode.querySelector(":checked").focus();
+    target.remove();
+  };
+  return [h("fieldset", { class: "tiles", onchange: ({ target }) => { url.hidden = target.value !== ""; } }, h("legend", null, "Image"),
+    h("div", null, tiles, tile("", ["Other", "URL or blank disk"], { checked: !chosen })),
+    images.length > MAX_TILES && button(`Show all ${images.length} images`, showAll, { class: "link" })), url];
+}
