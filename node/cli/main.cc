@@ -62,16 +62,17 @@ constexpr std::string_view kCommonFlags =
 
 /// What the help calls the values of these flags. Other values are named after their type or flag.
 constexpr std::pair<const char*, std::string_view> kValueNames[] = {
+    {"ADDRESS", " --router --dns-server "},
     {"BASE64", " -U,--encodeduserdata "},
     {"COUNT", " --cpus --instances --addresses --networks --devices -l,--limit "},
     {"DIR", " --in "},
-    {"DURATION", " --delete-after --boot-timeout --expires "},
+    {"DURATION", " --delete-after --boot-timeout --expires --wait "},
     {"FILE", " -i,--sshkey -i,--identity -u,--userdata "},
     {"GROUP", " --from "},
     {"KEY", " -I,--sshkeydata "},
     {"KEY=VALUE", " -m,--metadata "},
     {"LIST", " --reach "},
-    {"NAME", " --keyname -i,--ignore "},
+    {"NAME", " --as --keyname -i,--ignore "},
     {"NETWORK", " -f,--floated "},
     {"NODE", " -p,--placement "},
     {"PATH", " --out "},

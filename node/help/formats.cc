@@ -171,8 +171,8 @@ std::string ToManPage(const std::vector<Page>& pages, int section) {
   std::string text = fmt::format(
       ".TH {0} {1} \"\" \"Shaken Fist {2}\"\n.ad l\n.nh\n.SH NAME\n{0} \\- {3}\n"
       ".SH SYNOPSIS\n{4}\n.SH DESCRIPTION\n{5}.SH COMMANDS\n",
-      program.command, section, ThisVersion(), RoffEscaped(program.description),
-      RoffEscaped(program.usage), RoffBody(program));
+      program.command, section, ThisVersion(), program.description, RoffEscaped(program.usage),
+      RoffBody(program));
   for (auto page = pages.begin() + 1; page != pages.end(); ++page)
     text += fmt::format(".SS \"{}\"\n{}", RoffEscaped(page->usage), RoffBody(*page));
   return text;

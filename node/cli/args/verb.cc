@@ -156,20 +156,20 @@ Verb EventsVerb(std::string_view noun, const endpoints::EventsEndpoint& endpoint
 
 Verb SetMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
                      std::string_view example) {
-  return MakeVerb("set-metadata", metadata.set,
-                  "Set an entry of the metadata. The values of tags and affinity are JSON.",
-                  example, Nothing(),
-                  {{noun, "its name or UUID"}, {"key", "of the entry"}, {"value", "of the entry"}},
-                  [](const Arguments& given) -> Result<json> {
-                    json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
-                    return ToApi(MetadataValueRequest{std::move(value)});
-                  });
+  return MakeVerb(
+      "set-metadata", metadata.set,
+      "Set an entry of the metadata. The values of tags and affinity are JSON.", example, Nothing(),
+      {{noun, "its name or UUID"}, {"key", "name of the entry"}, {"value", "its new value"}},
+      [](const Arguments& given) -> Result<json> {
+        json value = TRY(MetadataValue(Text(given, "key"), Text(given, "value")));
+        return ToApi(MetadataValueRequest{std::move(value)});
+      });
 }
 
 Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoints& metadata,
                         std::string_view example) {
   return MakeVerb("delete-metadata", metadata.remove, "Delete an entry of the metadata.", example,
-                  Nothing(), {{noun, "its name or UUID"}, {"key", "of the entry"}});
+                  Nothing(), {{noun, "its name or UUID"}, {"key", "name of the entry"}});
 }
 
 Result<json> MetadataValue(const std::string& key, const std::string& text) {

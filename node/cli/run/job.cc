@@ -154,7 +154,7 @@ std::vector<Parameter> JobParameters() {
   std::vector<Parameter> parameters = {
       {"[image]", "a name of sf image list, a URL, or a file such as ./disk.qcow2"},
       {"[command]", "to run instead of a shell", {}, Type::kCommand},
-      {"--in", "folder whose copy is the command's working folder"},
+      {"--in", "copy this directory to the machine, and run the command in it"},
       {"--out", "relative path to copy back, also after a failure", {}, Type::kMany},
       {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},
       {"--env-file", "file with one NAME=VALUE a line", {}, Type::kMany},
@@ -162,12 +162,15 @@ std::vector<Parameter> JobParameters() {
       {"--wait", "wait this long for quota, capacity, an address, a device or a member, as in 2h"},
       {"--keep", "do not delete the machine, and give it your SSH key", {}, Type::kSwitch},
       {"--reach", kReachHelp},
-      {"--name", "of the machine (default: a word and some digits)"},
+      {"--name", "name of the machine (default: a word and some digits)"},
       {"-l,--login", "user (default: the one that the guest reports, or root)"},
       {"--trust-first-key", "do not wait for the guest to report host keys", {}, Type::kSwitch},
       {"--boot-timeout", "give up if the console is silent for this time (default: 10m)"},
       {"--rm", "delete the machine afterwards, as by default", {}, Type::kSwitch},
-      {"-t,--tty", "also -it; as by default, a terminal here is one there", {}, Type::kSwitch}};
+      {"-t,--tty",
+       "has no effect, like -it: the command gets a terminal if sf has one",
+       {},
+       Type::kSwitch}};
   std::ranges::copy_if(InstanceParameters(), std::back_inserter(parameters), &Parameter::IsFlag);
   for (Parameter& parameter : parameters) parameter.field = {};
   return parameters;

@@ -172,14 +172,14 @@ Verb SshCommand() {
       "ssh", endpoints::kCreateTicket,
       "Log in to an instance with ssh, without an address or route. It waits for a guest that "
       "boots, and knows its user and its host keys. A command after the instance runs instead of a "
-      "shell, and gets all words that follow it.",
+      "shell, and gets all arguments that follow it.",
       "ssh web1 uptime", Nothing(),
       {{"instance", "its name or UUID, or USER@NAME"},
        {"[command]", "to run instead of a shell", {}, Type::kCommand},
        {"-l,--login", "user (default: the one that the instance shows)"},
        {"-i,--identity", "file with a private key (default: yours that the instance has)"},
        {"-L,--forward",
-        "lead a local port through the guest, as in ssh: 8080:localhost:80",
+        "forward a local port through the guest, as in ssh: 8080:localhost:80",
         {},
         Type::kMany},
        {"-N,--no-command", "only forward ports", {}, Type::kSwitch},

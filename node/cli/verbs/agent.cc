@@ -225,18 +225,18 @@ Result<void> AddKeyByAgent(ApiClient& client, const std::string& instance, const
 }
 
 std::vector<Verb> AgentVerbs() {
-  Verb execute =
-      MakeVerb("execute", endpoints::kExecuteInGuest,
-               "Run a command in an instance by its agent. sf exits with the status of the "
-               "command, as ssh does.",
-               "execute web1 uname -a", RawText(), {kAgentOf, {"command", "for its shell"}});
+  Verb execute = MakeVerb(
+      "execute", endpoints::kExecuteInGuest,
+      "Run a command in an instance by its agent. sf exits with the status of the "
+      "command, as ssh does.",
+      "execute web1 uname -a", RawText(), {kAgentOf, {"command", "a line for the guest's shell"}});
   execute.run = &Execute;
   Verb upload = MakeVerb(
       "upload", endpoints::kPutGuestFile, "Copy a file into an instance, by its agent.",
       "upload web1 motd /etc/motd", Nothing(),
       {kAgentOf,
        {"file", "local file to read"},
-       {"destination", "file or folder in the instance"},
+       {"destination", "file or directory in the instance"},
        {"--mode", "file mode, as for chmod (default: that of the file)", &PutFileRequest::mode}});
   upload.run = &PutFile;
   Verb download = MakeVerb("download", endpoints::kGetGuestFile,
@@ -244,7 +244,7 @@ std::vector<Verb> AgentVerbs() {
                            "download web1 /etc/motd motd", Nothing(),
                            {kAgentOf,
                             {"source", "path in the instance"},
-                            {"destination", "local file or folder; - for standard output"}});
+                            {"destination", "local file or directory; - for standard output"}});
   download.run = &Download;
   return {PasswordVerb(),
           AddLoginKeyVerb(),

@@ -155,7 +155,7 @@ Result<Outcome> Apply(ApiClient& client, const Arguments& given, Style style) {
 Verb ApplyCommand() {
   Verb verb = MakeVerb(
       "apply", endpoints::kCreateInstance,
-      "Make networks, instances and groups as a file says. Only what this file "
+      "Create or update the networks, instances and groups of a lab file. Only what this file "
       "has made is changed.",
       "apply lab.yaml", Nothing(),
       {{"file", "YAML or JSON, as sf export prints it; - for standard input"},

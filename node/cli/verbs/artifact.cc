@@ -44,8 +44,8 @@ Verb UploadVerb() {
       "upload", endpoints::kFinishUpload,
       "Upload a file. Disks can use it as sf://upload/NAMESPACE/NAME.",
       "upload debian.qcow2 debian", ArtifactRecord(),
-      {{"file", "to read"},
-       {"name", "for the upload"},
+      {{"file", "local file"},
+       {"name", "name of the upload"},
        {"--source-url", "instead of sf://upload/NAMESPACE/NAME", &UploadFinish::source_url},
        {"--type", "image (default), or other", &UploadFinish::artifact_type},
        {"--shared", "share with all namespaces; for administrators", &UploadFinish::shared,
@@ -126,7 +126,7 @@ Verb ListArtifactsVerb() {
 Noun ArtifactNoun() {
   Noun noun{
       "artifact",
-      "Files by where they come from, in versions",
+      "Downloads, uploads and snapshots, with their versions",
       &ListNames<endpoints::kListArtifacts, &ArtifactView::uuid>,
       {ListArtifactsVerb(),
        MakeVerb("show", endpoints::kGetArtifact, "Show an image.", "show debian", ArtifactRecord(),
@@ -134,7 +134,7 @@ Noun ArtifactNoun() {
        MakeVerb("cache", endpoints::kCacheArtifact,
                 "Fetch an image before it is needed; does not wait for it.",
                 "cache http://example.com/debian.qcow2", ArtifactRecord(),
-                {{"url", "where it is", &CacheRequest::url},
+                {{"url", "where to fetch it", &CacheRequest::url},
                  {"--shared", "share with all namespaces; for administrators",
                   &CacheRequest::shared, Type::kSwitch},
                  NamespaceFlag()}),

@@ -153,16 +153,20 @@ Result<Outcome> Copy(ApiClient& client, const Arguments& given, Style /*style*/)
 
 Verb CopyCommand() {
   Verb verb = MakeVerb(
-      "cp", endpoints::kCreateTicket, "Copy files and folders to or from an instance, with ssh.",
-      "cp site web1:/tmp", Nothing(),
+      "cp", endpoints::kCreateTicket,
+      "Copy files and directories to or from an instance, with ssh.", "cp site web1:/tmp",
+      Nothing(),
       {{"paths",
         "sources, and then the destination; INSTANCE:PATH or USER@INSTANCE:PATH is in the guest. "
-        "FOLDER/. is only the content of a folder",
+        "DIR/. is only the content of a directory",
         {},
         Type::kMany},
        {"-l,--login", "user (default: the one that the instance shows)"},
        {"-i,--identity", "file with a private key (default: yours that the instance has)"},
-       {"-r,--recursive", "has no effect: folders are always copied whole", {}, Type::kSwitch}});
+       {"-r,--recursive",
+        "has no effect: directories are always copied whole",
+        {},
+        Type::kSwitch}});
   verb.run = &Copy;
   return verb;
 }

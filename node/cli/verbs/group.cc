@@ -62,7 +62,7 @@ std::vector<Parameter> KeepParameters() {
   return {
       {"--keep", "how many instances (default 1)", &GroupCreate::keep, Type::kNumber},
       {"--ready",
-       "when one counts: created (default), agent: its agent has answered, or tcp/PORT: it accepts "
+       "health check: created (default), agent: its agent has answered, or tcp/PORT: it accepts "
        "connections there",
        &GroupCreate::ready},
       {"--surge", "before a change, add an instance", &GroupCreate::surge, Type::kSwitch}};
@@ -173,9 +173,9 @@ Verb CreateGroupVerb() {
 Verb SetGroupVerb() {
   std::vector<Parameter> parameters = {
       kGroup,
-      {"--cpus", "how many for each"},
+      {"--cpus", "virtual CPUs of each instance"},
       {"--memory", "in MB, or with a unit: 2G"},
-      {"--image", "for the first disk, which keeps its size; -d replaces all disks",
+      {"--image", "image for the first disk, which keeps its size; -d replaces all disks",
        &MemberCreate::image}};
   for (const Parameter& parameter : MemberParameters()) {
     constexpr std::string_view kRead[] = {
@@ -215,7 +215,7 @@ Verb TakeVerb() {
                                {"Node", &InstanceView::node},
                                {"Addresses", &InstanceView::interfaces, Format::kAddresses}}),
                        {kGroup,
-                        {"name", "for the instance from now on", &TakeRequest::name},
+                        {"name", "new name of the instance", &TakeRequest::name},
                         {"-i,--sshkey", "file with an SSH public key, which its agent adds"},
                         {"-I,--sshkeydata", "the SSH public key itself"}},
                        &InstanceChange);
@@ -239,7 +239,7 @@ Verb DeleteGroupVerb() {
 Noun GroupNoun() {
   return {
       "group",
-      "Groups of instances that keep themselves",
+      "Self-healing groups of identical instances",
       &ListNames<endpoints::kListGroups, &GroupView::name>,
       {MakeVerb("list", endpoints::kListGroups, "List groups.", "list",
                 Table({{"UUID", &GroupView::uuid},
@@ -256,14 +256,14 @@ Noun GroupNoun() {
                      "Replace all instances one by one, with fresh disks and the newest images.",
                      "roll web"),
        ReplacingVerb("undo", endpoints::kUndoGroupChange,
-                     "Go back to the last request with which the group was complete.", "undo web"),
+                     "Go back to the last settings with which the group was complete.", "undo web"),
        TakeVerb(),
        PublishVerb(endpoints::kPublishGroupPort, endpoints::kPublishPublicGroupPort,
-                   "Open a port to the outside, which leads to all ready instances in turn.",
+                   "Publish a port, with a load balancer over all ready instances.",
                    "publish web 80",
-                   {kGroup, {"port", "outside; 443:8443 if the instances use another one"}}),
+                   {kGroup, {"port", "outside port; 443:8443 if the instances use another one"}}),
        MakeVerb("unpublish", endpoints::kUnpublishGroupPort, "Close a published port.",
-                "unpublish web 80", Nothing(), {kGroup, {"port", "outside"}}),
+                "unpublish web 80", Nothing(), {kGroup, {"port", "outside port"}}),
        DeleteGroupVerb(), EventsVerb("group", endpoints::kListGroupEvents, "events web"),
        SetMetadataVerb("group", endpoints::kGroupMetadata, "set-metadata web owner ops"),
        DeleteMetadataVerb("group", endpoints::kGroupMetadata, "delete-metadata web owner")}};

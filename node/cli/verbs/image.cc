@@ -264,7 +264,7 @@ Verb ImageVerb(std::string_view name, const endpoints::Operation& endpoint, std:
 
 Noun ImageNoun() {
   return {"image",
-          "What disks are made from",
+          "Disk images",
           &ImageNames,
           {ImageVerb("list", endpoints::kListImageNames,
                      "List the images that you can use: short names, your own, and shared ones.",
@@ -275,7 +275,7 @@ Noun ImageNoun() {
                      "Give a name to a file or to the file at a URL. A name that exists gets a new "
                      "version.",
                      "add mine disk.qcow2",
-                     {{"name", "for the image"}, {"source", "a file, or a URL"}}, &AddImage),
+                     {{"name", "name of the image"}, {"source", "a file, or a URL"}}, &AddImage),
            ImageVerb("delete", endpoints::kDeleteArtifact,
                      "Delete images. Instances keep their disks.", "delete mine",
                      {{"image", "names, as in sf image list", {}, Type::kMany},

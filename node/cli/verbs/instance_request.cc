@@ -219,7 +219,7 @@ std::vector<Parameter> InstanceParameters() {
        "what the flags name",
        {},
        Type::kMany},
-      {"--cpus", "how many (default 1)"},
+      {"--cpus", "virtual CPUs (default 1)"},
       {"--memory", "in MB, or with a unit: 2G (default 1G)"},
       {"-d,--disk",
        "SIZE (GB) for a blank disk, SIZE@IMAGE, or IMAGE; an image is a name of sf image list, "
@@ -239,7 +239,7 @@ std::vector<Parameter> InstanceParameters() {
       {"-U,--encodeduserdata", "user data in base64"},
       {"-p,--placement", "the node to run on", &InstanceCreate::placed_on},
       {"-V,--videospec", "model=MODEL,memory=KIB,vdi=spice|vnc|spiceconcurrent"},
-      {"-m,--metadata", "KEY=VALUE", {}, Type::kMany},
+      {"-m,--metadata", "an entry of the metadata", {}, Type::kMany},
       {"-s,--side-channel",
        "name of a virtio-serial port (default: sf-agent; '' for none)",
        {},

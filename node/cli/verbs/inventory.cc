@@ -72,7 +72,7 @@ Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style s
 Verb InventoryCommand() {
   Verb verb = MakeVerb("inventory", endpoints::kListInstances,
                        "Print an inventory for Ansible, with a group for each group and tag. It "
-                       "leads to the instances through the API, and has their users and host keys.",
+                       "reaches the instances through the API, and has their users and host keys.",
                        "inventory > hosts.yaml", Nothing());
   verb.run = &Inventory;
   return verb;

@@ -55,7 +55,7 @@ Verb ShowNamespaceVerb() {
 std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
   return {
       kNamespace,
-      {"keyname", "of the key", name_field},
+      {"keyname", "name of the key", name_field},
       {"key", "the key itself; -: read it from standard input", &KeyRequest::key, Type::kSecret},
       {"--read-only", "it may look at everything, and change nothing", &KeyRequest::read_only,
        Type::kSwitch},
@@ -86,18 +86,19 @@ Result<json> LimitsOf(const Arguments& given) {
 }
 
 Verb LimitVerb() {
-  return MakeVerb("limit", endpoints::kSetLimits,
-                  "Limit what a namespace may take; for administrators. What exists stays.",
-                  "limit team1 --cpus 16 --memory 64G --disk 500G", NamespaceRecord(),
-                  {kNamespace,
-                   {"--cpus", "of all its instances; none: without a limit, also below"},
-                   {"--memory", "in MB, or with a unit: 64G"},
-                   {"--disk", "of instances, uploads and snapshots, in GB"},
-                   {"--instances", "how many"},
-                   {"--addresses", "floating and routed ones"},
-                   {"--networks", "how many"},
-                   {"--devices", "how many PCI devices; without this limit, it gets none"}},
-                  &LimitsOf);
+  return MakeVerb(
+      "limit", endpoints::kSetLimits,
+      "Set the quota of a namespace; for administrators. What exists stays.",
+      "limit team1 --cpus 16 --memory 64G --disk 500G", NamespaceRecord(),
+      {kNamespace,
+       {"--cpus", "virtual CPUs of all its instances; none removes this or any other limit"},
+       {"--memory", "in MB, or with a unit: 64G"},
+       {"--disk", "disk space for instances, uploads and snapshots, in GB"},
+       {"--instances", "number of instances"},
+       {"--addresses", "floating and routed addresses"},
+       {"--networks", "number of networks"},
+       {"--devices", "how many PCI devices; without this limit, it gets none"}},
+      &LimitsOf);
 }
 
 Verb NamespaceReachVerb() {
@@ -130,7 +131,7 @@ Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*b
 Verb DeleteKeyVerb() {
   Verb verb =
       MakeVerb("delete-key", endpoints::kDeleteKey, "Delete a key.", "delete-key team1 deploy",
-               Nothing(), {kNamespace, {"keyname", "of the key"}});
+               Nothing(), {kNamespace, {"keyname", "name of the key"}});
   verb.prepare = &ConfirmLastKey;
   return verb;
 }
@@ -233,7 +234,7 @@ Verb CleanVerb() {
       "clean", endpoints::kCleanNamespace,
       "Delete all instances, networks and artifacts of the namespace.", "clean team1 --confirm",
       Nothing(),
-      {{"[name]", "of the namespace (default: your own)"}, ConfirmFlag(), NamespaceFlag()});
+      {{"[name]", "name of the namespace (default: your own)"}, ConfirmFlag(), NamespaceFlag()});
   verb.run = &Clean;
   return verb;
 }
@@ -243,7 +244,7 @@ Verb CleanVerb() {
 Noun NamespaceNoun() {
   return {
       "namespace",
-      "Namespaces with their keys, and trust between them",
+      "Tenants, with their keys, quotas and trust",
       &ListNames<endpoints::kListNamespaces, &NamespaceView::name>,
       {MakeVerb("list", endpoints::kListNamespaces, "List namespaces.", "list",
                 Table({{"NAME", &NamespaceView::name},

@@ -114,7 +114,7 @@ std::vector<Verb> DnsVerbs() {
                 {"address", "IPv4 address that the name resolves to", &DnsRecordView::value}});
   Verb remove = MakeVerb("delete-dns", endpoints::kDeleteDnsRecord, "Delete a DNS record.",
                          "delete-dns front db.internal", Nothing(),
-                         {kNetwork, {"name", "of the record", &DnsNameRequest::name}});
+                         {kNetwork, {"name", "name of the record", &DnsNameRequest::name}});
   set.prepare = remove.prepare = &CheckDns;
   return {MakeVerb("dns", endpoints::kListDnsRecords,
                    "List the DNS records. The names of instances are not among them.", "dns front",
@@ -124,13 +124,13 @@ std::vector<Verb> DnsVerbs() {
 
 std::vector<Parameter> NetworkParameters() {
   return {
-      {"name", "of the network", &NetworkCreate::name},
+      {"name", "name of the network", &NetworkCreate::name},
       {"[netblock]", "like 10.0.0.0/24; its first address is the router's (default: a free /24)",
        &NetworkCreate::netblock},
       {"--dhcp", "provide DHCP (default)", {}, Type::kSwitch},
-      {"--no-dhcp", "do not", {}, Type::kSwitch},
+      {"--no-dhcp", "provide no DHCP", {}, Type::kSwitch},
       {"--nat", "let instances reach the outside with NAT (default)", {}, Type::kSwitch},
-      {"--no-nat", "do not", {}, Type::kSwitch},
+      {"--no-nat", "provide no NAT", {}, Type::kSwitch},
       {"--dns", "provide DNS with the names of the instances", {}, Type::kSwitch},
       {"--ipv6", "give instances a private IPv6 address, too", &NetworkCreate::ipv6, Type::kSwitch},
       {"--reach", kReachHelp, &NetworkCreate::reach, Type::kReach},
@@ -191,7 +191,7 @@ Noun NetworkNoun() {
                        {"MAC", &InterfaceView::mac}}),
                 {kNetwork}),
        MakeVerb("addresses", endpoints::kListAddresses,
-                "List the addresses in a network, with the floating addresses that lead to it.",
+                "List the addresses in a network, with the floating addresses that forward to it.",
                 "addresses front",
                 Table({{"ADDRESS", &AddressView::address},
                        {"TYPE", &AddressView::type},
@@ -203,9 +203,10 @@ Noun NetworkNoun() {
                 {kNetwork}),
        MakeVerb("delete-routed", endpoints::kDeleteRoutedAddress, "Release a routed address.",
                 "delete-routed front 192.168.20.14", Nothing(),
-                {kNetwork, {"address", "that is routed to it"}}),
+                {kNetwork, {"address", "the routed address"}}),
        MakeVerb("ping", endpoints::kPing, "Ping an address from the network's router.",
-                "ping front 10.0.0.20", Lines(), {kNetwork, {"address", "in its netblock"}}),
+                "ping front 10.0.0.20", Lines(),
+                {kNetwork, {"address", "an address in its subnet"}}),
        EventsVerb("network", endpoints::kListNetworkEvents, "events front"),
        SetMetadataVerb("network", endpoints::kNetworkMetadata, "set-metadata front owner ops"),
        DeleteMetadataVerb("network", endpoints::kNetworkMetadata, "delete-metadata front owner")}};

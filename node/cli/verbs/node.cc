@@ -111,7 +111,7 @@ Verb DevicesVerb() {
 
 Noun NodeNoun() {
   return {"node",
-          "The machines; for administrators",
+          "The servers of the cluster; for administrators",
           &ListNames<endpoints::kListNodes, &NodeView::name>,
           {MakeVerb("list", endpoints::kListNodes, "List nodes.", "list",
                     Table({{"NAME", &NodeView::name},

@@ -208,12 +208,13 @@ Verb DrainNodeVerb() {
 }
 
 Verb DeleteNodeVerb() {
-  Verb verb = MakeVerb(
-      "delete", endpoints::kDeleteNode, "Delete a node that will not return, with its instances.",
-      "delete n3", Nothing(),
-      {{"node", "its name"},
-       {"--force", "even if it has the last copy of a file", &NodeDeletion::force, Type::kSwitch},
-       YesFlag()});
+  Verb verb =
+      MakeVerb("delete", endpoints::kDeleteNode,
+               "Delete a node that will not return, with its instances.", "delete n3", Nothing(),
+               {{"node", "its name"},
+                {"--force", "even if it has the last replica of a file", &NodeDeletion::force,
+                 Type::kSwitch},
+                YesFlag()});
   verb.prepare = &ConfirmNodeDeletion;
   verb.follow = &NameNextSteps;
   return verb;

@@ -71,11 +71,11 @@ std::vector<Verb> PortVerbs() {
                   "Open a port of an instance to the outside, for TCP and UDP, and print where.",
                   "publish web1 443:8443",
                   {instance,
-                   {"port", "outside; 443:8443 if the instance uses another one"},
+                   {"port", "outside port; 443:8443 if the instance uses another one"},
                    {"--network", "network of the interface (default: the first with NAT)",
                     &InstancePublishRequest::network}}),
       MakeVerb("unpublish", endpoints::kUnpublishInstancePort, "Close a published port.",
-               "unpublish web1 443", Nothing(), {instance, {"port", "outside"}}),
+               "unpublish web1 443", Nothing(), {instance, {"port", "outside port"}}),
       MakeVerb("ports", endpoints::kListInstancePorts, "List the published ports.", "ports web1",
                Table(columns), {instance})};
 }

@@ -192,7 +192,7 @@ Verb RestoreVerb(View view) {
       {{"instance", "its name or UUID"},
        {"[name]", "of the snapshot (default: the newest)"},
        {"--snapshot", "that name as a flag"},
-       {"--cpus", "how many", &SnapshotRestore::cpus, Type::kNumber},
+       {"--cpus", "virtual CPUs", &SnapshotRestore::cpus, Type::kNumber},
        {"--memory", "in MB, or with a unit: 2G", &SnapshotRestore::memory_mb, Type::kMegabytes},
        {"--disk-size", "a larger first disk, in GB or with a unit: 40G"},
        {"-p,--placement", "the node to run on", &SnapshotRestore::placed_on},

@@ -242,7 +242,8 @@ std::vector<Verb> StreamVerbs() {
                  {kInstance, {"--take", "take it over from its present reader", {}, Type::kSwitch}},
                  &Console),
       StreamVerb("forward",
-                 "Lead a local port to a port of an instance. With - as last word, standard input "
+                 "Forward a local port to a port of an instance. With - as last argument, use "
+                 "standard input "
                  "and output: for ProxyCommand of ssh.",
                  "forward web1 8080:80",
                  {kInstance,
