@@ -28,11 +28,11 @@ FOLLOWED = {
     "Saving a cluster": "tests/package/revival",
     "Daily backups": "tests/package/revival",
     "Getting one file back": "tests/functional/database/test_backup_snapshots.py",
-    "Reviving a cluster": "tests/package/revival",
+    "Disaster recovery": "tests/package/revival",
     "The sources": "tests/package/installation",
     "The first machine": "tests/package/installation",
     "What setup does": "tests/package/cluster",
-    "Copies of the database": "tests/package/database",
+    "Replicas": "tests/package/database",
     "Only the command line": "tests/package/installation",
     "Upgrading by hand": "tests/functional/releases/test_upgrade.py",
 }

@@ -16,7 +16,7 @@ class Model:
     """Runs cp -r. Each difference that the manual lists is a generator here, which changes the files before cp, yields,
     and then changes what is expected."""
 
-    DIFFERENCES = ("Missing folders", "Named links", "Renaming", "Sticky folders", "Distrust", "Limits of tar")
+    DIFFERENCES = ("Missing directories", "Named links", "Renaming", "Sticky directories", "Distrust", "Limits of tar")
 
     def __init__(self, case, run, ours):
         self.case, self.run, self.ours, self.top = case, run, ours, case.top
@@ -52,7 +52,7 @@ class Model:
     def key(self, path):
         return str(path.relative_to(self.top))
 
-    def missing_folders(self):
+    def missing_directories(self):
         case = self.case
         if case.is_upload and all(self.run("test", "-e", word)[0] != 0 for word in case.sources):
             pass
@@ -83,7 +83,7 @@ class Model:
             if self.case.user != 0 and is_single and self.ours.get(name, ())[1:3] == [NOBODY, NOBODY]:
                 facts[1:3] = NOBODY, NOBODY
 
-    def sticky_folders(self):
+    def sticky_directories(self):
         for source, target, _ in self.pairs() if self.case.is_upload else []:
             if source.is_symlink() or not source.is_file() or target.is_dir() or not target.exists():
                 continue
