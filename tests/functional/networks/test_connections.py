@@ -2,6 +2,7 @@
 """Tests what becomes of TCP connections when the network node restarts, and when the gateways move. The host `infra` is
 the outside. tests/package/restarts does the same with systemd and real guests."""
 
+import contextlib
 import itertools
 import select
 import subprocess
@@ -16,12 +17,13 @@ FLOATING_NETWORK = "192.168.89.0/24"
 PORTS = itertools.count(21900)
 # This program sends its input to the first client that greets it.
 SENDER = """
-import socket, sys
+import contextlib, socket, sys
 listener = socket.create_server(("", int(sys.argv[1])), family=socket.AF_INET6, dualstack_ipv6=True)
 while not (link := listener.accept()[0]).recv(1):
     pass
-for line in sys.stdin.buffer:
-    link.sendall(line)
+with contextlib.suppress(ConnectionError):
+    for line in sys.stdin.buffer:
+        link.sendall(line)
 """
 # This program connects, and then only receives.
 RECEIVER = """
@@ -45,6 +47,7 @@ Connection = tuple[subprocess.Popen, subprocess.Popen]
 class Connections(ThreeNodes):
     prefix, port = "flows", 19890
     kind = Service
+    multihomed = True
     guest = ("h3", "ip", "netns", "exec", "flows")
 
     @classmethod
@@ -121,6 +124,56 @@ class Connections(ThreeNodes):
 
         self.move()
         self.assertEqual(["reset", "goes on"], [self.fate(download), self.fate(visit)])
+
+    @slow
+    def test_none_hangs_behind_the_nat_of_a_guest(self) -> None:
+        self.bed.run("h3", "ip", "netns", "add", "container")
+        self.addCleanup(self.bed.run, "h3", "ip", "netns", "del", "container")
+        self.bed.run(*self.guest, "sh", "-ec", """
+            ip link add inner up type veth peer name eth0 netns container
+            ip address add 172.17.0.1/24 dev inner
+            ip -n container address add 172.17.0.2/24 dev eth0
+            ip -n container link set eth0 up
+            ip -n container route add default via 172.17.0.1
+            sysctl -qw net.ipv4.ip_forward=1
+            nft 'table ip own { chain out { type nat hook postrouting priority srcnat; iif inner masquerade; }; }'""")
+        self.addCleanup(self.bed.run, *self.guest, "nft", "delete table ip own")
+        downloads = [self.connect(("infra",), port, ("h3", "ip", "netns", "exec", "container"), self.infra, str(port))
+                     for port in itertools.islice(PORTS, 8)]
+        self.move()
+        for download in downloads:
+            self.assertEqual("reset", self.fate(download))
+
+    @slow
+    def test_a_resumed_connection_ends_with_its_port(self) -> None:
+        self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
+        kept, ending = self.visit(), {}
+        for route, address in (("ports", self.publish_address), ("public-ports", self.bed.address("h2"))):
+            port = next(PORTS)
+            self.client.call("POST", f"/instances/flows/{route}", {"port": port, "to": port})
+            ending[port] = self.connect(self.guest, port, ("infra",), address, str(port))
+        self.move()
+        for port, visit in ending.items():
+            self.assertEqual("goes on", self.fate(visit))
+            self.client.call("DELETE", f"/instances/flows/ports/{port}")
+
+            def has_ended() -> bool:
+                with contextlib.suppress(BrokenPipeError):
+                    visit[0].stdin.write(b"more\n")
+                return visit[0].poll() is not None
+
+            wait_for(has_ended, 10, f"the guest's end of port {port} is reset")
+        self.assertEqual("goes on", self.fate(kept))
+
+    @slow
+    def test_only_connections_through_the_gateway_are_noted(self) -> None:
+        network, port = self.client.call("GET", "/networks/front"), next(PORTS)
+        near = self.enterContext(stand_ins.guest(self.nodes[1], self.client, "near", network))["ipv4"]
+        self.connect(("h2", "ip", "netns", "exec", "near"), port, self.guest, near, str(port))
+        self.download()
+        noted = self.bed.run("h3", "nft", f"list set bridge shakenfist_connections_{self.cluster_id[:8]} open")
+        self.assertIn(f"{self.infra} . {port + 1}", noted)
+        self.assertNotIn(f"{near} . {port}", noted)
 
     @slow
     def test_a_restart_that_fails_keeps_the_role_only_for_its_time(self) -> None:

@@ -5,7 +5,9 @@ call the cloud's own hosts."""
 import base64
 import json
 import re
+import time
 
+from support import stand_ins
 from support.case import guest
 from support.cluster import BOOT, cluster, slow, wait_for
 from support.three_nodes import ThreeNodes
@@ -29,10 +31,25 @@ while :; do
   echo "HEARD own=$own free=$free router=$router mac=$other again=$(heard {GUEST}) eth1=$routed."
 done >/dev/console 2>&1 &
 """
+# Sends 300 frames of about 1000 bytes of each kind, and twice as many of multicast.
+FLOOD = f"""
+from socket import *
+raw, udp, icmp = socket(AF_PACKET, SOCK_DGRAM), socket(AF_INET, SOCK_DGRAM), socket(AF_INET6, SOCK_RAW, IPPROTO_ICMPV6)
+udp.setsockopt(SOL_SOCKET, SO_BROADCAST, 1)
+raw.bind(("eth0", 0))
+mac = raw.getsockname()[4]
+arp = bytes.fromhex("0001 0800 06 04 0001") + mac + inet_aton("{GUEST}") + bytes(6) + inet_aton("{FREE}")
+for link, data, to in 300 * [(udp, b"", ("239.1.1.1", 5000)), (udp, b"", ("255.255.255.255", 5000)),
+                             (udp, b"", ("{NEIGHBOUR}", 5001)), (udp, bytes(28) + mac, ("255.255.255.255", 67)),
+                             (raw, arp, ("eth0", 0x0806, 0, 0, bytes([255] * 6))),
+                             (icmp, bytes([135]), ("ff02::1", 0, 0, if_nametoindex("eth0")))]:
+    link.sendto(data.ljust(1000, bytes(1)), to)
+"""
 
 
 class Guards(ThreeNodes):
     prefix, port = "guards", 14900
+    multihomed = True
     options = {"FLOATING_NETWORK": "192.168.78.0/24"}
 
     @classmethod
@@ -196,3 +213,65 @@ class Guards(ThreeNodes):
         # hosts of all gateways have.
         for address in ("169.254.0.1", "192.0.0.8", "10.9.0.2"):
             self.assertFalse(self.as_neighbour(inside, f"curl -s -m 2 http://{address}:{self.port}/"))
+
+    @slow
+    def test_the_mesh_accepts_nothing_at_a_second_address(self):
+        vni, node = self.network("front")["vxid"], self.nodes[1]
+        wait_for(lambda: f"br-vxlan-{vni:06x}" in self.bed.run(
+            node.host, "sh", "-c", f"nft list table netdev shakenfist_host_{self.cluster_id[:8]}; true"), 20,
+            "the mesh is guarded", node.tail)
+        self.wait_well()
+        address = self.second_address(node.host)
+        self.bed.run(node.host, "nft", f"""table ip heard {{
+            chain arrived {{ type filter hook prerouting priority 0; ip daddr {address} udp dport 4789 counter; }}
+            chain passed {{ type filter hook input priority 0; ip daddr {address} udp dport 4789 counter; }}
+            }}""")
+        self.addCleanup(self.bed.run, node.host, "nft", "delete table ip heard")
+        self.bed.run("h1", "python3", "-Sc", f"""if True:
+            import socket
+            link = socket.socket(type=socket.SOCK_DGRAM)
+            link.bind(("{self.bed.address('h1')}", 0))
+            link.sendto(bytes.fromhex("08000000{vni:06x}00") + bytes(60), ("{address}", 4789))""")
+
+        def counts():
+            return re.findall(r"packets (\d+)", self.bed.run(node.host, "nft", "list table ip heard"))
+
+        wait_for(lambda: counts()[0] == "1", 10, "the packet arrives")
+        self.assertEqual(["1", "0"], counts())
+
+    def test_udev_has_no_mac_address_to_replace(self):
+        self.wait_well()
+        vni = self.network("front")["vxid"]
+        holder, = wait_for(lambda: [host for host in self.hosts if f"sf-out-{vni:06x}" in self.bed.run(
+            host, "ip", "link")], 60, "the network is served")
+        for link in (f"sf-out-{vni:06x}", f"sf-leg-{vni:06x}"):
+            # udev leaves a link alone if this is NET_ADDR_SET.
+            self.assertEqual("3\n", self.bed.run(holder, "cat", f"/sys/class/net/{link}/addr_assign_type"))
+
+    @slow
+    def test_multicast_has_a_tenth_of_the_bandwidth(self):
+        node, frames_a_second = self.nodes[2], 200
+        node.stop()
+        node.start({"GUEST_BANDWIDTH": "16"})
+        self.addCleanup(node.start)
+        self.addCleanup(node.stop)
+        self.wait_well()
+        network = self.network("front")
+        self.enterContext(stand_ins.guest(node, self.client, "loud", network, GUEST))
+        self.plug_in(node, network, NEIGHBOUR)
+        loud, neighbour = ((node.host, "ip", "netns", "exec", name) for name in ("loud", "neighbour"))
+        self.bed.run(*loud, "ip", "address", "add", "fe80::77/64", "dev", "eth0", "nodad")
+        wait_for(lambda: self.as_neighbour(node, f"ping -c 1 -W 1 {GUEST}"), 10, "they know each other")
+        kinds = ("udp dport 5000", "udp dport 5001", "udp dport 67", "ether type arp",
+                 "icmpv6 type nd-neighbor-solicit")
+        self.bed.run(*neighbour, "nft", "table netdev heard { chain heard { type filter hook ingress device eth0"
+                     " priority 0; " + "".join(f"meta length > 900 {kind} counter; " for kind in kinds) + "}; }")
+
+        def counts():
+            return list(map(int, re.findall(r"packets (\d+)", self.bed.run(*neighbour, "nft", "list ruleset"))))
+
+        began = time.monotonic()
+        self.bed.run(*loud, "python3", "-Sc", FLOOD)
+        seconds = time.monotonic() - began
+        wait_for(lambda: counts()[1:] == [300] * 4, 10, "all other frames arrive", lambda: str(counts()))
+        self.assertIn(counts()[0], range(frames_a_second * 9 // 10, int(frames_a_second * (1 + seconds))))

@@ -34,6 +34,7 @@ print(len(links))
 class Guards(DualStack):
     prefix, port = "guards6", 19640
     hosts = ("h1", "h2")
+    multihomed = True
     options = {"GUEST_FLOWS": str(FLOWS)}
 
     def setUp(self) -> None:
@@ -64,7 +65,8 @@ class Guards(DualStack):
         other = self.network("other", netblock="10.1.0.0/24", provide_dns=True)
         far = self.guest("far", other)
         self.wait_way_out("far")
-        closed = [*map(self.bed.address, self.hosts), *self.addresses, far["ipv6"], self.ipv6_of(other, "10.1.0.1")]
+        closed = [*map(self.bed.address, self.hosts), *map(self.second_address, self.hosts), *self.addresses,
+                  far["ipv6"], self.ipv6_of(other, "10.1.0.1")]
         self.assertEqual(["silent"] * len(closed), self.call(self.here, *closed))
         with self.counting(("infra",), "meta nfproto ipv6 tcp dport 3306") as heard:
             self.call(self.here, SERVER, port=3306)
@@ -79,17 +81,21 @@ class Guards(DualStack):
         address = f"{LAN}:{host[1:]}:7"
         self.bed.run(host, "ip", "address", "add", address, "dev", "eth0", "nodad")
         self.addCleanup(self.bed.run, host, "ip", "address", "del", f"{address}/128", "dev", "eth0")
-        self.wait_seen(["refused"], (self.network_node().host,), address)
-        self.wait_seen(["silent"], self.here, address)
+        ipv4 = self.second_address("h77")
+        self.bed.run(host, "ip", "address", "add", ipv4, "dev", "lo")
+        self.addCleanup(self.bed.run, host, "ip", "address", "del", f"{ipv4}/32", "dev", "lo")
+        self.wait_seen(["refused"] * 2, (self.network_node().host,), address, ipv4)
+        self.wait_seen(["silent"] * 2, self.here, address, ipv4)
 
     def test_a_guest_is_heard_as_itself_alone(self) -> None:
         near, own = self.guest("near", self.lab), self.nic["ipv6"]
         self.enterContext(stand_ins.running(self.bed, *self.inside("near"), "python3", "-Sc", ANSWER, str(PORT)))
-        forged = self.ipv6_of(self.lab, "10.0.0.77")
-        self.bed.run(*self.here, "sh", "-ec", f"for own in {forged} fe80::1 fe80::77; do"
+        forged, router = self.ipv6_of(self.lab, "10.0.0.77"), self.ipv6_of(self.lab, "10.0.0.1")
+        self.bed.run(*self.here, "sh", "-ec", f"for own in {forged} {router} fe80::1 fe80::77; do"
                                               " ip address add $own dev eth0 nodad preferred_lft 0; done")
         claim = f"{own},136,{own},{self.nic['macaddr']}"
         forbidden = (f"{forged},129,::", "fe80::1,129,::", "fe80::77,134,::", "fe80::77,137,::",
+                     f"{router},129,::", f"{own},136,{router}", f"fe80::1,135,{near['ipv6']}", "fe80::77,136,fe80::1",
                      f"{own},136,fe80::1", f"{own},136,{near['ipv6']}",
                      f"{own},136,{own},{near['macaddr']}", f"{claim},{near['macaddr']}")
         for messages, expected in ((forbidden, 0), ((claim, "fe80::77,136,fe80::77"), 2)):

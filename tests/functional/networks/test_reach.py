@@ -59,6 +59,7 @@ class Guarded(ThreeNodes):
 
 class Reach(Guarded):
     prefix, port = "reach", 17700
+    multihomed = True
 
     @classmethod
     def setUpClass(cls):

@@ -62,7 +62,7 @@ class ServedGuest(ThreeNodes):
         wait_for(lambda: uuid in node.services()["networks"], 30, "a new network is served", node.tail)
 
     def restart_with_dnsmasq_option(self, node: Node, line: str) -> None:
-        (node.storage / "templates").mkdir()
+        (node.storage / "templates").mkdir(exist_ok=True)
         (node.storage / "templates/dnsmasq.conf").write_text(f"{(ROOT / 'templates/dnsmasq.conf').read_text()}{line}\n")
         node.stop()
         node.start({"TEMPLATE_PATH": f"{node.options['STORAGE_PATH']}/templates"})
@@ -79,6 +79,37 @@ class OneNode(ServedGuest):
 
     def dnsmasq_pid(self) -> str:
         return self.bed.run("h1", "pgrep", "-f", f"{self.network['uuid']}.conf").strip()
+
+    def assert_dnsmasq_is_confined(self) -> None:
+        process = self.bed.proc("h1") / "root/proc" / self.dnsmasq_pid()
+        status = {name: words for name, *words in map(str.split, (process / "status").read_text().splitlines())}
+        user = status["Uid:"][0]
+        self.assertNotEqual("0", user)
+        self.assertEqual([user] * 8, status["Uid:"] + status["Gid:"] + status["Groups:"])
+        bind_admin_and_raw = "0000000000003400"
+        self.assertEqual([bind_admin_and_raw, "1"], status["CapPrm:"] + status["NoNewPrivs:"])
+        self.wait_new_network_is_served(self.nodes[0])
+        files = [file.name for file in (process / "root/services").iterdir()]
+
+        def accessible(test: str) -> set[str]:
+            return set(self.bed.run(
+                "h1", "env", "-C", f"/proc/{process.name}/root/services", "setpriv", "--reuid", user, "--regid", user,
+                "--clear-groups", "sh", "-c", f'for file; do test {test} "$file" && echo "$file"; done; true',
+                "sh", ".", *files).split())
+
+        own = self.network["uuid"]
+        self.assertEqual({f"{own}.leases"}, accessible("-w"))
+        self.assertEqual({f"{own}.{kind}" for kind in ("conf", "hosts", "names", "local", "leases")},
+                         accessible("-r") - {"door"})  # Only a writer can connect to a socket.
+
+    def test_dnsmasq_is_confined(self) -> None:
+        self.assert_dnsmasq_is_confined()
+
+    @slow
+    def test_dnsmasq_is_confined_with_an_old_template(self) -> None:
+        self.restart_with_dnsmasq_option(self.nodes[0], "user=root\ngroup=root")
+        self.wait_guest_is_served()
+        self.assert_dnsmasq_is_confined()
 
     def test_the_services_do_not_need_the_disk(self) -> None:
         storage = self.nodes[0].options["STORAGE_PATH"]

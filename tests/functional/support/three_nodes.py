@@ -17,10 +17,16 @@ class ThreeNodes(unittest.TestCase):
     hosts = ("h1", "h2", "h3")
     kind = Node
     options = {}  # settings of every node, in addition to those of all tests
+    multihomed = False  # whether each host has a second IPv4 address, as for a management network
 
     @classmethod
     def setUpClass(cls):
         cls.bed = cls.make_bed()
+        if cls.multihomed:
+            for host in cls.hosts:
+                address = f"{cls.second_address(host)}/24"
+                cls.bed.run(host, "ip", "address", "replace", address, "dev", "eth0")
+                cls.addClassCleanup(cls.bed.run, host, "ip", "address", "flush", "dev", "eth0", "to", address)
         cls.database = f"sf_{cls.prefix}"
         cls.nodes = [cls.make(host, f"{cls.prefix}-{host[1:]}") for host in cls.hosts]
         cluster().nodes += cls.nodes
@@ -39,6 +45,10 @@ class ThreeNodes(unittest.TestCase):
                 if domain in node.domains("--state-running"):
                     node.virsh("destroy", domain)
                 node.virsh("undefine", "--nvram", domain)
+
+    @staticmethod
+    def second_address(host):
+        return f"198.18.7.{host[1:]}"
 
     @classmethod
     def make_bed(cls):
