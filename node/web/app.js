@@ -113,7 +113,8 @@ function route() {
 function leaveView() {
   live?.end();
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
-  notes.clear();
+  // A warning about a new object must outlast the step to its view. Its source is a path, and it expires by itself.
+  for (const source of notes.keys()) if (typeof source !== "string" || !session.open) notes.delete(source);
   note();
 }
 

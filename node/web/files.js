@@ -27,7 +27,10 @@ export function filesOf(tools, instance) {
   const showsHidden = h("input", { type: "checkbox", onchange: draw });
   const uploadButton = button("Upload files", () => picker.click(), { class: "main" });
   const [error, list] = [h("p", { class: "error", role: "alert" }), h("div")];
-  const fail = (problem) => morph(error, problem.message);
+  const fail = (problem) => {
+    morph(error, problem.message);
+    error.scrollIntoView({ block: "nearest" });
+  };
   let listing = { directory: "", entries: [] };
   let request = null;
   tools.live.atEnd(() => request.abort());

@@ -24,11 +24,14 @@ const readOverrides = (elements) => ({ cpus: Number(elements.cpus?.value) || nul
 
 const ageOf = (snapshot) => [`The snapshot is ${age(snapshot.created_at)} old (`, time(snapshot.created_at), "). "];
 
+const flushNotice = ({ flushed }) => flushed === false &&
+  h("p", { class: "notice" }, "The snapshot may lack the last writes, because the guest did not flush its file systems.");
+
 async function restoreLiving(snapshot, button) {
   const instance = await get(path("instances", snapshot.current_instance_uuid));
   const loss = snapshot.has_run_since ? "The guest has run since, and loses what it wrote." : "The guest has not run since.";
   return askToReplace({ verb: "restore", button, title: `${button} ${instance.name} from ${snapshot.name}?`,
-    content: [h("p", null, ageOf(snapshot), loss), overrideFields(snapshot, instance)],
+    content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), overrideFields(snapshot, instance)],
     bodyOf: (elements) => ({ snapshot: snapshot.name, ...readOverrides(elements) }) }, [instance]);
 }
 
@@ -50,7 +53,7 @@ export async function askRestore(snapshot, { say }, button = "Restore") {
 export async function askClone(snapshot) {
   let made = null;
   const done = await ask(`Clone ${snapshot.instance_name} from ${snapshot.name}`, [
-    h("p", null, "The clone has the disks of the snapshot, and its own addresses and host keys."),
+    h("p", null, "The clone has the disks of the snapshot, and its own addresses and host keys."), flushNotice(snapshot),
     nameField(`${snapshot.instance_name}-copy`.slice(0, MAX_NAME)), overrideFields(snapshot),
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", value: lastSshKey(snapshot.namespace) },
       "Without a key, you get a password for the console. The keys on its disks keep working"),
