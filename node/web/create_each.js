@@ -77,7 +77,7 @@ function summaryOf(results) {
 
 function resultTable(results) {
   const errorOf = ({ error, instance }) => error ?? instance.error_message;
-  return h("div", { class: "results" }, table("Results", [
+  return h("div", { class: "results", tabindex: 0 }, table("Results", [
     ["Namespace", (one) => one.namespace],
     ["Result", (one) => (errorOf(one) ? h("span", { class: "why" }, errorOf(one)) : one.result)],
     ["State", (one) => badge(one.instance?.status ?? "failed")],
@@ -86,7 +86,7 @@ function resultTable(results) {
 
 /** The table follows the instances, because a build can still fail. */
 async function showResults(results) {
-  const [live, place] = [new Live(), h("div", { tabindex: -1, autofocus: true }, resultTable(results))];
+  const [live, place] = [new Live(), h("div", null, resultTable(results))];
   live.watch(() => get("/instances"), (all) => morph(place, resultTable(results.map((one) =>
     ({ ...one, instance: all.find(({ uuid }) => uuid === one.instance.uuid) ?? one.instance })))));
   await inform(`Instances: ${summaryOf(results)}`, place);
