@@ -59,8 +59,8 @@ std::string Netmask(int prefix) {
   return fmt::format("{}.{}.{}.{}", bits >> 24, bits >> 16 & 255, bits >> 8 & 255, bits & 255);
 }
 
-json Network(const ConfigDriveInterface& interface, const std::string& id,
-             const std::string& link) {
+json Network(const ConfigDriveInterface& interface, const std::string& id, const std::string& link,
+             bool has_first_gateway) {
   if (interface.dhcp) return {{"id", id}, {"link", link}, {"type", "ipv4_dhcp"}};
   json routes = json::array();
   if (!interface.gateway.empty()) {
@@ -75,6 +75,9 @@ json Network(const ConfigDriveInterface& interface, const std::string& id,
                   {"routes", routes}};
   // Not part of OpenStack's format, but cloud-init knows it (convert_net_json).
   if (!interface.search_domain.empty()) network["dns_search"] = {interface.search_domain};
+  // Nor is this. With ifupdown, cloud-init adds `routes` by net-tools, which an image may lack. A
+  // second gateway would make ifup fail.
+  if (has_first_gateway) network["gateway"] = interface.gateway;
   return network;
 }
 
@@ -82,6 +85,7 @@ json NetworkData(const ConfigDriveSpec& spec) {
   json links = json::array();
   json networks = json::array();
   json services = json::array();
+  int gateways = 0;
   for (std::size_t i = 0; i < spec.interfaces.size(); ++i) {
     const ConfigDriveInterface& interface = spec.interfaces[i];
     const std::string link = fmt::format("nic{}", i);
@@ -90,7 +94,8 @@ json NetworkData(const ConfigDriveSpec& spec) {
                      {"ethernet_mac_address", interface.mac},
                      {"mtu", interface.mtu}});
     if (interface.dhcp || !interface.ipv4.empty()) {
-      networks.push_back(Network(interface, fmt::format("network{}", i), link));
+      const bool has_first_gateway = !interface.gateway.empty() && ++gateways == 1;
+      networks.push_back(Network(interface, fmt::format("network{}", i), link, has_first_gateway));
     }
   }
   for (const std::string& address : spec.dns_servers) {

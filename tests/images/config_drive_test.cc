@@ -141,6 +141,7 @@ TEST_CASE("ConfigDrive: each NIC has its MAC address, and DHCP, an address or ne
   CHECK(network["networks"][1]["ip_address"] == "10.1.0.4");
   CHECK(network["networks"][1]["netmask"] == "255.255.252.0");
   CHECK(network["networks"][1]["routes"][0]["gateway"] == "10.1.0.1");
+  CHECK(network["networks"][1]["gateway"] == "10.1.0.1");
   CHECK(network["networks"][1]["dns_search"] == json::array({"sf.internal"}));
   CHECK(network["services"] == json::array({{{"type", "dns"}, {"address", "192.0.2.53"}}}));
 }
