@@ -139,8 +139,14 @@ class Retiring(RetiringCase):
                                   timeout=300)
 
         self.assertEqual(0, (done := paste()).returncode, done)
-        self.sf("instance", "poweroff", "box", client=self.here)
-        self.assertEqual(REFUSED, paste().returncode, "the old snapshot must not replace the disks")
+        moved = self.here.show("box")
+        self.assertEqual("off", moved["power_state"])
+        self.assertEqual(0, (done := paste()).returncode, done)
+        taken, = self.here.call("GET", "/instances/box/named-snapshots")
+        self.assertEqual(moved["uuid"], taken["instance_uuid"], "the old snapshot must not replace the disks")
+        self.drain_only(self.second)
+        wait_for(lambda: len(self.admin.call("GET", f"/blobs/{taken['disks'][0]['blob_uuid']}")["locations"]) > 1, 30,
+                 "another node has the snapshot")
         self.assertEqual(self.third.name, self.here.call("GET", "/instances/box")["node"])
         wait_for(lambda: old not in self.bed.run(self.second.host, "ls", "/var/log/libvirt/qemu"), 30,
                  "libvirt's log is gone")
@@ -149,8 +155,11 @@ class Retiring(RetiringCase):
         status, shown = self.typed("node", "delete", self.third.name, keys="n\n")
         self.assertEqual(REFUSED, status, shown)
         self.assertIn("with 1 instance (team/box). Go on?", shown)
+        self.assertIn("have snapshots: team/box", shown)
         self.assertEqual(0, self.typed("node", "delete", self.third.name, "--yes")[0])
         wait_for(lambda: not self.here.call("GET", "/instances"), 5, "the instance is deleted")
+        self.warns("binding to a node is not restored", "instance", "restore", "team/box", "--stopped")
+        self.sf("instance", "delete", "team/box")
 
 
 @slow
