@@ -250,6 +250,8 @@ void AddGlobalFlags(CLI::App& app, CommandLine& line) {
 
 void AddAll(CLI::App& app, CommandLine& line) {
   app.fallthrough();
+  // Otherwise CLI11 2.7 refuses an argument "key" beside --key, as ambiguous in its config files.
+  app.option_defaults()->configurable(false);
   app.require_subcommand(1);
   AddGlobalFlags(app, line);
   for (const Verb& command : Commands()) AddVerb(app, "sf", command, line)->group("Daily");
