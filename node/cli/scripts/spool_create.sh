@@ -36,6 +36,11 @@ await() {
   exit
 }
 
+# After a failure it truncates the file again, so that the file system does not stay full.
+enlarge_piece() {
+  if zeros 64; then reads=256; else dd if=/dev/null of=/proc/self/fd/6 bs=64k seek=4; fi
+}
+
 # spool N: fills one piece of an output, and begins the next when sf has read it. An empty piece is the end.
 # dd ends a piece after a number of reads. Unlike head, it holds no byte back, and reads none too many.
 # Only a long output gets large pieces, and only if there is space.
@@ -47,7 +52,7 @@ spool() {
     await $piece
     piece=$((piece + 1))
     read -r _ size </proc/self/fdinfo/3
-    if test $piece = 2; then zeros 64 && reads=256; else zeros $(((size + 65535) / 65536)); fi 1<>/proc/self/fd/6
+    if test $piece = 2; then enlarge_piece; else zeros $(((size + 65535) / 65536)); fi 1<>/proc/self/fd/6
   done
   note 5 failed
 }

@@ -89,9 +89,11 @@ write_input() {
   (read -r login _ <$files/8 && test $login = $$ && exec "$@"; exit 2) 1<>$files/7
 }
 
-# reserve_input BLOCKS: responds with "yes" if a piece may now have so many blocks of 64 KiB.
+# reserve_input BLOCKS: responds with "yes" if a piece may now have so many blocks of 64 KiB. Otherwise it truncates
+# the file again, so that the file system does not stay full.
 reserve_input() {
   write_input dd if=/dev/zero bs=64k count=$1 && answer=yes
+  test -n "$answer" || write_input dd if=/dev/null of=$files/7 bs=64k seek=1
   dd if=/dev/null iflag=fullblock,count_bytes && has_fullblock=yes
 }
 

@@ -93,6 +93,16 @@ class AtAnyByte(FolderGuestTest):
                     self.assertEqual([True, True],
                                      [(self.here / name).read_bytes() == data for name in ("out", "errors")])
 
+    @slow
+    def test_a_spool_that_cannot_grow_leaves_the_space_to_the_job(self) -> None:
+        (self.here / "in").write_bytes(random.Random(0).randbytes(2 << 20))
+        for guest in self.guests:
+            with self.subTest(guest):
+                self.assertEqual((0, ""), self.broken("""unshare -m sh -ec '
+                    mount -t tmpfs -o size=3m spools "$XDG_RUNTIME_DIR"
+                    sf run image sh -c "cat; head -c 1000000 /dev/zero >$XDG_RUNTIME_DIR/own" <in >out
+                    cmp in out'""", [], guest=guest))
+
     def test_copies_begin_again(self) -> None:
         whole = 1 << 40
         self.assertEqual((0, ""), self.broken("""mkdir in; seq 200000 >in/data
