@@ -239,6 +239,19 @@ class Guards(ThreeNodes):
         wait_for(lambda: counts()[0] == "1", 10, "the packet arrives")
         self.assertEqual(["1", "0"], counts())
 
+    @slow
+    def test_no_image_is_fetched_from_a_second_address(self):
+        def is_refused(address):
+            uuid = self.client.create("x", f"http://{address}:{self.port}/{time.monotonic_ns()}",
+                                      placed_on=self.nodes[0].name)["uuid"]
+            message = self.client.wait(uuid, "error", 60)["error_message"]
+            self.client.delete(uuid)
+            return f"{address}, which is an address of a node" in message
+
+        self.wait_well()
+        for address in map(self.second_address, self.hosts):
+            wait_for(lambda: is_refused(address), 30, f"{address} is refused", self.nodes[0].tail)
+
     def test_udev_has_no_mac_address_to_replace(self):
         self.wait_well()
         vni = self.network("front")["vxid"]
