@@ -166,6 +166,17 @@ class Connections(ThreeNodes):
         self.assertEqual("goes on", self.fate(kept))
 
     @slow
+    def test_a_public_port_answers_at_a_second_address(self) -> None:
+        self.bed.sql(self.database, "REPLACE INTO cluster VALUES ('public_ports', '21900-21990')")
+        for host in self.hosts:
+            address, port = self.second_address(host), next(PORTS)
+            self.bed.run("infra", "ip", "route", "add", address, "via", self.bed.address(host))
+            self.addCleanup(self.bed.run, "infra", "ip", "route", "del", address)
+            self.client.call("POST", "/instances/flows/public-ports", {"port": port, "to": port})
+            self.addCleanup(self.client.call, "DELETE", f"/instances/flows/ports/{port}")
+            self.assertEqual("goes on", self.fate(self.connect(self.guest, port, ("infra",), address, str(port))))
+
+    @slow
     def test_only_connections_through_the_gateway_are_noted(self) -> None:
         network, port = self.client.call("GET", "/networks/front"), next(PORTS)
         near = self.enterContext(stand_ins.guest(self.nodes[1], self.client, "near", network))["ipv4"]
