@@ -24,8 +24,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::seconds;
 
-constexpr auto kFirstPoll = std::chrono::milliseconds(25);
-constexpr auto kPollPeriod = std::chrono::milliseconds(200);
+constexpr auto kMinCopyPoll = std::chrono::milliseconds(25);
+constexpr auto kMaxCopyPoll = std::chrono::milliseconds(200);
 constexpr auto kTellPeriod = seconds(1);
 /// A copy is cancelled if it makes no progress for this long, or if libvirtd reports nothing.
 constexpr auto kStallLimit = seconds(300);
@@ -244,7 +244,9 @@ Result<void> SnapshotTaker::Follow(const InstanceId& id, const std::stop_token& 
   compute::CopyProgress last;
   Clock::time_point moved = Clock::now();
   Clock::time_point told = moved;
-  for (auto period = kFirstPoll; Pause(period, stop); period = std::min(2 * period, kPollPeriod)) {
+  // The period grows slowly, so that the last pause adds little to a short copy.
+  for (auto period = kMinCopyPoll; Pause(period, stop);
+       period = std::min(period + period / 10, kMaxCopyPoll)) {
     const auto progress = hypervisor_.FollowCopy(id);
     // libvirtd may be restarting. QEMU makes the copy, and continues.
     if (!progress && progress.error().code != Code::kUnavailable) {
