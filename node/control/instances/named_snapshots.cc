@@ -93,11 +93,10 @@ InstancesByLineage MatchName(const Caller& caller, const std::string& name,
 Result<InstanceId> OnlyLineage(const InstancesByLineage& matches, const std::string& ref) {
   if (matches.size() == 1) return matches.begin()->first;
   if (matches.empty()) {
-    return Fail(
-        Code::kNotFound,
-        "instance {:.255} not found, and it has left no named snapshot; sf image list shows "
-        "those without a name",
-        ref);
+    return Fail(Code::kNotFound,
+                "instance {:.255} not found, and no named snapshot is listed for it; sf instance "
+                "snapshots shows all, with the names that their instances had then",
+                ref);
   }
   std::vector<std::string> choices;
   choices.reserve(matches.size());

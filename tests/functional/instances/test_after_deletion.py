@@ -116,6 +116,9 @@ class AfterDeletion(SnapshotCase):
         self.instance("delete box")
         self.instance("delete-snapshot box before")
         self.assertEqual(["other"], [one["instance_name"] for one in self.listed()])
+        self.instance("delete other")
+        self.assertIn("sf instance snapshots", self.refused(NOT_FOUND, "restore other"))
+        self.assertEqual(["box"], [one["instance_name"] for one in self.listed()])
 
     def test_a_guest_is_not_restored_twice(self):
         self.snapshot("one")
