@@ -50,6 +50,12 @@ bool IsAgentExpected(const store::Picture& rows, const std::string& uuid) {
          instance.power_state != "paused";
 }
 
+bool HasStaleWarning(const http::Response& response) {
+  return std::ranges::any_of(response.headers, [](const auto& header) {
+    return header.first == "Warning" && header.second.starts_with("110 ");
+  });
+}
+
 http::Response WithoutWait(http::Response response, std::string_view why) {
   response.headers.emplace_back("Warning",
                                 ToWarningHeader({fmt::format("wait has no effect: {}", why)}));
@@ -89,6 +95,8 @@ class Waits::Waiter : public http::Deferred, public std::enable_shared_from_this
     if (request_.method == endpoints::kGet) return present;
     // The change was made, and an error would make the client repeat it.
     if (present.status != 200) return first_;
+    // Unless a poll has ended the wait, cached rows may be older than the change.
+    if (is_last && HasStaleWarning(present)) return first_;
     // Only the first response has a new password, and the warnings about the request.
     const json first = ObjectIn(first_);
     if (IsGiven(first, "password")) object["password"] = first["password"];

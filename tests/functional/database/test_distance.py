@@ -119,6 +119,18 @@ class Distance(ThreeNodes):
         self.assertEqual([404, 404], [refused, create().status])
 
     @slow
+    def test_a_wait_never_shows_the_state_before_its_change(self) -> None:
+        made = self.team.call("POST", "/instances?wait=600", BOX)
+        self.assertEqual("created", made["state"])
+        self.line.delay = 2  # A read waits one second for the database.
+        try:
+            deleted = self.team.call("DELETE", f"/instances/{made['uuid']}?wait=0.1")
+        finally:
+            self.line.delay = DELAY
+        self.team.wait(made["uuid"], "deleted")
+        self.assertIn(deleted["state"], ("delete-wait", "deleted"))
+
+    @slow
     def test_status_names_the_distance_as_the_cause_of_slow_calls(self) -> None:
         self.beside.stop()
         self.addCleanup(setattr, self.line, "delay", DELAY)
