@@ -249,6 +249,8 @@ def check_file(path, text):
     for number, line in enumerate(lines, 1):
         if PRIVATE_PATH.search(line):
             yield number, "a path of one machine: nothing here may depend on where it was written"
+        if path.endswith(".md") and "```" in line and not re.fullmatch(r"\s*```+\w*", line):
+            yield number, "text beside a code fence: restore the line breaks of the block"
     if EMPTY_NAME.search(camel(pathlib.PurePath(path).stem)):
         yield 1, "Manager, Helper and Util name nothing: say what it is"
     if path.endswith((".h", ".cc")):

@@ -39,6 +39,10 @@ class Rules(unittest.TestCase):
         adding = "ALTER TABLE t ADD COLUMN a CHAR(4) NOT NULL DEFAULT ';,',\n  ADD KEY k (a, b);\n"
         self.passes(path, head + adding)
 
+    def test_a_code_block_that_was_wrapped_like_prose(self):
+        self.catches("code fence", "docs/a.md", "```yaml network: version: 2\n```\n")
+        self.passes("docs/a.md", "```yaml\nnetwork:\n  version: 2\n```\n")
+
     def test_a_header_needs_pragma_once(self):
         self.catches("#pragma once", "node/x.h", HEAD)
         self.passes("node/x.h", HEAD + "#pragma once\n")
