@@ -33,7 +33,8 @@ class LanGuests(SfCommands, LanNodes):
         self.network()
 
     def output(self, *words: str) -> str:
-        done = subprocess.run([SF, *words], env=self.environment(HOME=self.home), stdin=subprocess.DEVNULL, text=True,
+        environment = self.environment(HOME=self.home, SHAKENFIST_ASYNC="block")
+        done = subprocess.run([SF, *words], env=environment, stdin=subprocess.DEVNULL, text=True,
                               capture_output=True, timeout=BOOT_SECONDS, check=False)
         self.assertEqual(0, done.returncode, f"{words}\n{done.stdout}{done.stderr}")
         return done.stdout
