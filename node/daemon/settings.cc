@@ -193,6 +193,8 @@ NodeRecord DescribeNode(const Config& config, const KeyRing& keys, std::uint64_t
   if (const auto ipv6 = net::PublicIpv6Address(config.node_egress_nic))
     node.public_ip6 = ToString(*ipv6);
   for (const IpAddress own : net::OwnIpv4Addresses()) node.addresses4.push_back(ToString(own));
+  // Any node may come to answer at this address, so no guest on a LAN must get it.
+  if (config.publish_address) node.addresses4.push_back(ToString(*config.publish_address));
   for (const Ipv6Address& own : net::OwnIpv6Addresses()) node.addresses6.push_back(ToString(own));
   node.virt_type = virt_type == compute::VirtType::kKvm ? "kvm" : "qemu";
   return node;

@@ -390,7 +390,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
       Describe(store::Records(rows->List(store::NetworkFilter{})),
                AvoidDeadNodes(rows->Guests(), *cluster_()), settings_.dns_servers, mtu);
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
-  // Only now, because the old report of a node that is down must not disable PUBLISH_ADDRESS.
+  // Only now, because the reports include PUBLISH_ADDRESS, and must not disable it.
   wish.shield.nodes.merge(ReportedIpv4Addresses(rows->nodes));
   const std::set<IpAddress> public_addresses = PublicAddressesOf(rows->nodes);
   std::size_t published = 0;

@@ -44,7 +44,7 @@ Result<IpAddress> ChooseOnLan(Session& session, const LockedNetwork& network, co
   }
   if (!skipped.contains(*address)) return *address;
   return Because(Reason::kAddressInUse,
-                 Fail(Code::kConflict, "{} is the address of a node", wanted));
+                 Fail(Code::kConflict, "{} is the address of a node or PUBLISH_ADDRESS", wanted));
 }
 
 Result<IpAddress> Choose(Session& session, const LockedNetwork& network,

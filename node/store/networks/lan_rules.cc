@@ -35,7 +35,8 @@ Result<void> CheckRangeIsFree(Session& session, const NetworkId& id, const Lan& 
     return refuse("overlaps the floating network " + ToString(floating));
   for (const IpAddress address : TRY(SelectNodeAddresses(session))) {
     if (lan.range.Contains(address))
-      return refuse(fmt::format("contains {}, the address of a node", ToString(address)));
+      return refuse(
+          fmt::format("contains {}, the address of a node or PUBLISH_ADDRESS", ToString(address)));
   }
   for (const Network& other : TRY(SelectLans(session))) {
     if (other.uuid == id || !other.lan) continue;

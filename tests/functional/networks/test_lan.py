@@ -143,6 +143,19 @@ class Lan(SfCommands, LanNodes):
         self.admin.call("PUT", "/networks/lan", {**REQUEST, "dns_server": f"{LAN}.201"})
         self.assertEqual(f"{LAN}.202", self.client.call("POST", "/instances", instance("two"))["interfaces"][0]["ipv4"])
 
+    @slow
+    def test_no_guest_gets_the_publish_address(self) -> None:
+        self.network()
+        third = self.nodes[2]
+        third.stop()
+        third.start({"PUBLISH_ADDRESS": f"{LAN}.200"})
+        self.addCleanup(third.stop)
+        self.wait_well()
+        self.assertIn("PUBLISH_ADDRESS", self.admin.refused(409, "PUT", "/networks/lan",
+                                                            {**REQUEST, "range": f"{LAN}.190-{LAN}.219"}))
+        self.assertIn("PUBLISH_ADDRESS", self.client.refused(409, "POST", "/instances", instance(address=f"{LAN}.200")))
+        self.assertEqual(f"{LAN}.201", self.client.call("POST", "/instances", instance())["interfaces"][0]["ipv4"])
+
     def test_sf_and_lab_files_keep_the_bridge(self) -> None:
         create = ("network", "create", "lan", f"{LAN}.0/24", "--bridge", "br0", "--range", REQUEST["range"],
                   "--router", f"{LAN}.254", "--namespace", "team")
