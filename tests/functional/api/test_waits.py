@@ -6,7 +6,7 @@ import json
 import time
 
 from support import disk_images
-from support.cluster import cluster
+from support.cluster import cluster, wait_for
 from support.image_server import Held, Status
 from support.three_nodes import ThreeNodes
 from support.waiting import Pending, await_waiting
@@ -80,6 +80,20 @@ class Waits(ThreeNodes):
         pending = self.begin("POST", "/instances", self.wanted)
         self.node.stop()
         self.assertIn(pending.response().json["state"], UNFINISHED)
+
+    def test_a_wait_outlasts_an_outage_of_the_database(self) -> None:
+        pending = self.begin("POST", "/instances", self.wanted)
+        wait_for(lambda: self.client.request("GET", "/instances/box").status == 200, 10, "the instance is cached")
+        self.bed.hosts("db", "stop")
+        try:
+            wait_for(lambda: self.node.figure("database_up") == 0, 30, "the node notices the outage")
+            shown = self.client.request("GET", "/instances/box?wait=0.1")
+        finally:
+            self.bed.hosts("db", "start")
+        self.download.release()
+        self.assertEqual("created", pending.response().json["state"])
+        self.assertIn(shown.json["state"], UNFINISHED)
+        self.assertIn("Stale", shown.warning)
 
     def test_the_wait_is_not_in_the_latency_that_alerts_read(self) -> None:
         metric = 'api_request_seconds_sum{method="POST",route="/instances"}'
