@@ -241,6 +241,9 @@ class Agent:
         if command in quick:
             self.attempt(quick[command], request)
         elif command in slow:
+            # Only a flush runs beside an operation. After any other command, an unfinished upload never goes on.
+            if not str(request.get("unique")).startswith("flush "):
+                self.upload = None
             threading.Thread(target=self.attempt, args=(slow[command], request), daemon=True).start()
         elif command != "pong":
             self.send("unknown-command", request, message=f"{command} is unknown")

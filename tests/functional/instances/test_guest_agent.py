@@ -174,3 +174,15 @@ class GuestAgent(unittest.TestCase):
         self.send("get-file", path=path)
         self.assertEqual(data, b"".join(map(base64.b64decode, iter(lambda: self.receive()["chunk"], None))))
         self.assertIn("is not a file", self.ask("get-file", path="/dev/zero")["message"])
+
+    def test_the_next_operation_removes_a_cancelled_upload_but_a_flush_does_not(self):
+        self.start()
+        path = self.folder / "essay"
+        self.send("put-file", path=str(path), stat_result={})
+        self.ask("execute", unique="flush 1", **{"command-line": "true"})
+        self.send("put-file", path=str(path), chunk=base64.b64encode(b"whole").decode())
+        self.ask("put-file", path=str(path), chunk=None)
+        self.send("put-file", path=str(path), stat_result={})
+        self.send("put-file", path=str(path), chunk=base64.b64encode(b"half").decode())
+        self.assertEqual("essay\n", self.execute(f"ls -A {self.folder}")["stdout"])
+        self.assertEqual(b"whole", path.read_bytes())
