@@ -91,13 +91,18 @@ function entryTable(entries, onOpen, onDownload) {
   ], entries, (one) => one.name, "No files here yet.");
 }
 
+function describeLoss(existing, links) {
+  const files = existing.filter((one) => !links.includes(one));
+  return [files.length > 0 && `The guest's version of ${files.map(({ name }) => name).join(", ")} is lost. Owner and permissions stay. `,
+    ...links.map(({ name }) => `${name} is a symbolic link. A new file replaces the link, and its target does not change. `)];
+}
+
 async function upload(instance, directory, files, { say }) {
   files.forEach(checkSize);
   await withProgress(`Upload to ${directory}`, async (progress) => {
     progress.report("Checking the directory");
-    const existing = await findExisting(instance, directory, files, progress.signal);
-    const loss = `The guest's version of ${existing.map(({ name }) => name).join(", ")} is lost. Owner and permissions stay.`;
-    if (existing.length > 0 && !await confirm("Replace", named(existing, "file"), loss, () => {})) return;
+    const { existing, links } = await findExisting(instance, directory, files, progress.signal);
+    if (existing.length > 0 && !await confirm("Replace", named(existing, "file"), describeLoss(existing, links), () => {})) return;
     for (const file of files) await putFile(instance, directory, file, existing.includes(file), progress);
     say(`Uploaded ${named(files, "file")}`);
   });

@@ -25,7 +25,7 @@ find . -mindepth 1 -maxdepth 1 -exec stat -L -c '%f %s %Y %n/' {} + 2>/dev/null 
 // Arguments: PATH...
 const EXIST = `for path; do
   if test -d "$path"; then printf '%s is a directory' "$path" >&2; exit 1; fi
-  if test -e "$path" || test -L "$path"; then echo yes; else echo no; fi
+  if test -L "$path"; then echo link; elif test -e "$path"; then echo file; else echo free; fi
 done`;
 
 // Arguments: USER PART PATH MAY_REPLACE
@@ -54,10 +54,11 @@ export async function listDirectory(instance, wanted, signal) {
   return { directory, entries };
 }
 
-/** Returns those of the `files` whose name is taken in `directory`. */
+/** Returns those of the `files` whose name is taken in `directory` as `existing`, and those taken by a symbolic link as `links`. */
 export async function findExisting(instance, directory, files, signal) {
   const lines = (await runScript(instance, EXIST, files.map(({ name }) => joinPath(directory, name)), signal)).split("\n");
-  return files.filter((file, index) => lines[index] === "yes");
+  return { existing: files.filter((file, index) => lines[index] !== "free"),
+    links: files.filter((file, index) => lines[index] === "link") };
 }
 
 /** The file gets its name only when it is complete. `progress` is that of withProgress(). */

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The serial console or the screen of one instance, in the whole window.
 
+import { isBooting } from "./access.js";
 import { hasReadyAgent } from "./agent.js";
 import { call, get, openStream, path } from "./api.js";
+import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { badge, button, copyable, field, h, morph } from "./dom.js";
 import { makeKeys } from "./keys.js";
@@ -14,7 +16,8 @@ import { loadTerminal } from "./terminal.js";
 const LOADERS = { console: loadTerminal, screen: loadScreen };
 const REGULAR_END = 1000; // a code of WebSocket
 const BROKEN = 1006; // another one: the node has said nothing
-const RETRY_PAUSE = 2000; // milliseconds, like the next two
+const RETRY_PAUSE = 2000; // milliseconds, like the next three
+const BOOT_PERIOD = 3000;
 const LONGEST_OUTAGE = 300000;
 const STEADY = 10000; // A connection that ends sooner is part of the same outage.
 // Browsers do not show the node's reason if it refuses a WebSocket.
@@ -27,7 +30,7 @@ function showHelp(place, instance, kind) {
   morph(place, login?.user && h("span", null, "User ", h("code", null, login.user)),
     password && h("span", null, "Password ", copyable(password, "the password")),
     !password && hasReadyAgent(instance) &&
-      button("New password", () => askNewPassword(instance, { changed: () => showHelp(place, instance, kind) }), { class: "link" }),
+      action("New password", () => askNewPassword(instance, { changed: () => showHelp(place, instance, kind) }), { class: "link" }),
     kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit uses the whole window."));
 }
 
@@ -39,6 +42,7 @@ export function showStream(place, { live, rename }, ref, kind) {
   const keys = makeKeys((code) => use("press", code), () => use("focus"));
   let connection = {}; // the present one: its stream, and its view, which is a terminal or a screen
   const help = h("p", { class: "help" });
+  let latest = null; // the instance
 
   morph(place, state, h("p", { class: "actions", role: "group", "aria-label": "Actions" },
     button("Reconnect", () => connect()), input, document.fullscreenEnabled && button("Full screen", toggleFullScreen),
@@ -51,6 +55,18 @@ export function showStream(place, { live, rename }, ref, kind) {
   });
   rename(kind);
   connect();
+  live.watch(followBoot, showLogin, undefined, BOOT_PERIOD);
+
+  function showLogin(instance) {
+    latest = instance ?? latest;
+    if (instance) showHelp(help, instance, kind);
+  }
+
+  /** The login user and the agent appear during the boot. The state of the connection already shows any error. */
+  function followBoot() {
+    const isIncomplete = latest && (isBooting(latest) || (latest.login?.from_agent && !hasReadyAgent(latest)));
+    return isIncomplete && connection.stream?.readyState === WebSocket.OPEN ? get(path("instances", ref)).catch(() => null) : null;
+  }
 
   // A connection of this page that is still open may be taken over without a question.
   function connect(take = connection.stream?.readyState === WebSocket.OPEN) {
@@ -65,7 +81,7 @@ export function showStream(place, { live, rename }, ref, kind) {
     try {
       const [open, instance] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
       if (connection === present) rename(`${instance.name}: ${kind}`);
-      showHelp(help, instance, kind);
+      showLogin(instance);
       const ticket = await call("POST", path("instances", ref, "ticket"), { to: kind, take });
       if (connection !== present) return;
       present = replace({ stream: openStream(ticket.path), sizeItem: `shakenfist.console.${instance.uuid}` });

@@ -25,6 +25,17 @@ LARGE_CLUSTER = """{
   };
 }"""
 
+# The fields of window.guest replace those of the real instance.
+BOOTING_GUEST = """{
+  const real = window.fetch;
+  window.guest = { has_agent: true };
+  window.fetch = async (url, options) => {
+    const response = await real(url, options);
+    const isInstance = response.ok && /instances.[-0-9a-f]+$/.test(url);
+    return isInstance ? Response.json({ ...await response.json(), ...window.guest }) : response;
+  };
+}"""
+
 
 class PageTest(InBrowser, SfTest):
     def asked(self) -> Node:
@@ -174,6 +185,20 @@ class Files(PageTest):
         self.assertNotIn("for-instance", str(self.client.call("GET", "/artifacts")))
         self.look_on_both("files")
 
+    def test_the_question_says_that_a_link_is_replaced_and_not_its_target(self) -> None:
+        self.open_box(self.offer("tiny", guest("tiny")), memory=128, side_channels=["sf-agent"])
+        self.browser.click("Files")
+        self.wait_listing()
+        self.in_guest("echo old >/tmp/target; ln -s target /tmp/link")
+        self.browser.fill("directory", "/tmp")
+        self.browser.press("Enter")
+        self.upload("link", b"new")
+        self.browser.wait_text("link is a symbolic link")
+        self.assertNotIn("permissions stay", self.browser.text())
+        self.browser.click("Replace")
+        self.wait_listing()
+        self.assertEqual("old\nnew", self.in_guest("cat /tmp/target /tmp/link"))
+
     def test_a_student_breaks_debian_restores_it_and_gets_her_file_back(self) -> None:
         browser, essay = self.browser, os.urandom(5 << 20)
         self.open_box(self.offer("debian13.qcow2", guest("debian13")), memory=512, side_channels=["sf-agent"],
@@ -246,6 +271,16 @@ class Views(PageTest):
         self.browser.click("Disks")
         self.browser.wait_texts(".tabs [aria-current], .loading", ["Disks", "Loading …"])
         self.assertEqual(heading, self.browser.texts(".title"))
+
+    def test_a_console_that_was_opened_during_the_boot_offers_a_password_after_it(self) -> None:
+        browser = self.browser
+        self.open_box()
+        browser.js(BOOTING_GUEST)
+        browser.click("Console", "a.main")
+        browser.wait_texts(".connection", ["Connected"])
+        self.assertEqual([], browser.texts(".help button"))
+        browser.js("Object.assign(window.guest, {agent_state: 'ready', login: {boot: 'complete', user: 'debian'}})")
+        browser.wait_texts(".help code, .help button", ["debian", "New password"])
 
     def test_a_user_on_a_phone_finds_her_account_and_reads_no_internal_words(self) -> None:
         browser = self.browser
