@@ -153,11 +153,11 @@ class LabFiles(LabFileTest):
         self.assertEqual(["new"], list(self.uuids()))
 
     def test_a_group_grows_before_its_members_shrink(self):
-        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"cpus": 4})
-        self.apply({"name": "lab", "groups": [{"name": "web", "instance": {**BLANK, "cpus": 4}}]})
-        for cpus, keep in ((1, 2), (5, 1)):
-            lab = {"name": "lab", "groups": [{"name": "web", "keep": keep, "instance": {**BLANK, "cpus": cpus}}]}
-            self.assertIn("limit for cpus", self.refusal(lab, "--dry-run"))
+        self.admin.call("PUT", f"/auth/namespaces/{self.client.namespace}/limits", {"memory": 512})
+        self.apply({"name": "lab", "groups": [{"name": "web", "instance": {**BLANK, "memory": 512}}]})
+        for size, keep in ((128, 2), (640, 1)):
+            lab = {"name": "lab", "groups": [{"name": "web", "keep": keep, "instance": {**BLANK, "memory": size}}]}
+            self.assertIn("limit for MB of memory", self.refusal(lab, "--dry-run"))
 
     def test_a_network_that_is_in_use_stays(self):
         infra = {"name": "infra", "networks": [{"name": "shared", "netblock": "10.3.0.0/24"}]}
