@@ -233,7 +233,7 @@ stage_upgrade() {
     tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)"
   done
   tests/guests/tiny
-  for release in 5172b2d 11500d1; do
+  for release in 5172b2d 11500d1 6629ef9; do
     tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)" build/$release/templates
   done
   tests/package/line build/"$preset"/shakenfist_*.deb
@@ -242,7 +242,7 @@ stage_upgrade() {
   rm -rf build/released && dpkg-deb -x "$(tests/package/of 11c2b25)" build/released
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
   SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run -k older_sf test_lab_histories
-  for release in 11500d1 5172b2d; do
+  for release in 6629ef9 11500d1 5172b2d; do
     rm -rf build/released && dpkg-deb -x "$(tests/package/of $release)" build/released
     SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
     [ $release != 11500d1 ] || SF_NODE_11500D1=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset \

@@ -176,8 +176,13 @@ class Released(unittest.TestCase):
 
     def test_the_groups_and_instances_of_a_lab_count_as_unchanged(self):
         """A member has the digest of its group's request, so one new default in a request would replace them all."""
-        lab = json.loads((RELEASED / "11500d1.json").read_text())["lab"]
-        node = self.node("lab_11500d1")
+        for commit in ("11500d1", "6629ef9"):
+            with self.subTest(commit):
+                lab = json.loads((RELEASED / f"{commit}.json").read_text())["lab"]
+                self.assert_unchanged(self.node(f"lab_{commit}"), lab)
+            self.doCleanups()
+
+    def assert_unchanged(self, node, lab):
         node.storage.mkdir()
         (node.storage / "backup").write_text(lab["backup"])
         done = node.tool("restore", f"{node.options['STORAGE_PATH']}/backup")
