@@ -3,7 +3,8 @@
 """Runs clang-tidy, shellcheck, flake8 and eslint on the files that were added after release 0.1.0:
 lint.py BUILD. BUILD is a folder with compile_commands.json. Run it at the top of the sources.
 
-The folder $SF_LINT_CACHE remembers the files that have passed, by the content of all that the linter reads."""
+The folder $SF_LINT_CACHE remembers the files that have passed, by the content of all that the linter reads.
+With SF_LONG=1, clang-tidy's analyzer follows calls deeply, which takes about twice as long."""
 
 import collections
 import concurrent.futures
@@ -16,6 +17,8 @@ import subprocess
 import sys
 
 LAST_UNLINTED = "ebc1711"
+ANALYSIS = "deep" if os.environ.get("SF_LONG") else "shallow"
+MIN_UNIT_FILES = 16
 RULES = (".clang-tidy", ".flake8", ".eslintrc.json", __file__)
 PROVISION = pathlib.Path(__file__).resolve().parents[2] / "vagrant/provision.sh"
 
@@ -40,8 +43,9 @@ def new_files(base):
 def clang_tidy(source, checked, build):
     """Reports only findings in the files `checked`, so that old headers stay out."""
     line_filter = json.dumps([{"name": path} for path in checked])
+    flags = ("-w", "-ferror-limit=0", '-DSF_RELEASE=""', "-Xclang", "-analyzer-config", "-Xclang", f"mode={ANALYSIS}")
     return ["clang-tidy", "--quiet", "-p", build, "--header-filter=.*", f"--line-filter={line_filter}",
-            "--extra-arg=-w", '--extra-arg=-DSF_RELEASE=""', source]
+            *(f"--extra-arg={flag}" for flag in flags), source]
 
 
 def linter_of(path, build):
@@ -64,18 +68,24 @@ def findings(command):
     return f"FAILED: {' '.join(command)}\n{done.stdout}" if done.returncode else ""
 
 
-def batches(paths, build):
-    """Yields the C++ files of each folder, and a command that checks them as one source."""
-    folders = collections.defaultdict(list)
+def units(paths):
+    """Groups the C++ files by directory, the largest group first. A small directory joins the unit of its parent."""
+    groups = collections.defaultdict(list)
     for path in paths:
         if path.endswith((".cc", ".h")):
-            folders[os.path.dirname(path)].append(path)
-    for folder, files in sorted(folders.items(), key=lambda item: -len(item[1])):
-        # Clang's analyzer looks into included sources only if the including file has this name.
-        source = pathlib.Path(build, "lint", folder, "UnifiedSource.cc")
-        source.parent.mkdir(parents=True, exist_ok=True)
-        source.write_text("".join(f'#include "{os.path.abspath(path)}"\n' for path in files))
-        yield files, clang_tidy(str(source), files, build)
+            groups[os.path.dirname(path)].append(path)
+    while small := [name for name, files in groups.items() if "/" in name and len(files) < MIN_UNIT_FILES]:
+        deepest = max(small, key=lambda name: name.count("/"))
+        groups[os.path.dirname(deepest)] += groups.pop(deepest)
+    return sorted(groups.values(), key=len, reverse=True)
+
+
+def unit_findings(files, build):
+    # Clang's analyzer looks into included sources only if the including file has this name.
+    source = pathlib.Path(build, "lint", os.path.dirname(files[0]), "UnifiedSource.cc")
+    source.parent.mkdir(parents=True, exist_ok=True)
+    source.write_text("".join(f'#include "{os.path.abspath(path)}"\n' for path in files))
+    return findings(clang_tidy(str(source), files, build))
 
 
 class Passes:
@@ -90,7 +100,7 @@ class Passes:
                                       commands.read_text().replace(os.getcwd(), ".") if commands.exists() else "")))
         self.include_path = [".", *(flag[2:] for flag in flags if flag.startswith("-I."))]
         packages = subprocess.check_output([PROVISION, "packages", "build", "lint"], text=True).split()
-        self.tools = [flags, subprocess.check_output(["dpkg-query", "--show", "clang-tidy-*", *packages])]
+        self.tools = [ANALYSIS, flags, subprocess.check_output(["dpkg-query", "--show", "clang-tidy-*", *packages])]
 
     def mark(self, path):
         contents = [pathlib.Path(each).read_bytes() for each in (*RULES, *self.inputs(path))]
@@ -124,8 +134,13 @@ def lint(base, build, cache):
     return dict.fromkeys(commands, "") | results
 
 
-def passed_together(files, found):
-    """If the files do not compile as one, if only because two of them use one name, none has passed."""
+def passed_together(files, build):
+    """Returns the files that pass as one source. Those whose names collide there become a unit of their own."""
+    found = unit_findings(files, build)
+    colliding = [path for path in files if re.search(rf"/{re.escape(path)}:.*clang-diagnostic-error", found)]
+    if 0 < len(colliding) < len(files):
+        others = [path for path in files if path not in colliding]
+        return passed_together(others, build) + passed_together(colliding, build)
     unnamed = [path for path in files if f"{path}:" not in found]
     if found and ("clang-diagnostic-error" in found or "treated as error" not in found or unnamed == files):
         return []
@@ -133,14 +148,13 @@ def passed_together(files, found):
 
 
 def run_linters(commands, build):
-    """Most of clang-tidy's time goes into the headers of libraries, so it first checks a folder's files together.
+    """Most of clang-tidy's time goes into the headers of libraries, so it first checks a unit's files together.
     It then checks alone each file that has not passed there."""
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        together = [(files, pool.submit(findings, command)) for files, command in batches(commands, build)]
         results = {}
-        for files, found in together:
-            results |= dict.fromkeys(passed_together(files, found.result()), "")
-            print(f"{len(results)} of {len(commands)} files have passed, up to {os.path.dirname(files[0])}", flush=True)
+        for passed in pool.map(lambda files: passed_together(files, build), units(commands)):
+            results |= dict.fromkeys(passed, "")
+            print(f"{len(results)} of {len(commands)} files have passed", flush=True)
         others = {path: command for path, command in commands.items() if path not in results}
         return results | dict(zip(others, pool.map(findings, others.values())))
 

@@ -78,10 +78,19 @@ class Lint(unittest.TestCase):
         for name, (_, rule) in MISTAKES.items():
             self.assertIn(rule, found[f"tests/{name}"])
 
-        # A batch that missed a kind of mistake would hide it, because its files are then not checked alone.
+        # A unit that missed a kind of mistake would hide it, because its files are then not checked alone.
         for name in ("a.cc", "b.cc", "a.h"):
-            (_, command), = lint.batches([f"tests/{name}"], ".")
-            self.assertIn(MISTAKES[name][1], lint.findings(command))
+            self.assertIn(MISTAKES[name][1], lint.unit_findings([f"tests/{name}"], "."))
+
+    def test_small_directories_share_a_unit(self):
+        large = [f"node/large/{number}.h" for number in range(lint.MIN_UNIT_FILES)]
+        small = ["node/a/a.h", "node/b/c/c.h"]
+        self.assertEqual([large, small, ["net/d.h"]], lint.units(["net/d.h", *small, *large]))
+
+    def test_a_colliding_name_hides_no_mistake(self):
+        for name, text in {"a.cc": "int same;\n", "b.cc": MISTAKES["b.cc"][0], "c.cc": "int same;\n"}.items():
+            pathlib.Path(name).write_text(text)
+        self.assertEqual(["a.cc", "c.cc"], lint.passed_together(["a.cc", "b.cc", "c.cc"], "."))
 
 
 if __name__ == "__main__":
