@@ -6,6 +6,8 @@
 # Builds with batches compile all files of a folder as one, so their names must differ, also in unnamed namespaces.
 # Batches of a fixed size would shift with each new file, and make unrelated files collide.
 pkg_check_modules(CATCH2 REQUIRED IMPORTED_TARGET catch2)
+find_package(Catch2 REQUIRED)
+include(${Catch2_DIR}/Catch.cmake)
 
 # Catch2's main is compiled once for all programs, because it takes longer than most of our tests.
 add_library(sf_test_main OBJECT unit_main.cc paths.cc)
@@ -19,6 +21,16 @@ else()
   sf_precompile(sf_test_headers catch2/catch_test_macros.hpp)
 endif()
 
+# sf_add_cases(NAME LABEL): makes each case of NAME_tests a test of CTest.
+function(sf_add_cases name label)
+  if(SF_SANITIZE) # The build runs the program to list its cases, and sanitizers need fixed addresses.
+    set_target_properties(${name}_tests PROPERTIES CROSSCOMPILING_EMULATOR "setarch;--addr-no-randomize")
+  endif()
+  # Catch2 2 succeeds if it finds no case, as it does for a name with a semicolon.
+  catch_discover_tests(${name}_tests TEST_PREFIX ${name}.
+    PROPERTIES LABELS ${label} TIMEOUT 1800 FAIL_REGULAR_EXPRESSION "No test cases matched|Invalid Filter")
+endfunction()
+
 add_custom_target(unit_tests)
 
 # sf_unit_tests(FOLDER LIBRARY [SOURCE...]): makes unit/<last part of FOLDER>_tests, and a target of this name.
@@ -31,7 +43,7 @@ function(sf_unit_tests folder library)
   target_link_libraries(${name}_tests PRIVATE sf_test_main ${library})
   target_compile_options(${name}_tests PRIVATE -O0) # They take longer to compile than to run.
   sf_use_precompiled(${name}_tests sf_test_headers)
-  add_test(NAME ${name} COMMAND ${name}_tests)
+  sf_add_cases(${name} unit)
   add_dependencies(unit_tests ${name}_tests)
 endfunction()
 
@@ -73,8 +85,9 @@ target_link_libraries(sim_tests PRIVATE sf_test_main sf_sim)
 target_compile_options(sim_tests PRIVATE -O2)
 add_executable(sim_seeds sim/seeds_main.cc)
 target_link_libraries(sim_seeds PRIVATE sf_sim)
-add_test(NAME sim COMMAND sim_tests)
+sf_add_cases(sim sim)
 add_test(NAME sim_seeds COMMAND sim_seeds --short)
+set_tests_properties(sim_seeds PROPERTIES LABELS sim)
 
 # Files that use a database have their own batch, because rows and the kernel's objects share names such as Network.
 file(GLOB SF_HOST_SOURCES CONFIGURE_DEPENDS host/*.cc)

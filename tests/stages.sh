@@ -11,21 +11,21 @@ format         sources  packages:format program:clang-format-19
 tidy           sources  packages:tidy program:/usr/bin/python3
 build          sources  compiler
 unit           tests    compiler packages:unit program:qemu-img program:isoinfo
-sim            tests    compiler
+sim            tests    compiler packages:unit
 host           tests    hosts compiler packages:host
 scripts        tests    hosts packages:package packages:format packages:tidy
 package        tests    hosts compiler packages:systemd
 functional     tests    hosts compiler packages:functional
 alone          -        hosts compiler packages:functional
-quickstart     -        hosts compiler packages:quickstart packages:page
+quickstart     -        hosts compiler packages:quickstart packages:page packages:pytest
 lint           -        apt packages:lint compiler
 cppcheck       -        packages:lint program:cppcheck
 address        -        compiler packages:unit packages:sanitizers
-release        -        compiler
+release        -        compiler packages:pytest
 asan           -        compiler packages:unit packages:sanitizers
 tsan           -        compiler packages:unit packages:sanitizers
 fuzz           -        compiler packages:sanitizers
-api_fuzz       -        hosts compiler packages:sanitizers
+api_fuzz       -        hosts compiler packages:sanitizers packages:pytest
 races          -        hosts compiler packages:functional
 chaos          -        hosts compiler packages:test
 upgrade        -        hosts compiler packages:test
@@ -78,7 +78,7 @@ sanitized() {
 make_guests() { tests/guests/tiny && tests/guests/tiny cirros; }
 
 # module STAGE.MODULE COMMAND...: runs the command, and tells tests/run which module has failed.
-module() { "${@:2}" || { echo "failed: $1"; return 1; }; }
+module() { row=$1 "${@:2}" || { echo "failed: $1"; return 1; }; }
 
 # Makes this many test hosts, linked to this machine, and sets the environment for the tests.
 bed() {
@@ -101,25 +101,23 @@ lanes() {
   printf '%s\n' $((each * $(nproc))) "$memory" "$disk" 8 | sort -n | head -n 1 | sed 's/^0$/1/'
 }
 
-# Runs the test cases of Catch2 programs in parallel: each program in $jobs processes. It is also a failure
-# if a program does not find one of its names again.
-in_shares() {
-  local program shares=$logs/shares
-  rm -rf "$shares" && mkdir "$shares"
-  for program; do
-    # With --list-test-names-only, the exit status is the number of names.
-    (sanitized "$program" --list-test-names-only '~[.]' || true) | sed 's/[],\["*\\]/\\&/g' |
-      split -n "r/$jobs" - "$shares/${program##*/}."
-    [ -s "$shares/${program##*/}.aa" ] || { echo "$program lists no test cases"; return 1; }
-  done
-  # The name of a share is that of its program, with an extension.
-  # shellcheck disable=SC2016  # the inner shell expands these
-  find "$shares" -type f -size +1c | sanitized xargs -P "$jobs" -I SHARE sh -c '
-    program=$0/$(basename "${1%.*}")
-    "$program" --input-file "$1" >"$1.log" 2>&1; status=$?
-    grep -v "^Filters: " "$1.log"
-    ! grep -q "^Invalid Filter\|^No test cases matched" "$1.log" && exit $status' "${program%/*}" SHARE
+# A new name for a JUnit file of this stage or module. tests/run sums these files.
+junit_file() { echo "$logs/${row:-$stage}.$(date +%s%N).xml"; }
+
+run_ctest() {
+  sanitized ctest --test-dir "build/$preset" --label-regex "$1" --no-tests=error --output-on-failure \
+    --output-junit "$(junit_file)" "${@:2}"
 }
+
+run_pytest() { SF_BUILD=$root/build/$programs sanitized pytest-3 -v --junit-xml="$(junit_file)" "$@"; }
+
+functional_tests() {
+  build "$programs" functional_programs && make_guests && run_pytest tests/functional "$@"
+}
+
+# package_tests MODULE OPTION...: they take long, so the log gets their output at once.
+package_tests() { build "$programs" deb && run_pytest --capture=no "tests/package/test_$1.py" "${@:2}"; }
+package_script() { package_tests scripts -k "test_$1 or [$1]"; }
 
 # ---- the stages ------------------------------------------------------------------------------
 
@@ -127,15 +125,14 @@ in_shares() {
 stage_format() { { sources '*.cc' && sources '*.h'; } | xargs -r clang-format-19 --dry-run -Werror; }
 
 stage_tidy() {
-  /usr/bin/python3 -B tests/tidy/check_test.py
-  /usr/bin/python3 -B tests/tidy/tiers_test.py
+  run_pytest tests/tidy/{check,tiers}_test.py
   /usr/bin/python3 -B tests/tidy/check.py
 }
 
 stage_lint() {
   configure dev
   /usr/bin/python3 -m mypy --strict --allow-any-generics --no-warn-return-any --cache-dir build/mypy images/agent
-  tests/tidy/lint_test.py
+  run_pytest tests/tidy/lint_test.py
   tests/tidy/lint.py build/dev
 }
 
@@ -157,7 +154,7 @@ stage_cppcheck() {
     -D__cppcheck__ -D__x86_64__ '-DNLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(...)=' node gossip compute net images
 }
 
-stage_unit() { build "$preset" unit_tests && in_shares "build/$preset/tests/unit"/*_tests; }
+stage_unit() { build "$preset" unit_tests && run_ctest unit --parallel "$jobs"; }
 # Gossip in virtual time: each guarantee by itself, and then all of them with mixed faults. --long adds
 # more seeds, figures, and a day of packet loss with 1000 members.
 stage_sim() {
@@ -167,10 +164,8 @@ stage_sim() {
     "$in/sim_seeds" --for "$sim_seconds"
     return
   fi
-  "$in/sim_tests"
-  if [ -z "${SF_LONG:-}" ]; then
-    "$in/sim_seeds" --short
-  else
+  run_ctest sim
+  if [ -n "${SF_LONG:-}" ]; then
     "$in/sim_seeds"
     "$in/sim_tests" '[long]'
   fi
@@ -182,15 +177,18 @@ stage_tsan() { preset=tsan stage_unit; }
 
 # The build that users install has another compiler and the optimiser, and so other warnings.
 stage_release() {
-  build release deb
-  tests/package/hardened build/release/shakenfist_*.deb
+  if will_run functional; then build release functional_programs; fi
+  programs=release package_tests hardened
 }
 
-# host_cases FILTER: runs these cases of tests/host on a new host.
+# host_cases FILTER: runs these cases of tests/host on a new host. They share servers, and therefore one process.
 host_cases() {
+  local report
+  report=$(junit_file)
   build "$preset" host_tests
   bed 1
-  sanitized "$hosts" exec h1 "$root/build/$preset/tests/host_tests" --durations yes --filenames-as-tags "$1"
+  sanitized "$hosts" exec h1 "$root/build/$preset/tests/host_tests" --filenames-as-tags "$1" \
+    --reporter junit --out "$report" || { sed -nE '/<(failure|error) /,/<\/(failure|error)>/p' "$report" && false; }
 }
 
 # A module is a file of tests/host.
@@ -206,97 +204,48 @@ stage_host() {
 }
 
 # The scripts behind the README's two commands.
-stage_scripts() {
-  tests/package/requirements
-  tests/package/provision
-}
+stage_scripts() { run_pytest tests/package/test_{requirements,provision,plugins}.py; }
 
 package_modules=(versions install run cluster database revival)
 stage_package() {
-  build "$preset" deb
-  local name deb=(build/"$preset"/shakenfist_*.deb) packages
+  local name
   [ $# != 0 ] || set -- "${package_modules[@]}"
   for name; do
-    packages=("${deb[0]}")
-    [ "$name" != versions ] || packages=()
-    [ "$name" != install ] || packages=("build/$preset")
-    # The first release whose data and programs every later one keeps working.
-    [[ $name != cluster || -z ${SF_LONG-} ]] || packages+=("$(tests/package/of 9911278)")
-    module "package.$name" "tests/package/$name" "${packages[@]}"
+    if [ "$name" = revival ]; then module package.revival package_script revival
+    else module "package.$name" package_tests "$name"; fi
   done
 }
 
+# SF_RELEASES: only these commits.
 stage_upgrade() {
-  build "$preset" deb
   local release
-  for release in ebc1711 11c2b25; do
-    tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)"
+  for release in ${SF_RELEASES:-ebc1711 11c2b25 5172b2d 11500d1 6629ef9}; do
+    SF_RELEASE=$release package_tests upgrade
+    [ "$release" != ebc1711 ] || { package_script line; continue; }
+    export SF_RELEASED=$root/build/released
+    rm -rf "$SF_RELEASED" && dpkg-deb -x "$(tests/package/of "$release")" "$SF_RELEASED"
+    functional_tests --row=test_released_programs
+    case $release in
+      11c2b25) functional_tests --row=test_lab_histories -k older_sf ;;
+      5172b2d) SF_OLDER_NODE=$SF_RELEASED/usr/bin/sf-node functional_tests --row=test_restore -k OlderNode ;;
+      11500d1) SF_NODE_11500D1=$SF_RELEASED/usr/bin/sf-node functional_tests --row=test_after_deletion -k FromRelease ;;
+    esac
   done
-  tests/guests/tiny
-  for release in 5172b2d 11500d1 6629ef9; do
-    tests/package/upgrade build/"$preset"/shakenfist_*.deb "$(tests/package/of $release)" build/$release/templates
-  done
-  tests/package/line build/"$preset"/shakenfist_*.deb
-  tests/package/line build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)"
-  build "$preset" functional_programs
-  rm -rf build/released && dpkg-deb -x "$(tests/package/of 11c2b25)" build/released
-  SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
-  SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run -k older_sf test_lab_histories
-  for release in 6629ef9 11500d1 5172b2d; do
-    rm -rf build/released && dpkg-deb -x "$(tests/package/of $release)" build/released
-    SF_RELEASED=$root/build/released SF_BUILD=$root/build/$preset tests/functional/run test_released_programs
-    [ $release != 11500d1 ] || SF_NODE_11500D1=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset \
-      tests/functional/run -k FromRelease test_after_deletion
-  done
-  SF_OLDER_NODE=$root/build/released/usr/bin/sf-node SF_BUILD=$root/build/$preset tests/functional/run -k OlderNode test_restore
-  if grep -q =bookworm /etc/os-release; then tests/package/next_debian build/"$preset"/shakenfist_*.deb; fi
+  [ -n "${SF_RELEASES-}" ] || package_script next_debian
 }
 
 # SF_SEEDS: other lives, such as "$(seq 20)".
-stage_life() {
-  build "$preset" deb
-  # shellcheck disable=SC2086  # a list of words
-  tests/package/life build/"$preset"/shakenfist_*.deb "$(tests/package/of ebc1711)" ${SF_SEEDS:-1 2 3}
-}
-
-stage_servers() {
-  build "$preset" deb
-  tests/guests/tiny
-  tests/package/servers build/"$preset"/shakenfist_*.deb
-  tests/package/reboots build/"$preset"/shakenfist_*.deb
-}
-
-stage_restarts() {
-  build "$preset" deb
-  tests/guests/tiny
-  tests/package/restarts build/"$preset"/shakenfist_*.deb lan
-  tests/package/restarts build/"$preset"/shakenfist_*.deb rented
-}
-
-stage_generations() {
-  build "$preset" deb
-  tests/guests/tiny
-  tests/package/generations build/"$preset"/shakenfist_*.deb
-}
-
-stage_sick() {
-  build "$preset" deb
-  tests/guests/tiny
-  tests/package/sick build/"$preset"/shakenfist_*.deb
-}
-
-stage_client() {
-  build "$preset" functional_programs
-  tests/guests/tiny
-  tests/package/client roots "build/$preset/node/cli/sf"
-  tests/package/client compilers
-}
-
-stage_provider() { build "$preset" deb && tests/guests/tiny && tests/package/provider build/"$preset"/shakenfist_*.deb; }
-stage_rotation() { build "$preset" deb && tests/package/rotation build/"$preset"/shakenfist_*.deb "$(tests/package/of 5172b2d)"; }
-stage_busy() { build release deb && tests/guests/tiny && tests/package/busy build/release/shakenfist_*.deb; }
-stage_machine() { build release deb && tests/guests/tiny && tests/package/machine build/release/shakenfist_*.deb; }
-stage_vagrant() { build release deb && tests/package/vagrant build/release/shakenfist_*.deb; }
+stage_life() { for seed in ${SF_SEEDS:-1 2 3}; do SF_SEED=$seed package_tests life; done; }
+stage_sick() { package_tests sick; }
+stage_servers() { package_script servers && package_tests reboots; }
+stage_restarts() { package_script restarts; }
+stage_generations() { package_script generations; }
+stage_client() { build "$programs" functional_programs && package_script client; }
+stage_provider() { package_script provider; }
+stage_rotation() { package_script rotation; }
+stage_busy() { programs=release package_script busy; }
+stage_machine() { programs=release package_script machine; }
+stage_vagrant() { programs=release package_script vagrant; }
 stage_arm64_machine() {
   tests/arm64/cross deb && tests/guests/tiny arm64 && tests/arm64/machine build/arm64/test/shakenfist_*.deb
 }
@@ -304,58 +253,55 @@ stage_arm64_machine() {
 # Runs the unit tests as arm64 programs, and then nodes of this machine with arm64 guests.
 stage_arm64() {
   tests/arm64/cross unit
-  build "$preset" functional_programs
   tests/guests/tiny arm64
-  SF_LONG=1 SF_BUILD=$root/build/$preset tests/functional/run test_arm64
+  SF_LONG=1 functional_tests --row=test_arm64
 }
 
 # The test has no network, so it cannot fetch the guest's kernel.
 stage_quickstart() {
   if [ "$(uname -m)" = aarch64 ]; then tests/guests/tiny arm64; else tests/guests/tiny; fi
-  tests/package/quickstart
+  run_pytest --capture=no tests/package/test_quickstart.py
 }
 
-stage_installation() { tests/package/installation; }
+stage_installation() { run_pytest --capture=no tests/package/test_scripts.py::test_installation; }
 
-# The functional tests make their own hosts, in SF_HOSTS_DIR.
+# pytest exits with 5 if no case is selected. tests/run fails the stage if none has run at all.
 stage_functional() {
-  build "$preset" functional_programs
-  make_guests
-  if is_short_tier; then set -- --no-alone "$@"; fi
-  SF_BUILD=$root/build/$preset sanitized tests/functional/run --lanes "$(lanes)" "$@"
+  local file status=0 workers
+  if [[ $# = 1 && $1 = *test_* ]]; then workers=0; else workers=$(lanes); fi
+  functional_tests "${@/#/--row=}" -m 'not alone' -n "$workers" --dist loadfile --max-worker-restart 0 ||
+    [ $? = 5 ] || status=1
+  if is_short_tier; then return $status; fi
+  # The slow ones among these make large beds, so each module gets a new process.
+  for file in $(pytest-3 tests/functional "${@/#/--row=}" -m alone --collect-only -qq | grep -oP '^\S+(?=: \d+$)'); do
+    SF_LANE=alone functional_tests "${@/#/--row=}" -m alone -k "${file##*/}" || status=1
+  done
+  return $status
 }
 
 # The tests of promised times.
 stage_alone() {
   (host_cases '[alone]~[slow]')
   "$hosts" down
-  build "$preset" functional_programs
-  make_guests
-  SF_LANE=alone SF_BUILD=$root/build/$preset sanitized tests/functional/run --alone
+  SF_LANE=alone functional_tests -m alone
 }
 
 # Sends random requests to every route of a node with sanitizers. A finding ends the node.
-stage_api_fuzz() {
-  build asan sf-node
-  SF_BUILD=$root/build/asan tests/functional/run fuzz_api
-}
+stage_api_fuzz() { build asan sf-node && programs=asan run_pytest tests/functional/api/fuzz_api.py; }
 
 # Runs the random histories on daemons that delay their commits and reads, and drop hints.
 stage_races() {
-  build "$preset" functional_programs
-  make_guests
-  local seed=${SF_RACE_SEED:-$RANDOM}
-  echo "SF_RACE_SEED=$seed"
-  SF_RACE_SEED=$seed SF_STEPS=${SF_STEPS:-500} SF_BUILD=$root/build/$preset \
-    tests/functional/run --lanes 4 test_model test_bytes test_lab_histories test_next_call
+  export SF_RACE_SEED=${SF_RACE_SEED:-$RANDOM} SF_STEPS=${SF_STEPS:-500}
+  echo "SF_RACE_SEED=$SF_RACE_SEED"
+  functional_tests --row=test_{model,bytes,lab_histories,next_call} -n 4 --dist loadfile --timeout 7200
 }
 
 # Checks that no acknowledged change is lost, whatever fails. Without a time, it runs one round with a fixed
 # seed, so that a failure is due to a change of the code. With a time, seeds are new.
 stage_chaos() {
-  build "$preset" sf-node sf
-  [ -n "$chaos_time" ] || export SF_SEED=${SF_SEED:-1}
-  SF_BUILD=$root/build/$preset tests/chaos/run ${chaos_time:+--for "$chaos_time"}
+  build "$programs" sf-node sf
+  [ -n "$chaos_seconds" ] || export SF_SEED=${SF_SEED:-1}
+  SF_CHAOS_SECONDS=$chaos_seconds run_pytest --capture=no --timeout $((chaos_seconds + 3600)) tests/chaos
 }
 
 stage_clang-tidy() {
@@ -389,7 +335,7 @@ stage_fresh() {
 stage_bench() {
   local suite name
   for name; do grep -q "^bench\.$name " tests/tiers || { echo "there is no suite '$name'"; return 1; }; done
-  /usr/bin/python3 -B tests/bench/gossip_goals_test.py
+  run_pytest tests/bench/gossip_goals_test.py
   build release deb bench sim_tests host_tests
   [ -z "$beside" ] || build_beside
   tests/guests/tiny
@@ -426,15 +372,13 @@ build_beside() {
 # run, and build/fuzz/found the inputs that fail.
 stage_fuzz() {
   build asan fuzz_targets
-  local targets=(build/asan/tests/fuzz/*_fuzz) bad=0
+  local targets=(build/asan/tests/fuzz/*_fuzz)
   rm -rf build/fuzz/found
   mkdir -p build/fuzz/found build/fuzz/corpus
   export fuzz_seconds
   export -f fuzz_one
   printf '%s\n' "${targets[@]}" | xargs -I TARGET -P "$jobs" bash -c 'fuzz_one TARGET' || true
-  bad=$(find build/fuzz/found -name '*.log' | wc -l)
-  echo "test cases: ${#targets[@]} | $((${#targets[@]} - bad)) passed | $bad failed"
-  [ "$bad" = 0 ]
+  [ -z "$(find build/fuzz/found -name '*.log')" ]
 }
 
 fuzz_one() {

@@ -6,7 +6,7 @@
 #   provision.sh packages [GROUP...]   print the packages of these groups: client, build, run, page, package,
 #                                      quickstart, test, lint, box, machine, vagrant, bench, arm64, unpacked, libc++;
 #                                      and of their parts: clang, hosts, format, tidy, unit, sanitizers, host,
-#                                      functional, mariadb, bootstrap, debian, systemd
+#                                      functional, pytest, mariadb, bootstrap, debian, systemd
 #   provision.sh missing [GROUP...]    print those that are not installed; any Docker counts as Debian's
 #   provision.sh install [GROUP...]    install those that are missing (no group: all up to test)
 #   provision.sh services start        start MariaDB, virtlogd, libvirtd and dockerd unless they run
@@ -112,7 +112,8 @@ LIST
         printf '%s\n' btrfs-progs wrk libfaketime gcovr
       ;;
       format) echo clang-format-19 ;;
-      tidy) printf '%s\n' python3 git ;;
+      pytest) printf '%s\n' python3 python3-pytest python3-pytest-timeout ;;
+      tidy) packages pytest && echo git ;;
       unit) printf '%s\n' qemu-utils genisoimage libxml2-utils bzip2 xz-utils zstd zip zsh openssl openssh-client python3 ;;
       sanitizers) printf '%s\n' libclang-rt-dev llvm ;;
       host)
@@ -121,11 +122,11 @@ LIST
         printf '%s\n' qemu-system-x86 ovmf isc-dhcp-client iputils-arping iptables
       ;;
       functional)
-        packages page unit host
+        packages page unit host pytest
         is_amd64 || printf '%s\n' qemu-user-static g++-x86-64-linux-gnu
         # The tests of the page are skipped without it. Ubuntu has only a snap.
         if_exists chromium
-        printf '%s\n' python3-hypothesis python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
+        printf '%s\n' python3-hypothesis python3-pytest-xdist python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
       ;;
       # The machine's own server, which no node needs. The tests use its service, and its scripts for Galera.
       mariadb) printf '%s\n' mariadb-server mariadb-client ;;
@@ -138,18 +139,18 @@ LIST
         printf '%s\n' e2fsprogs fdisk grub-common ansible-core
       ;;
       # To try our Debian packages on machines with systemd.
-      systemd) packages bootstrap mariadb && printf '%s\n' systemd dbus lintian openssl wireguard-go ;;
+      systemd) packages bootstrap mariadb pytest && printf '%s\n' systemd dbus lintian openssl wireguard-go ;;
       # tests/package/client installs these in a root of sid.
       libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
-      lint) printf '%s\n' clang-tidy cppcheck eslint flake8 mypy shellcheck ;;
+      lint) packages pytest && printf '%s\n' clang-tidy cppcheck eslint flake8 mypy shellcheck ;;
       # To make the box of Vagrant, also without root.
       box) printf '%s\n' mmdebstrap uidmap fakeroot e2fsprogs fdisk grub-pc-bin grub-common qemu-utils ;;
       # In that box: a system, and all that building and running a node needs.
       machine)
-        packages build package run page | grep -vx novnc
+        packages build package run page pytest | grep -vx novnc
         tr -s ' \n' '\n' <<'LIST'
         linux-image-cloud-amd64 initramfs-tools systemd-sysv udev dbus ifupdown isc-dhcp-client netbase
-        openssh-server sudo rsync curl python3
+        openssh-server sudo rsync curl python3-hypothesis python3-yaml
 LIST
       ;;
       vagrant) packages box && printf '%s\n' vagrant vagrant-libvirt rsync ;;

@@ -12,15 +12,12 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
 import threading
 import time
 from dataclasses import dataclass, field
 
 from figures import now
 import processes
-
-sys.path.insert(1, str(pathlib.Path(__file__).resolve().parents[1] / "functional"))
 from support.client import Client
 
 ADDRESS, PORT = "127.0.0.1", 13000

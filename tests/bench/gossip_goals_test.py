@@ -59,7 +59,3 @@ class Rows(unittest.TestCase):
     def test_only_what_was_measured_has_a_row(self):
         clusters = {("ours", 3): {"kill": [1]}, ("ours", 10): {"kill": []}}
         self.assertEqual([row["members"] for row in rows((KILL,), clusters)], [3])
-
-
-if __name__ == "__main__":
-    unittest.main()

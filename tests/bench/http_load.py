@@ -7,7 +7,6 @@ import re
 import subprocess
 import tempfile
 
-import suite  # makes the next modules available
 from support import disk_images
 
 EVENTS = 100

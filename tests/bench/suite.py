@@ -14,7 +14,6 @@ from figures import Figures, now
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 os.environ.setdefault("SF_BUILD", str(ROOT / "build/release"))
 BUILD = pathlib.Path(os.environ["SF_BUILD"])
-sys.path.insert(1, str(ROOT / "tests/functional"))
 
 
 def run(about, measure):

@@ -11,7 +11,7 @@ import pathlib
 import subprocess
 import time
 
-import suite  # makes the next modules available
+import suite  # It chooses the build for the next modules.
 from support import cluster
 
 IMAGE = "cluster.qcow2"

@@ -4,11 +4,8 @@ cluster comes to rest, and its state is checked."""
 
 import itertools
 import os
-import pathlib
 import random
-import sys
 import time
-import unittest
 
 from support import disk_images
 from breakable_node import BreakableNode
@@ -172,7 +169,3 @@ class Chaos(ThreeNodes):
         first = stories[self.nodes[0].name]
         return [f"{name} tells {story}, and {self.nodes[0].name} {first}"
                 for name, story in stories.items() if story != first]
-
-
-if __name__ == "__main__":
-    unittest.main()

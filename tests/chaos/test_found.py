@@ -2,7 +2,6 @@
 """Bugs that chaos has found, each in a separate test."""
 
 import time
-import unittest
 
 from support import disk_images
 from breakable_node import BreakableNode
@@ -76,7 +75,3 @@ class Found(ThreeNodes):
         wait_for(lambda: not served(), 10, "it ends", self.node.tail)
         # The last heartbeat alone would keep the services running for longer than that.
         self.assertLess(time.monotonic() - told, BOTH)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -163,7 +163,3 @@ class ScheduleTest(unittest.TestCase):
             for fault in (fault for hand in deal(seed, 1, self.HOSTS, 75) for fault in hand):
                 if fault.kind.spared:
                     self.assertNotIn("h1", fault.needs()[0] + fault.needs()[-1])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The oracle finds differences between rows and hosts."""
 
-import unittest
 
 from support.oracle import disagreements, wait_agreed
 from support.three_nodes import ThreeNodes
@@ -32,7 +31,3 @@ class OracleTest(ThreeNodes):
         self.assertEqual({f"address of nobody: {LOST} 0.0.0.1 {LOST}",
                           f"{node.name}: folder of no instance here: {LOST}",
                           f"{node.name}: link of no network here: vxlan-000bad {LOST}"}, set(found))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -3,6 +3,7 @@
 
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import pathlib
@@ -16,6 +17,13 @@ from host import Host, HostError
 CLAIMS = pathlib.Path("/run")  # shakenfist-bed-NUMBER is a link to the directory of its owner
 NETWORKS = "10.213"  # Each bed has a /24 of this /16. Their numbers begin at 1.
 SQL_USER, SQL_PASSWORD, SQL_DATABASE = "sf", "sfpass", "sf"
+
+
+@functools.cache
+def why_no_hosts():
+    """The reason why this process cannot make test hosts, or an empty text."""
+    require = pathlib.Path(__file__).resolve().parents[2] / "vagrant/require"
+    return subprocess.run([require, "hosts"], stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
 
 
 class Bed:

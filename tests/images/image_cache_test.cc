@@ -312,7 +312,7 @@ TEST_CASE("ImageCache: a source that is down is not asked for every new instance
   CHECK(scene.server.Requests("/disk").size() == 2);
 }
 
-TEST_CASE("ImageCache: a checksum selects a copy without a request; another body is an error") {
+TEST_CASE("ImageCache: a checksum selects a copy without a request, and rejects another body") {
   Scene scene;
   const std::string disk = test::RawDisk(4096);
   scene.server.Put("/disk", {.body = disk});

@@ -173,7 +173,7 @@ TEST_CASE("Services: names cannot be read as settings, and records replace guest
   CHECK(DnsmasqNames(network) == "10.1.0.99 db.internal\n192.0.2.9 cache\n");
 }
 
-TEST_CASE("Services: a host that cannot be served is dropped; of a bad name, only the name") {
+TEST_CASE("Services: a host that cannot be served is dropped, but of a bad name only the name") {
   WantedNetwork network = Full();
   const std::vector<DhcpHost> good = network.hosts;
   network.hosts.push_back({"02:00:00:00:00:02", Ip("10.1.0.12"), "same-mac"});

@@ -6,6 +6,7 @@ changes are kept in memory. The package's dependencies must therefore be install
 (vagrant/provision.sh install).
 """
 
+import contextlib
 import os
 import pathlib
 import re
@@ -16,7 +17,6 @@ import sys
 import tempfile
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "hosts"))
 import cgroups
 
 # Empty folders replace these, because their content here has no part in the test and may change. The first
@@ -54,14 +54,14 @@ ExecStartPost=sh -c 'until wg show sf-wg-13003; do sleep 0.1; done'
 WantedBy=multi-user.target
 """
 BEGAN = time.monotonic()
-TEST = pathlib.Path(sys.argv[0]).name
+LAN = f"sf-lan-{os.getpid()}"  # names the network namespace and the cgroup
 
 
 def wait_for(condition, seconds, what, told=lambda: ""):
     end = time.monotonic() + seconds
     while not (found := condition()):
         if time.monotonic() > end:
-            sys.exit(f"{TEST}: FAILED: not within {seconds} s: {what}\n{told()}")
+            raise AssertionError(f"not within {seconds} s: {what}\n{told()}")
         time.sleep(min(0.2 + (time.monotonic() - end + seconds) / 10, 1))
     return found
 
@@ -157,14 +157,9 @@ class Machine:
         subprocess.run(["ip", "netns", "delete", self.netns], check=False)
 
 
-passed = 0
-
-
 def check(what, right, told=""):
-    global passed
     if not right:
-        sys.exit(f"{TEST}: FAILED: {what}\n{told}")
-    passed += 1
+        raise AssertionError(f"{what}\n{told}")
     print(f"{time.monotonic() - BEGAN:5.0f} s  ok: {what}", flush=True)
 
 
@@ -202,12 +197,12 @@ def token_in(text):
     return re.search(r"sudo sf-node join (\S+)$", text.strip())[1]
 
 
-def try_on(names, packages, test, root="/", without=(), kind=Machine):
-    """Calls `test` with new machines, which have copies of the packages in their root folders.
+@contextlib.contextmanager
+def booted(names, packages, root="/", without=(), kind=Machine):
+    """Yields new machines, which have copies of the packages in their root directories.
     The units in `without` are masked."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    folder = pathlib.Path(tempfile.mkdtemp(prefix=f"shakenfist-{TEST}.", dir="/var/tmp"))
-    lan, machines = f"sf-lan-{os.getpid()}", []
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="shakenfist-machines.", dir="/var/tmp"))
+    lan, machines = LAN, []
     try:
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100G", "tmpfs", folder], check=True)
         for command in (f"netns add {lan}", f"-n {lan} link add lan type bridge", f"-n {lan} link set lan up",
@@ -222,7 +217,7 @@ def try_on(names, packages, test, root="/", without=(), kind=Machine):
             for unit in without:
                 (units / unit).symlink_to("/dev/null")
             machines[-1].boot()
-        test(machines)
+        yield machines
     finally:
         for machine in machines:
             machine.end()
@@ -230,4 +225,10 @@ def try_on(names, packages, test, root="/", without=(), kind=Machine):
         subprocess.run(["ip", "netns", "delete", lan], check=False)
         subprocess.run(["umount", "--lazy", folder], check=False)
         shutil.rmtree(folder, ignore_errors=True)
-    print(f"All tests passed (in {passed} test cases)")
+
+
+def try_on(names, packages, test, **options):
+    """For scripts: calls `test` with new machines."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    with booted(names, packages, **options) as machines:
+        test(machines)

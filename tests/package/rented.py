@@ -38,6 +38,18 @@ def enter_namespace(name):
             raise OSError(f"cannot enter {name}")
 
 
+@contextlib.contextmanager
+def namespaces_restored(*kinds):
+    """Returns the calling thread to its present namespaces of these kinds, such as "net"."""
+    with contextlib.chdir("."), contextlib.ExitStack() as stack:
+        spaces = [stack.enter_context(open(f"/proc/thread-self/ns/{kind}", "rb")) for kind in kinds]
+        try:
+            yield
+        finally:
+            if any(ctypes.CDLL(None).setns(space.fileno(), 0) for space in spaces):
+                raise OSError(f"cannot return to the namespaces {kinds}")
+
+
 class RentedMachine(Machine):
     def connect(self):
         in_namespace(self.lan, f"sysctl -qw net.ipv4.ip_forward=1; ip address add {ROUTER}/32 dev {self.name}")

@@ -3,17 +3,13 @@
 
 import contextlib
 import functools
-import pathlib
 import subprocess
-import sys
 import threading
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from machines import Machine, cgroups
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "chaos"))
-from full_disk import fill  # noqa: E402  The line above makes it available.
+from full_disk import fill
 
 STORAGE = "/srv/shakenfist"
 

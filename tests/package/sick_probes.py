@@ -11,7 +11,6 @@ import pathlib
 import re
 import ssl
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Callable
@@ -20,9 +19,7 @@ from typing import Any
 
 from machines import Machine
 from rented import ROUTER
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "functional"))
-from support import disk_images  # noqa: E402  The line above makes it available.
+from support import disk_images
 
 KEY = "key-of-the-probes"
 PORT = 8000

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Each rule of check.py finds its error in an invented file, and accepts correct code."""
 
@@ -189,7 +188,3 @@ class Rules(unittest.TestCase):
     def test_folders_have_a_readme(self):
         files = [f"{folder}/README.md" for folder in check.FOLDERS if folder != "net"]
         self.assertEqual([path for path, _, _ in check.check_folders(files)], ["net/README.md"])
-
-
-if __name__ == "__main__":
-    unittest.main()

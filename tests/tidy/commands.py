@@ -8,7 +8,7 @@ import re
 SESSIONS = "tests/functional/command_line/test_manual_sessions.py"
 # Section -> the test that runs its commands. The test contains the section's name.
 FOLLOWED = {
-    "Try it": "tests/package/quickstart",
+    "Try it": "tests/package/test_quickstart.py",
     "A first instance with curl": "tests/functional/command_line/test_manual.py",
     "sf-client": "tests/functional/command_line/test_manual.py",
     "Its modules for Ansible": "tests/functional/command_line/test_manual.py",
@@ -31,15 +31,15 @@ FOLLOWED = {
     "Disaster recovery": "tests/package/revival",
     "The sources": "tests/package/installation",
     "The first machine": "tests/package/installation",
-    "What setup does": "tests/package/cluster",
-    "Replicas": "tests/package/database",
+    "What setup does": "tests/package/test_cluster.py",
+    "Replicas": "tests/package/test_database.py",
     "Only the command line": "tests/package/installation",
     "Upgrading by hand": "tests/functional/releases/test_upgrade.py",
 }
 # Part of any other command -> the file that does the same, and the words there.
 DONE = {
     "tests/run": (".ci/run", "tests/run"),
-    "vagrant/quickstart": ("tests/package/quickstart", "vagrant/quickstart --stop"),
+    "vagrant/quickstart": ("tests/package/test_quickstart.py", "vagrant/quickstart --stop"),
     "--bridge br0": ("tests/functional/networks/test_lan.py", '"--bridge", "br0"'),
     "sf instance create nas": ("tests/functional/networks/test_lan_guests.py", '"create", "nas"'),
     "sf node devices": ("tests/functional/instances/test_devices.py", 'sf("node", "devices")'),
@@ -60,9 +60,9 @@ DONE = {
     "sf artifact show golden": ("tests/functional/command_line/test_sf_files.py", '"artifact", "show", "gold"'),
     "sf label set": ("tests/functional/command_line/test_sf_files.py", '"label", "set"'),
     "/instances/web1/ticket": ("tests/functional/instances/test_streams.py", '"/instances/web1/ticket"'),
-    "cmake -B build": ("tests/package/install", '"ctest"'),
+    "cmake -B build": ("tests/package/test_install.py", '"ctest"'),
     "cmake --preset client": ("tests/package/client", "-DSF_CLIENT_ONLY=ON"),  # on Linux, with libc++
-    "cmake --install": ("tests/package/install", '"--install"'),
+    "cmake --install": ("tests/package/test_install.py", '"--install"'),
     "cmake --preset dev": ("tests/stages.sh", "build \"$preset\" unit_tests"),
     "vagrant/provision.sh install": ("tests/run", "vagrant/provision.sh install"),
     "sf-node rotate-secrets": ("tests/package/rotation", "sf-node rotate-secrets --authority"),
@@ -72,12 +72,12 @@ DONE = {
     "sf image add salvaged": ("tests/functional/images/test_damage.py", '"image", "add", "salvaged"'),
     "sf-node check": ("tests/functional/nodes/test_lifecycle.py", 'tool("check"'),
     "sf-node bootstrap-system-key": ("tests/functional/support/cluster.py", 'tool("bootstrap-system-key"'),
-    "sf-node setup": ("tests/package/cluster", "sf-node setup --yes"),
-    "sf-node join": ("tests/package/cluster", "sf-node join {token}"),
-    "sf-node database": ("tests/package/database", "sf-node database"),
-    "apt install ./shakenfist": ("tests/package/cluster", "dpkg -i /this.deb"),
+    "sf-node setup": ("tests/package/test_cluster.py", "sf-node setup --yes"),
+    "sf-node join": ("tests/package/test_cluster.py", "sf-node join {token}"),
+    "sf-node database": ("tests/package/test_database.py", "sf-node database"),
+    "apt install ./shakenfist": ("tests/package/test_cluster.py", "dpkg -i /this.deb"),
     "sf-upgrade": ("tests/package/restarts", "sf-upgrade /next.deb"),
-    "sf node list": ("tests/package/cluster", "sf node list"),
+    "sf node list": ("tests/package/test_cluster.py", "sf node list"),
     "systemctl enable --now sf-node": ("node/commands/systemd_unit.cc", '{"systemctl", "--quiet", verb, unit}'),
     "systemctl stop sf-node": ("tests/functional/nodes/test_clear_host.py", "node.stop()"),
     "sf-node clear-host": ("tests/functional/nodes/test_clear_host.py", 'tool("clear-host"'),

@@ -169,7 +169,7 @@ def main():
         return
     results = lint(LAST_UNLINTED, sys.argv[1], os.environ.get("SF_LINT_CACHE", f"{sys.argv[1]}/lint/passed"))
     bad = [text for text in results.values() if text]
-    print(*bad, f"test cases: {len(results)} | {len(results) - len(bad)} passed | {len(bad)} failed", sep="\n")
+    print(*bad, f"lint: {len(results)} files, {len(bad)} with findings", sep="\n")
     sys.exit(bool(bad))
 
 

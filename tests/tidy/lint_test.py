@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Each real linter finds a mistake in a new file, and none looks at an old or a moved one."""
 
@@ -91,7 +90,3 @@ class Lint(unittest.TestCase):
         for name, text in {"a.cc": "int same;\n", "b.cc": MISTAKES["b.cc"][0], "c.cc": "int same;\n"}.items():
             pathlib.Path(name).write_text(text)
         self.assertEqual(["a.cc", "c.cc"], lint.passed_together(["a.cc", "b.cc", "c.cc"], "."))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -44,7 +44,3 @@ class Tiers(unittest.TestCase):
         self.assertEqual(["there is no test 'functional.api.test_a.First.test_that'"], findings("_it", "_that"))
         self.assertEqual(["'unit' has two rows"], findings("package.run 1", "package.run 1\nunit 1"))
         self.assertIn("write 'tier NAME BUDGET SUBJECT' or 'NAME SECONDS'", findings("unit 6", "unit"))
-
-
-if __name__ == "__main__":
-    unittest.main()

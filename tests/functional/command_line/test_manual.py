@@ -27,7 +27,7 @@ class Manual(NodeTest):
             done = subprocess.run(
                 ["bash", "-eo", "pipefail", "-c", script.replace(IMAGE, url)], cwd=folder,
                 env={"PATH": f"{folder}:{SF.parent}:{os.environ['PATH']}",
-                     "HOME": folder, "SHAKENFIST_API_URL": self.node.url,
+                     "PYTHONPATH": SUPPORT.parent, "HOME": folder, "SHAKENFIST_API_URL": self.node.url,
                      "SHAKENFIST_NAMESPACE": client.namespace, "SHAKENFIST_KEY": client.key},
                 stdin=subprocess.DEVNULL, text=True, capture_output=True, timeout=960)
         self.assertEqual(0, done.returncode, f"{done.stdout}{done.stderr}\n{self.node.tail()}")

@@ -170,7 +170,7 @@ class Sessions(ThreeNodes):
     # ---- the README and the tutorial -------------------------------------------------------------
 
     def test_try_it(self):
-        # tests/package/quickstart checks the output of the quickstart itself, and of sf run.
+        # tests/package/test_quickstart.py checks the output of the quickstart itself, and of sf run.
         self.prepare("sf network create quickstart 10.42.0.0/24",
                      *(f"sf instance create quickstart-{n} 1 128 -d tiny -n quickstart@10.42.0.1{n} -p h{n}"
                        for n in (1, 2)), key=False)

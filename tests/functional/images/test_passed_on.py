@@ -21,7 +21,7 @@ class PassedOn(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.bed = Bed(1, COUNT - 1, f"/var/tmp/shakenfist-lines.{os.getpid()}")
+        cls.bed = Bed(1, COUNT - 1, f"/var/tmp/shakenfist-tests.lines.{os.getpid()}")
         cls.addClassCleanup(cls.bed.hosts, "down")
         cls.nodes = [Node(cls.bed, f"h{number}", name=f"line-{number}", database="sf_line", port=14500,
                           storage="/srv/line", LIBVIRT_URI="test:///default", CPU_OVERCOMMIT_RATIO="100")

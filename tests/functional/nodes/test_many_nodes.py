@@ -31,7 +31,7 @@ class ManyNodes(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.bed = Bed(WHOLE, COUNT + 1 - WHOLE, f"/var/tmp/shakenfist-many.{os.getpid()}")
+        cls.bed = Bed(WHOLE, COUNT + 1 - WHOLE, f"/var/tmp/shakenfist-tests.many.{os.getpid()}")
         cls.addClassCleanup(cls.bed.hosts, "down")
         cls.bed.hosts("db", "sql", f"SET GLOBAL max_connections = {DEFAULT_CONNECTIONS}")
         # All hosts share the processors. With the share of one host, the database could not greet its clients in time.

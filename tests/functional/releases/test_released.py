@@ -3,7 +3,7 @@
 
 Each file in released/ was recorded from a build of the commit in its name:
 
-    SF_RECORD=COMMIT SF_BUILD=ITS_BUILD tests/functional/run -k routes test_released
+    SF_RECORD=COMMIT SF_BUILD=ITS_BUILD pytest -k routes tests/functional/releases/test_released.py
 """
 
 import json

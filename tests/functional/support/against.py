@@ -9,6 +9,8 @@ import socket
 import unittest
 import urllib.parse
 
+import pytest
+
 from support.client import Client
 from support.image_server import ImageServer
 
@@ -24,8 +26,8 @@ def settings():
         found = json.loads(SETTINGS.read_text())
     missing = {"apiurl", "namespace", "key"} - found.keys()
     if missing or found["namespace"] != "system":
-        raise SystemExit("the cluster to test against, and its system key, are what sf uses: SHAKENFIST_API_URL,"
-                         f" SHAKENFIST_NAMESPACE=system and SHAKENFIST_KEY, or {SETTINGS}")
+        pytest.exit("the cluster to test against, and its system key, are what sf uses: SHAKENFIST_API_URL,"
+                    f" SHAKENFIST_NAMESPACE=system and SHAKENFIST_KEY, or {SETTINGS}", returncode=1)
     return found
 
 

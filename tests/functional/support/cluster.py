@@ -20,18 +20,15 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
 import unittest
 import urllib.parse
 import urllib.request
 
+from bed import Bed as HostsBed, why_no_hosts
 from support.against import ReachedCluster
 from support.client import DEADLINE, Client, patience, pause_after
 from support.image_server import ImageServer
-
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "hosts"))
-from bed import Bed as HostsBed
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 SUPPORT = ROOT / "tests/functional/support"
@@ -87,6 +84,8 @@ class Bed:
     that tests can reach them."""
 
     def __init__(self, size, bare=0, directory=None, quick=False):
+        if reason := why_no_hosts():
+            raise unittest.SkipTest(reason)
         self.dir = pathlib.Path(directory or os.environ.setdefault(
             "SF_HOSTS_DIR", f"/var/tmp/shakenfist-tests.{os.getpid()}"))
         if not self.dir.exists():
@@ -399,8 +398,8 @@ class Node:
 
 class Cluster:
     def __init__(self):
-        shutil.rmtree(LOGS, ignore_errors=True)
         self.bed = Bed(4, quick=True)
+        shutil.rmtree(LOGS, ignore_errors=True)
         self.images = ImageServer(self.bed.settings["BED_MACHINE"])
         self.nodes = []
         atexit.register(self.down)

@@ -5,10 +5,8 @@ passed to sf, which accepts the same words. ansible_verbs.py implements the ansi
 
 import json
 import os
-import pathlib
 import sys
 
-sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from support.ansible_verbs import Failed, Verbs
 from support.client import Client
 

@@ -1,30 +1,31 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Of three machines, one is the network node and has the writing replica. It gets one fault at a time.
 
 Contained       After 60 s, changes, new instances, downloads, DHCP, DNS and NAT work on the healthy nodes.
 Named           A fault that harms anybody after two minutes is in the status, with its node, a remedy and an alert.
 Healed          Two minutes after its end, all works, or the status names a command that helps. No data is lost.
-No false alarm  A tenant's queue, full quota, bad image or hung guest marks no node as sick: the case "tenant".
+No false alarm  A tenant's queue, full quota, bad image or hung guest marks no node as sick.
 
-The test goes on after a broken rule, and leaves the journals in build/sick-CASE.log. Needs root, and the tiny guest
-of tests/guests. See machines.py and sick_*.py.
+The cases share a cluster, and each can also run alone. A case goes on after a broken rule, and leaves the journals in
+build/sick-CASE.log. See machines.py and sick_*.py.
 """
 
-import argparse
 import pathlib
 import re
 import subprocess
 import time
+from collections.abc import Iterator
 
-from machines import Machine, check, comes, does, have_equal_copies, log_of, token_in, try_on, wait_for
-from rented import enter_namespace
+import pytest
+
+from machines import Machine, check, comes, does, have_equal_copies, log_of, token_in, wait_for
+from rented import enter_namespace, namespaces_restored
 from sick_alerts import SCRAPE_INTERVAL, Alerts
 from sick_faults import FAULTS, Fault, MachineWithDisk, repeated
 from sick_probes import KEY, OUTSIDE, Users, call, failures_of, request, until
 
+pytestmark = pytest.mark.timeout(3600)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-CASES = ("tenant", *FAULTS)
 CONTAINED_AFTER, NAMED_AFTER, HEALED_AFTER = 60, 120, 120
 PATIENCE, PATIENCE_IF_SLOW = 30, 90  # Seconds that a user waits for one result.
 OF_REQUESTS = {"ApiErrors", "ApiSlow"}  # These name no cause, and outlast it by five minutes.
@@ -192,41 +193,38 @@ class Trial:
         self.expect("no false alert", alerts.active() - OF_TENANTS - notices)
         self.users.delete_leftovers(time.monotonic() + PATIENCE_IF_SLOW)
 
-    def run(self, cases: list[str]) -> None:
-        failures = failures_of(self.users.of_all_nodes(), 300)
-        check("all probes pass without a fault", not failures, failures)
-        comes("all replicas are ready", self.home, "sf-node database")
-        for self.case in cases:
-            since = int(time.time())
-            if self.case in FAULTS:
-                self.try_fault(FAULTS[self.case])
-            else:
-                self.try_tenant()
-            self.save_journals(since)
-        check("no rule is broken", not self.broken, "\n".join(self.broken))
 
-    def save_journals(self, since: int) -> None:
-        path = ROOT / f"build/sick-{self.case}.log"
-        path.write_text("".join(machine.run(f"journalctl -S @{since}").stdout for machine in self.machines))
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("package", metavar="FILE.deb")
-    parser.add_argument("cases", nargs="*", metavar="CASE", default=CASES, help=f"default: {' '.join(CASES)}")
-    options = parser.parse_args()
-    if unknown := set(options.cases) - set(CASES):
-        parser.error(f"unknown cases: {' '.join(unknown)}")
+@pytest.fixture(scope="module")
+def cluster(boot, tiny) -> Iterator[Trial]:
     promtool = subprocess.check_output([ROOT / "tests/promtool"], text=True).strip()
-
-    def test(machines: list[Machine]) -> None:
+    machines = boot("patient", "second", "third", files={"tiny.qcow2": tiny}, without=("mariadb.service",),
+                    kind=MachineWithDisk)
+    with namespaces_restored("net"):
         enter_namespace(machines[0].lan)
         set_up(machines)
-        Trial(machines, promtool).run([case for case in CASES if case in options.cases])
+        made = Trial(machines, promtool)
+        failures = failures_of(made.users.of_all_nodes(), 300)
+        check("all probes pass without a fault", not failures, failures)
+        comes("all replicas are ready", made.home, "sf-node database")
+        yield made
 
-    files = {"this.deb": options.package, "tiny.qcow2": ROOT / "build/guests/tiny.qcow2"}
-    try_on(("patient", "second", "third"), files, test, without=("mariadb.service",), kind=MachineWithDisk)
+
+@pytest.fixture
+def trial(cluster: Trial, case: str) -> Iterator[Trial]:
+    since = int(time.time())
+    cluster.case, cluster.broken = case, []
+    yield cluster
+    journals = (machine.run(f"journalctl -S @{since}").stdout for machine in cluster.machines)
+    (ROOT / f"build/sick-{case}.log").write_text("".join(journals))
 
 
-if __name__ == "__main__":
-    main()
+@pytest.mark.parametrize("case", ["tenant"])
+def test_there_is_no_false_alarm(trial: Trial) -> None:
+    trial.try_tenant()
+    assert trial.broken == []
+
+
+@pytest.mark.parametrize("case", FAULTS)
+def test_a_fault_is_contained_named_and_healed(trial: Trial, case: str) -> None:
+    trial.try_fault(FAULTS[case])
+    assert trial.broken == []

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Runs copies of vagrant/quickstart and tests/run where they cannot work, and tests/run with made-up stages.
 Needs root, to take things away."""
@@ -9,6 +8,9 @@ import subprocess
 import tempfile
 import unittest
 
+import pytest
+
+pytestmark = pytest.mark.usefixtures("root")
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
 
@@ -20,8 +22,9 @@ class Copies(unittest.TestCase):
         shutil.copytree(ROOT / "vagrant", self.folder / "vagrant")
         for name in ("node", "gossip", "compute", "net", "images", "templates", "tests"):
             (self.folder / name).mkdir()
-        for name in ("tests/run", "tests/isolated", "tests/stages.sh", "tests/tiers"):
+        for name in ("tests/run", "tests/isolated", "tests/stages.sh", "tests/tiers", "tests/results.py"):
             shutil.copy(ROOT / name, self.folder / name)
+        shutil.copytree(ROOT / "tests/hosts", self.folder / "tests/hosts")
 
     def shell(self, command):
         return subprocess.run(["unshare", "--mount", "sh", "-ec", command], cwd=self.folder, text=True, timeout=600,
@@ -78,19 +81,20 @@ class Runner(Copies):
         self.assertEqual("a.x \na b ~a.x \n 1\n 1\nb \n", (self.folder / "ran").read_text())
 
     def test_a_choice_that_runs_nothing_is_no_pass(self):
-        self.define("stage_one() { true; }; stage_two() { echo No tests ran; }")
+        self.define("stage_one() { true; }; stage_two() { echo '<testsuite/>' >build/tests/two.1.xml; }")
         for words in ("--only three", "--ci --only one,tow", "--only two.a", "--only ~one", "--long other"):
             self.assertEqual(2, self.shell(f"tests/run {words}").returncode, words)
         self.assertEqual(1, self.shell("tests/run --only two").returncode)
 
     def test_a_part_that_cannot_run_is_named_in_the_last_lines(self):
-        self.define("""stage_one() { echo "a ... skipped 'the tests of the page need it'"; }; stage_two() { true; }""")
+        cases = '<a><testcase/><testcase><skipped message="the tests of the page need it"/></testcase></a>'
+        self.define(f"stage_one() {{ echo '{cases}' >build/tests/one.1.xml; }}; stage_two() {{ true; }}")
         done = self.shell("tests/run")
         self.assertRegex(done.stdout, r"\npage +skipped: .* need it\n.*\n2 passed, 0 failed, 1 skipped\n\Z")
         self.assertEqual((0, 1), (done.returncode, self.shell("tests/run --no-skips").returncode))
 
     def test_a_failure_comes_last_with_its_command(self):
-        self.define("stage_one() { echo 'FAIL: the cause'; echo failed: one.a; false; }; stage_two() { seq 999; }")
+        self.define("stage_one() { echo 'FAILED: the cause'; echo failed: one.a; false; }; stage_two() { seq 999; }")
         done = self.shell("unset SF_WERROR; tests/run")
         self.assertEqual(1, done.returncode)
         self.assertRegex(done.stdout, r"(?s)\n1 passed, 1 failed\n.*the cause.*: sudo tests/run --only one.a\n\Z")
@@ -106,7 +110,3 @@ class Runner(Copies):
         self.assertIn("SF_OFFLINE=1\n", seen)
         self.assertNotRegex(seen, "private-(file|program|key)")
         self.assertEqual("private-file\n", (self.folder / "home/.shakenfist").read_text())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,24 +1,22 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""Tests ctest's list and `cmake --install` in a finished build: install BUILD."""
+"""Tests ctest's list and `cmake --install` in a finished build."""
 
 import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 import unittest
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+from support.cluster import BUILD, ROOT
 
 
 class PlainCommands(unittest.TestCase):
     def test_ctest_lists_each_directory_of_tests(self) -> None:
         listed = re.findall(r"#\d+: (\w+)", subprocess.check_output(["ctest", "--test-dir", BUILD, "-N"], text=True))
-        directories = {path.parent.name for path in TESTS.rglob("*_test.cc")}
-        self.assertEqual({*directories, "sim_seeds", "functional", "package"}, set(listed))
+        directories = {path.parent.name for path in ROOT.glob("tests/**/*_test.cc")}
+        self.assertEqual({*directories, "sim_seeds", "functional", "package"},
+                         {name.removesuffix("_tests_NOT_BUILT") for name in listed})
 
     def test_an_installation_stays_below_its_prefix_and_names_its_own_programs(self) -> None:
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")))
@@ -33,7 +31,3 @@ class PlainCommands(unittest.TestCase):
         named = set(re.findall(r"/(\w+/(?:bin/sf|libexec/shakenfist)[\w/-]*)", units))
         self.assertIn("cloud/bin/sf-node", named)
         self.assertEqual([], [path for path in named if not (top / path).exists()])
-
-
-if __name__ == "__main__":
-    unittest.main()

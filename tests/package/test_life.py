@@ -1,21 +1,25 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""Lives through a cluster's years on four machines, in an order that a seed decides, under writes:
-life FILE.deb OLD.deb SEED... Needs root. See machines.py.
+"""Lives through a cluster's years on four machines, in an order that SF_SEED decides, under writes.
+See machines.py.
 
 After each step all copies of the database are equal, each acknowledged write is there unless a command
 announced its loss, and each disk that nobody deleted is in its instance or set aside. The operator types only
-what docs/failures.md names. Every third seed begins with OLD.deb.
+what docs/failures.md names. Every third seed begins with release 0.1.0.
 """
 
 import itertools
 import json
-import sys
+import os
+import shutil
 import threading
 from random import Random
 
-from machines import SQL, check, have_equal_copies, log_of, token_in, try_on, wait_for
+import pytest
 
+from machines import SQL, check, have_equal_copies, log_of, token_in, wait_for
+
+pytestmark = [pytest.mark.steps, pytest.mark.timeout(3600)]
+SEED = int(os.environ.get("SF_SEED", "1"))
 STEPS = 10
 PATIENCE = 240
 SF = "SHAKENFIST_KEY=for-all-machines timeout 60 sf"  # A restore takes away the keys of newer machines.
@@ -216,41 +220,43 @@ class Life:
         steps += [self.replace] * (len(self.members) > 2)
         return self.random.choice([*steps, self.reboot, self.power_cut, self.full_disk, self.recover, self.restore])
 
-    def live(self):
-        for machine in self.machines:
-            self.type(machine, "echo SHUTDOWN_TIMEOUT=1 >/etc/default/libvirt-guests;"
-                      f"rm -rf /etc/shakenfist; dpkg -i /{'old' if self.old else 'this'}.deb")
-        first = self.machines[0]
-        self.type(first, "sf-node setup --yes && SHAKENFIST_SYSTEM_KEY=for-all-machines sf-node bootstrap-system-key")
-        self.members.append(first)
-        threading.Thread(target=self.write, daemon=True).start()
-        try:
-            for number in range(STEPS):
-                if not self.backup or self.random.random() < 0.3:
-                    self.add_instance()
-                    known = len(self.acknowledged)
-                    self.backup = self.type(self.members[0], "sf-node backup -"), known
-                step = self.join if number < 2 else self.choose()
-                print(f"         seed {self.seed}: {step.__name__}", flush=True)
-                step()
-                lost = self.settle()
-                check(f"{len(self.acknowledged)} writes, {len(self.disks)} disks", not lost, f"lost: {lost}")
-        finally:
-            self.ended.set()
-        copies = self.copies()
-        for machine in self.members:
-            self.type(machine, "systemctl stop sf-node")
-        self.wait(lambda: have_equal_copies(copies, but=""), "all tables are equal")
+
+@pytest.fixture(scope="module")
+def life(boot, deb_of):
+    made = Life(boot("first", "second", "third", "fourth",
+                     without=("mariadb.service", "containerd.service", "docker.service", "docker.socket")), SEED)
+    for machine in made.machines if made.old else ():
+        shutil.copy(deb_of("ebc1711"), machine.disk / "old.deb")
+    yield made
+    made.ended.set()
 
 
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    for seed in map(int, sys.argv[3:]):
-        try_on(("first", "second", "third", "fourth"), {"this.deb": sys.argv[1], "old.deb": sys.argv[2]},
-               lambda machines, seed=seed: Life(machines, seed).live(),
-               without=("mariadb.service", "containerd.service", "docker.service", "docker.socket"))
+def test_setup_makes_the_first_node(life):
+    for machine in life.machines:
+        life.type(machine, "echo SHUTDOWN_TIMEOUT=1 >/etc/default/libvirt-guests;"
+                  f"rm -rf /etc/shakenfist; dpkg -i {'/srv/old.deb' if life.old else '/this.deb'}")
+    first = life.machines[0]
+    life.type(first, "sf-node setup --yes && SHAKENFIST_SYSTEM_KEY=for-all-machines sf-node bootstrap-system-key")
+    life.members.append(first)
+    threading.Thread(target=life.write, daemon=True).start()
 
 
-if __name__ == "__main__":
-    main()
+@pytest.mark.parametrize("number", range(STEPS))
+def test_a_step_loses_nothing(life, number):
+    if not life.backup or life.random.random() < 0.3:
+        life.add_instance()
+        known = len(life.acknowledged)
+        life.backup = life.type(life.members[0], "sf-node backup -"), known
+    step = life.join if number < 2 else life.choose()
+    print(f"seed {SEED}: {step.__name__}", flush=True)
+    step()
+    lost = life.settle()
+    check(f"{len(life.acknowledged)} writes, {len(life.disks)} disks", not lost, f"lost: {lost}")
+
+
+def test_all_tables_end_up_equal(life):
+    life.ended.set()
+    copies = life.copies()
+    for machine in life.members:
+        life.type(machine, "systemctl stop sf-node")
+    life.wait(lambda: have_equal_copies(copies, but=""), "all tables are equal")

@@ -1,7 +1,5 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the copies of the database that `setup` and `join` make, as administrators use them:
-database FILE.deb. Needs root. See machines.py.
+"""Tests the copies of the database that `setup` and `join` make, as administrators use them. See machines.py.
 
 Machines lose their power and get it back, while one of them writes. Each write that was acknowledged
 must be there at the end. With SF_LONG=1, all of them are off at once, and machines leave.
@@ -9,21 +7,30 @@ must be there at the end. With SF_LONG=1, all of them are off at once, and machi
 
 import json
 import os
-import pathlib
-import sys
 import time
 from random import Random
 
-from machines import SQL, check, comes, does, have_equal_copies, log_of, refuses, token_in, try_on, wait_for
+import pytest
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "functional"))
-from support import manual  # noqa: E402  The line above makes it available.
+from machines import SQL, check, comes, does, have_equal_copies, log_of, refuses, token_in, wait_for
+from support import manual
+from support.cluster import LONG, slow
 
+pytestmark = pytest.mark.steps
 WRITE = """while :; do key=$(hostname)-$(date +%s.%N)
   timeout 20 sf namespace set-metadata system $key 1 && echo $key >>/acknowledged; sleep 0.1; done"""
 ROUNDS = 8
 GALERA = "/usr/lib/galera/libgalera_smm.so"
 FAILOVER = 20  # maximum seconds without an acknowledged write, on a busy machine
+
+
+@pytest.fixture(scope="module")
+def machines(boot):
+    machines = boot("first", "second", "third")
+    for machine in machines:
+        does(f"{machine.name} has the package", machine,
+             "rm -rf /etc/shakenfist; DEBIAN_FRONTEND=noninteractive dpkg -i /this.deb")
+    return machines
 
 
 def acknowledged(machine):
@@ -57,8 +64,15 @@ def check_writes(*machines):
     check(f"none of {len(written)} acknowledged writes is lost", written and not lost, str(lost))
 
 
-def try_move(first, second):
-    """From a server of the operator, on the first machine."""
+def time_changes(machine, copies):
+    began = time.monotonic()
+    does(f"networks are made with {copies} copies", machine,
+         "for i in $(seq 50); do sf network create n$i 10.0.0.0/24 >/dev/null && sf network delete n$i || exit; done")
+    print(f"         {(time.monotonic() - began) * 10:.0f} ms for each change")
+
+
+def test_the_database_moves_from_a_server_of_the_operator(machines):
+    first, second, _ = machines
     own = ("mariadb-install-db --user=mysql --datadir=/srv/mysql --skip-test-db >/dev/null && mkdir -p /run/mysqld && chown mysql /run/mysqld && "
            "(setsid mariadbd --no-defaults --user=mysql --datadir=/srv/mysql --port=3306 --bind-address=0.0.0.0 --skip-name-resolve --socket=/run/own >/dev/null 2>&1 &) && "
            "timeout 60 bash -c 'until mariadb --socket=/run/own -e \"CREATE DATABASE own; CREATE USER own IDENTIFIED BY \\\"secret\\\"; "
@@ -80,7 +94,8 @@ def try_move(first, second):
         does(f"{machine.name} leaves", machine, "pkill -f 'while :; d[o]'; rm /acknowledged; echo default | sf-node clear-host --all")
 
 
-def try_two(first, second):
+def test_a_second_replica_joins(machines):
+    first, second, _ = machines
     first.run(f"mv {GALERA} {GALERA}.away")
     does("the link of the mesh exists, but wg cannot configure it", first, "ip link add sf-wg-13003 type bridge")
     said = does("a machine becomes the first node, with a database without copies", first, "sf-node setup --yes")
@@ -94,7 +109,7 @@ def try_two(first, second):
     first.run(r"""sed -i 's/"key": "/&of-an-earlier-cluster/; s/https:/http:/' ~/.shakenfist""")
     setup = does("with galera-4, setup allows copies of it", first, "sf-node setup --yes")
     does("and replaces a key for sf that is no longer valid", first, "sf node list")
-    if os.environ.get("SF_LONG"):
+    if LONG:
         time_changes(first, 1)
     said = does("the second machine joins", second, f"sf-node join {token_in(setup)}")
     check("and has a copy of the database", "copy 2 of the database" in said, said)
@@ -102,6 +117,10 @@ def try_two(first, second):
     check("with all that was there", '"before"' in second.run("sf namespace get-metadata system").stdout)
     begin_to_write(second)
     goes_on(second, [first], "a machine writes")
+
+
+def test_the_second_replica_goes_on_alone_only_on_request(machines):
+    first, second, _ = machines
     first.cut_power()
     time.sleep(5)
     refuses("without the first one, nothing can be changed", second, "timeout 20 sf namespace set-metadata system a b", "")
@@ -109,6 +128,10 @@ def try_two(first, second):
     goes_on(second, [], "the second one goes on alone")
     first.boot()
     wait_ready((first, second), 2)
+
+
+def test_a_replica_without_its_state_is_copied_again(machines):
+    first, second, _ = machines
     # As Galera's users do when they do not trust a copy.
     second.run("systemctl stop sf-database; rm /srv/shakenfist/database/grastate.dat; systemctl start sf-database")
     wait_ready((first, second), 2)
@@ -118,7 +141,7 @@ def try_two(first, second):
                  30, f"{machine.name} has a later change, too", lambda: log_of((first, second)))
 
 
-def try_three(machines):
+def test_three_replicas_survive_the_loss_of_one(machines):
     first, second, third = machines
     said = does("a third machine joins", third, f"sf-node join {token_in(does('a token', first, 'sf-node setup'))}")
     check("and has the last copy", "copy 3 of the database" in said, said)
@@ -133,6 +156,88 @@ def try_three(machines):
         wait_ready(machines, 3)
 
 
+def test_no_acknowledged_write_is_lost(machines):
+    check_writes(machines[1])
+
+
+def test_there_is_a_daily_backup(machines):
+    wait_for(lambda: machines[1].run("ls /srv/shakenfist/backups/*-daily.backup").returncode == 0, 90, "there is a daily backup")
+
+
+@slow
+def test_many_changes_pass_with_three_replicas(machines):
+    time_changes(machines[0], 3)
+
+
+@slow
+def test_seven_daily_backups_are_kept(machines):
+    machine = machines[1]
+    folder = "/srv/shakenfist/backups"
+    today, = wait_for(lambda: machine.run(f"ls {folder} | grep $(date -u +%F)-daily.backup$").stdout.split()[-1:], 90, "there is a backup")
+    cluster = does("the cluster has an id", machine, f"""{SQL} -Ne 'SELECT LEFT(value, 8) FROM cluster WHERE name = "id"'""").strip()
+    machine.run(f"cd {folder}; rm *; touch {cluster}-2020-01-0{{1..9}}-daily.backup")
+    kept = [f"{cluster}-2020-01-0{day}-daily.backup" for day in range(4, 10)] + [cluster + today[8:]]
+    wait_for(lambda: machine.run(f"ls {folder}").stdout.split() == kept, 90, "the last seven are kept", lambda: machine.run(f"ls {folder}").stdout)
+
+
+@slow
+def test_a_transfer_without_space_does_not_hold_up_the_others(machines):
+    first, second, third = machines
+    third.run("systemctl stop sf-database; rm /srv/shakenfist/database/grastate.dat")
+    third.leave_room(20 << 20)
+    third.run("systemctl start --no-block sf-database")
+    wait_for(lambda: "MB of free space" in log_of([third]), 30, "a copy without room says so", lambda: log_of([third]))
+    goes_on(second, machines, "and does not hold up the others")
+    since = int(time.time())
+    third.leave_room(100 << 30)
+    wait_ready(machines, 3)
+    does("the writer has not given the whole copy", first, f"! journalctl -u sf-database -S @{since} | grep 'Flushing tables for SST'")
+    does("a question for the position does not end a transfer", first, """set -e; cd $(mktemp -d); mkdir to
+        script="timeout 60 /usr/libexec/shakenfist/wsrep_sst_shakenfist --address 127.0.0.1:14000"
+        $script --role joiner --datadir to >said &
+        timeout 30 sh -c 'until socat -u /dev/null TCP:127.0.0.1:14000; do sleep 0.1; done'
+        $script --role donor --bypass --gtid history:7; wait $!; grep history:7 said""")
+    refuses("a transfer ends if the tables cannot be locked", first, "cd /tmp; set -o pipefail; timeout 60 "
+            "/usr/libexec/shakenfist/wsrep_sst_shakenfist --role donor --address 127.0.0.1:1 | { read; touch sst_error; }", "could not lock")
+
+
+@slow
+def test_a_full_replica_stops_only_if_two_others_have_space(machines):
+    first, second, third = machines
+    has_space = f"{SQL} -Ne 'SELECT SUM(replica_has_space) FROM nodes'"
+    third.leave_room(200 << 20)
+    comes("one replica is short of space", first, f"{has_space} | grep -x 2")
+    first.leave_room(40 << 20)
+    time.sleep(10)  # It looks at its disk every 4 s.
+    does("so a full one stays", first, "! journalctl -u sf-database | grep 'two others can go on'")
+    third.leave_room(100 << 30)
+    comes("it stops when two others have space", second, f"sf-node database | grep '{first.address} *waits'")
+    comes("the status names it", second, "sf status | grep 'missing on first'")
+    goes_on(second, machines, "the others go on")
+    first.leave_room(100 << 30)
+    wait_ready(machines, 3)
+
+
+@slow
+def test_replicas_follow_the_one_that_was_recovered(machines):
+    """The copy that goes on lacks changes, and then gets more of them than the others have."""
+    first, second, third = machines
+    second.run("pkill -f 'while :; d[o]'")
+    third.run("systemctl stop sf-database")
+    does("two copies go on", first, "for i in $(seq 5); do sf namespace create lost$i || exit; done")
+    for machine in (first, second):
+        machine.cut_power()
+    third.run("systemctl start --no-block sf-database")
+    wait_for(lambda: "will be lost" in third.run("sf-node database recover --yes").stdout, 90, "the third goes on", lambda: log_of(machines))
+    wait_ready([third], 1, hosts=3)
+    does("and gets changes", third, "for i in $(seq 60); do sf namespace create kept$i || exit; done")
+    for machine in (first, second):
+        machine.boot()
+    wait_ready(machines, 3)
+    wait_for(lambda: have_equal_copies(machines), 30, "all copies are equal", lambda: log_of(machines))
+    check("all copies are equal", True)
+
+
 def try_closed_port(machine):
     """The machine is alone after a power cut. Other copies would try to join it if its port were open."""
     take_port = (f"import os, socket, sys; taken = socket.create_server(('{machine.address}', 13306)); "
@@ -143,7 +248,8 @@ def try_closed_port(machine):
          timeout 60 sh -c 'until journalctl $run | grep "database waits.* change=[0-9]"; do sleep 1; done'""")
 
 
-def try_power(machines):
+@slow
+def test_the_replicas_find_each_other_after_a_power_cut(machines):
     """All machines are off, in several ways."""
     first, second, third = machines
     for machine in machines:
@@ -174,73 +280,29 @@ def try_power(machines):
     wait_ready(machines, 3)
 
 
-def try_backups(machine):
-    folder = "/srv/shakenfist/backups"
-    today, = wait_for(lambda: machine.run(f"ls {folder} | grep $(date -u +%F)-daily.backup$").stdout.split()[-1:], 90, "there is a backup")
-    cluster = does("the cluster has an id", machine, f"""{SQL} -Ne 'SELECT LEFT(value, 8) FROM cluster WHERE name = "id"'""").strip()
-    machine.run(f"cd {folder}; rm *; touch {cluster}-2020-01-0{{1..9}}-daily.backup")
-    kept = [f"{cluster}-2020-01-0{day}-daily.backup" for day in range(4, 10)] + [cluster + today[8:]]
-    wait_for(lambda: machine.run(f"ls {folder}").stdout.split() == kept, 90, "the last seven are kept", lambda: machine.run(f"ls {folder}").stdout)
-    check("a machine with a copy keeps seven daily backups", True)
-
-
-def try_broken_copy(machines):
+@slow
+def test_a_replica_is_replaced(machines):
     first, second, third = machines
-    third.run("systemctl stop sf-database; rm /srv/shakenfist/database/grastate.dat")
-    third.leave_room(20 << 20)
-    third.run("systemctl start --no-block sf-database")
-    wait_for(lambda: "MB of free space" in log_of([third]), 30, "a copy without room says so", lambda: log_of([third]))
-    goes_on(second, machines, "and does not hold up the others")
-    since = int(time.time())
-    third.leave_room(100 << 30)
-    wait_ready(machines, 3)
-    does("the writer has not given the whole copy", first, f"! journalctl -u sf-database -S @{since} | grep 'Flushing tables for SST'")
-    does("a question for the position does not end a transfer", first, """set -e; cd $(mktemp -d); mkdir to
-        script="timeout 60 /usr/libexec/shakenfist/wsrep_sst_shakenfist --address 127.0.0.1:14000"
-        $script --role joiner --datadir to >said &
-        timeout 30 sh -c 'until socat -u /dev/null TCP:127.0.0.1:14000; do sleep 0.1; done'
-        $script --role donor --bypass --gtid history:7; wait $!; grep history:7 said""")
-    refuses("a transfer ends if the tables cannot be locked", first, "cd /tmp; set -o pipefail; timeout 60 "
-            "/usr/libexec/shakenfist/wsrep_sst_shakenfist --role donor --address 127.0.0.1:1 | { read; touch sst_error; }", "could not lock")
+    does("a machine leaves", first, "sf-node clear-host --all")
+    wait_ready((second, third), 2)
+    wait_for(lambda: second.run(f"{SQL} -Ne 'SHOW STATUS' | grep cluster_weight").stdout.split()[1:] == ["5"], 30, "the next one has its votes")
+    third.cut_power()
+    begin_to_write(second)
+    goes_on(second, [], "and goes on alone")
+    third.boot()
+    wait_ready((second, third), 2)
+    does("it joins again, without a copy", first, f"sf-node join --no-database {token_in(does('a token', second, 'sf-node setup'))}")
+    wait_ready((first, second, third), 2)
+    comes("the status misses it", second, "sf status | grep 'only 2 of 3 replicas'")
+    does("but may have one", first, "sf-node database add")
+    wait_ready((first, second, third), 3)
 
 
-def try_full_disks(machines):
-    first, second, third = machines
-    has_space = f"{SQL} -Ne 'SELECT SUM(replica_has_space) FROM nodes'"
-    third.leave_room(200 << 20)
-    comes("one replica is short of space", first, f"{has_space} | grep -x 2")
-    first.leave_room(40 << 20)
-    time.sleep(10)  # It looks at its disk every 4 s.
-    does("so a full one stays", first, "! journalctl -u sf-database | grep 'two others can go on'")
-    third.leave_room(100 << 30)
-    comes("it stops when two others have space", second, f"sf-node database | grep '{first.address} *waits'")
-    comes("the status names it", second, "sf status | grep 'missing on first'")
-    goes_on(second, machines, "the others go on")
-    first.leave_room(100 << 30)
-    wait_ready(machines, 3)
-
-
-def try_recovery(machines):
-    """The copy that goes on lacks changes, and then gets more of them than the others have."""
-    first, second, third = machines
-    second.run("pkill -f 'while :; d[o]'")
-    third.run("systemctl stop sf-database")
-    does("two copies go on", first, "for i in $(seq 5); do sf namespace create lost$i || exit; done")
-    for machine in (first, second):
-        machine.cut_power()
-    third.run("systemctl start --no-block sf-database")
-    wait_for(lambda: "will be lost" in third.run("sf-node database recover --yes").stdout, 90, "the third goes on", lambda: log_of(machines))
-    wait_ready([third], 1, hosts=3)
-    does("and gets changes", third, "for i in $(seq 60); do sf namespace create kept$i || exit; done")
-    for machine in (first, second):
-        machine.boot()
-    wait_ready(machines, 3)
-    wait_for(lambda: have_equal_copies(machines), 30, "all copies are equal", lambda: log_of(machines))
-    check("all copies are equal", True)
-
-
-def try_chaos(machines, seed):
+@slow
+@pytest.mark.timeout(3600)
+def test_random_power_cuts_lose_no_write(machines):
     """Machines lose their power or are switched off, in any number and order, while all of them write."""
+    seed = int(os.environ.get("SF_SEED", "1"))
     random = Random(seed)
     print(f"         SF_SEED={seed}")
     for _ in range(ROUNDS):
@@ -265,54 +327,3 @@ def try_chaos(machines, seed):
         check_writes(*machines)
 
 
-def time_changes(machine, copies):
-    began = time.monotonic()
-    does(f"networks are made with {copies} copies", machine,
-         "for i in $(seq 50); do sf network create n$i 10.0.0.0/24 >/dev/null && sf network delete n$i || exit; done")
-    print(f"         {(time.monotonic() - began) * 10:.0f} ms for each change")
-
-
-def try_replacement(first, second, third):
-    does("a machine leaves", first, "sf-node clear-host --all")
-    wait_ready((second, third), 2)
-    wait_for(lambda: second.run(f"{SQL} -Ne 'SHOW STATUS' | grep cluster_weight").stdout.split()[1:] == ["5"], 30, "the next one has its votes")
-    third.cut_power()
-    begin_to_write(second)
-    goes_on(second, [], "and goes on alone")
-    third.boot()
-    wait_ready((second, third), 2)
-    does("it joins again, without a copy", first, f"sf-node join --no-database {token_in(does('a token', second, 'sf-node setup'))}")
-    wait_ready((first, second, third), 2)
-    comes("the status misses it", second, "sf status | grep 'only 2 of 3 replicas'")
-    does("but may have one", first, "sf-node database add")
-    wait_ready((first, second, third), 3)
-
-
-def try_database(machines):
-    for machine in machines:
-        does(f"{machine.name} has the package", machine,
-             "rm -rf /etc/shakenfist; DEBIAN_FRONTEND=noninteractive dpkg -i /this.deb")
-    try_move(*machines[:2])
-    try_two(*machines[:2])
-    try_three(machines)
-    check_writes(machines[1])
-    wait_for(lambda: machines[1].run("ls /srv/shakenfist/backups/*-daily.backup").returncode == 0, 90, "there is a daily backup")
-    if os.environ.get("SF_LONG"):
-        time_changes(machines[0], 3)
-        try_backups(machines[1])
-        try_broken_copy(machines)
-        try_full_disks(machines)
-        try_recovery(machines)
-        try_power(machines)
-        try_replacement(*machines)
-        try_chaos(machines, int(os.environ.get("SF_SEED", "1")))
-
-
-def main():
-    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
-        sys.exit(__doc__)
-    try_on(("first", "second", "third"), {"this.deb": sys.argv[1]}, try_database)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,20 +1,20 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
-"""Upgrades a node that `setup` of an older release has made, and goes back:
-upgrade FILE.deb OLD.deb [TEMPLATES]. Needs root. See machines.py.
-
-TEMPLATES is that folder of the old release's sources. With it, the old release first stores files of every kind, and
-the new one must use them. That needs 5172b2d or a later release, and the tiny guest of tests/guests.
-"""
+"""Upgrades a node that `setup` of an older release has made, and goes back. See machines.py.
+SF_RELEASE names the commit of that release; the default is the newest one."""
 
 import json
-import pathlib
+import os
 import re
 import shutil
-import sys
 
-from machines import check, comes, does, try_on, wait_for
+import pytest
 
+from machines import check, comes, does, wait_for
+from support.cluster import ROOT
+
+pytestmark = [pytest.mark.steps, pytest.mark.timeout(3600)]
+RELEASE = os.environ.get("SF_RELEASE", "6629ef9")
+with_files = pytest.mark.skipif(RELEASE in ("ebc1711", "11c2b25"), reason="this release lacks some kinds of files")
 INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install"
 QEMU = "pgrep --oldest qemu-system"
 URL = "http://127.0.0.1:8000"
@@ -156,33 +156,51 @@ class OldFiles:
         self.does("the old instances are deleted", "sf instance delete stopped; sf instance delete uefi")
 
 
-def try_upgrade(machines):
-    machine, = machines
-    does("the old release makes a node with an instance", machine, f"""set -e; rm -rf /etc/shakenfist
+@pytest.fixture(scope="module")
+def machine(boot, deb_of, tiny):
+    return boot("first", files={"old.deb": deb_of(RELEASE), "tiny.qcow2": tiny})[0]
+
+
+@pytest.fixture(scope="module")
+def files(machine):
+    return OldFiles(machine)
+
+
+def test_the_old_release_makes_a_node_with_an_instance(machine):
+    does("the instance runs", machine, f"""set -e; rm -rf /etc/shakenfist
         {INSTALL} /old.deb; sf-node setup --yes
-        sf network create front 10.0.0.0/24; sf instance create kept 1 128 -d 1 -n front""")
-    qemu = does("it runs", machine, QEMU)
-    files = OldFiles(machine) if sys.argv[3:] else None
-    if files:
-        files.store(sys.argv[3])
-    new = install(machine, "/this.deb")
-    does("the migration began with a backup", machine, "ls /srv/shakenfist/backups/*-before-schema-*.backup")
-    if files:
-        files.use()
-    old = install(machine, "--allow-downgrades /old.deb")
-    check("the releases can be told apart", new != old, new)
+        sf network create front 10.0.0.0/24; sf instance create kept 1 128 -d 1 -n front; {QEMU} >/srv/qemu.pid""")
+
+
+@with_files
+def test_it_stores_files_of_every_kind(files):
+    files.store(ROOT / "build" / RELEASE / "templates")
+
+
+def test_the_upgrade_begins_with_a_backup(machine):
     install(machine, "/this.deb")
-    if files:
-        files.use_backup()
-    check("the first instance has run all the time", machine.run(QEMU).stdout == qemu)
+    does("the backup exists", machine, "ls /srv/shakenfist/backups/*-before-schema-*.backup")
+
+
+@with_files
+def test_the_new_release_uses_the_old_files(files):
+    files.use()
+
+
+def test_the_node_goes_back_and_is_upgraded_again(machine):
+    old = install(machine, "--allow-downgrades /old.deb")
+    assert install(machine, "/this.deb") != old
+
+
+@with_files
+def test_the_old_backup_is_restored(files):
+    files.use_backup()
+
+
+def test_the_first_instance_has_run_all_the_time(machine):
+    assert machine.run(QEMU).stdout == (machine.disk / "qemu.pid").read_text()
+
+
+def test_purging_removes_the_images_of_both_releases(machine):
     does("the node is removed", machine, "sf instance delete kept && dpkg -P shakenfist")
-    check("with the images of both releases", not does("Docker answers", machine, "docker images -q"))
-
-
-if __name__ == "__main__":
-    if len(sys.argv) not in (3, 4):
-        sys.exit(__doc__)
-    given = {"this.deb": sys.argv[1], "old.deb": sys.argv[2]}
-    if sys.argv[3:]:
-        given["tiny.qcow2"] = pathlib.Path(__file__).resolve().parents[2] / "build/guests/tiny.qcow2"
-    try_on(("first",), given, try_upgrade)
+    assert does("Docker answers", machine, "docker images -q") == ""

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Runs provision.sh and debian.sh of vagrant with the real apt and dpkg, on empty packages in a folder. Needs root."""
 
@@ -8,6 +7,9 @@ import subprocess
 import tempfile
 import unittest
 
+import pytest
+
+pytestmark = pytest.mark.usefixtures("root")
 PROVISION = pathlib.Path(__file__).resolve().parents[2] / "vagrant/provision.sh"
 # This machine's QEMU may be too old to have the last one.
 WANTED = {*subprocess.check_output([PROVISION, "packages", "run"], text=True).split(), "qemu-system-modules-spice"}
@@ -96,7 +98,3 @@ class Provision(unittest.TestCase):
         self.assertIn("socat", self.does(f"{PROVISION} missing run").split())
         self.does("apt-get -y install socat; apt-mark hold socat")
         self.assertNotIn("socat", self.does(f"{PROVISION} missing run").split())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,4 +1,3 @@
-#!/usr/bin/python3 -B
 # SPDX-License-Identifier: Apache-2.0
 """Tests the names that node/package/version.cmake gives to commits, with git, CMake and dpkg."""
 
@@ -67,7 +66,3 @@ class Versions(unittest.TestCase):
             self.assertEqual(f"0.2.0+g{commit}", release)
             self.assertRegex(version, rf"^0\.2\.0\+20241225031244\.\d\.g{commit}~")
             self.assert_ascending(before, version, self.names()[1])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs made-up cases in a copy of the tests: tests/run must notice each kind of failure."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from support.cluster import ROOT
+
+STAGES = """
+stage_table() { echo functional - hosts; }
+needs() { echo hosts; }
+prepare() { true; }
+build() { true; }
+make_guests() { true; }
+lanes() { echo 2; }
+"""
+CASE = "import os, time, unittest, pytest\nclass A(unittest.TestCase):\n  {}\n"
+GOOD = CASE.format("def test(self): pass")
+MODULE = "tests/functional/api/test_b.py"
+STEPS = """import pytest
+pytestmark = pytest.mark.steps
+def test_one(): pass
+def test_two(): pass
+def test_three(): assert False
+def test_four(): pass
+"""
+
+
+@pytest.fixture(autouse=True)
+def checkout(root, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    shutil.copytree(ROOT / "tests", "tests", ignore=shutil.ignore_patterns("test_*", "*.cc", "*.json"))
+    shutil.copytree(ROOT / "vagrant", "vagrant")
+    shutil.copy(ROOT / ".pytest.ini", ".")
+    runner = pathlib.Path("tests/run")
+    runner.write_text(runner.read_text().replace('\nmain "$@"', f'{STAGES}main "$@"'))
+    pathlib.Path("tests/tiers").write_text("tier run 9\nfunctional.api.test_a 1\nfunctional.api.test_b 1\n")
+    pathlib.Path("tests/functional/api/test_a.py").write_text(GOOD)
+
+
+def run(module: str, command: str = "tests/run") -> tuple[int, str]:
+    pathlib.Path(MODULE).write_text(module)
+    done = subprocess.run(command, shell=True, env={"PATH": os.environ["PATH"], "SHAKENFIST_KEY": "private"}, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return done.returncode, done.stdout
+
+
+def test_a_run_counts_its_cases_and_writes_their_durations():
+    status, said = run(GOOD)
+    assert (status, said.splitlines()[-1]) == (0, "2 passed, 0 failed")
+    assert re.fullmatch(r"(functional\.api\.test_[ab] +\d+\n){2}", pathlib.Path("build/tests/durations").read_text())
+
+
+@pytest.mark.parametrize("code, cause", [
+    pytest.param("def test(self): self.assertEqual(1, 2)", "1 != 2", id="failure"),
+    pytest.param("def test(self):\n    with self.subTest(n=3 + 4): self.fail()", "(n=7)", id="subtest"),
+    pytest.param("def test(self): self.addClassCleanup(int, 'x')", "invalid literal", id="class-cleanup"),
+    pytest.param("def test(self): os._exit(0)", "crashed while running", id="crash"),
+    pytest.param("@pytest.mark.timeout(1)\n  def test(self): time.sleep(600)", "Timeout", id="hang"),
+    pytest.param("import missing", "No module named", id="import-error")])
+def test_a_run_fails_with_the_cause_and_the_module(code, cause):
+    status, said = run(CASE.format(code))
+    assert status == 1 and cause in said and said.endswith("--only functional.api.test_b\n"), said
+
+
+def test_an_empty_selection_fails():
+    status, said = run("")
+    assert status == 1 and "there is no test api.test_b" in said, said
+    status, said = run(CASE.format("def test(self): self.skipTest('')"), "tests/run --only functional.test_b")
+    assert status == 1 and "none of the chosen cases has run" in said, said
+
+
+def test_pytest_sees_nothing_of_the_caller():
+    status, said = run(CASE.format("def test(self): assert 'SHAKENFIST_KEY' not in os.environ"), f"pytest-3 {MODULE}")
+    assert status == 0 and "1 passed" in said, said
+
+
+def test_a_step_follows_the_earlier_ones_and_a_failure_ends_them():
+    for choice, outcome in (("::test_two", " 2 passed in"), ("", " 1 failed, 2 passed, 1 skipped in"),
+                            (" --last-failed", " 1 failed, 2 passed")):
+        assert outcome in run(STEPS, f"pytest-3 {MODULE}{choice}")[1]
