@@ -142,7 +142,7 @@ def passed_together(files, build):
         others = [path for path in files if path not in colliding]
         return passed_together(others, build) + passed_together(colliding, build)
     unnamed = [path for path in files if f"{path}:" not in found]
-    if found and ("clang-diagnostic-error" in found or "treated as error" not in found or unnamed == files):
+    if found and ("clang-diagnostic-error" in found or "warnings-as-errors]" not in found or unnamed == files):
         return []
     return unnamed
 
