@@ -28,6 +28,13 @@ def pytest_itemcollected(item: pytest.Function) -> None:
         item.add_marker("alone")
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Cleanups remain only after an interruption. They would call our daemons, which the signal has ended, too."""
+    for item in () if session.config.option.against else getattr(session, "items", ()):
+        getattr(item.cls, "_class_cleanups", []).clear()
+
+
 @pytest.fixture(scope="class", autouse=True)
 def class_cleanups(request: pytest.FixtureRequest) -> Generator:
     """Before version 8.1, pytest ignores their failures. Ours check that a class has left nothing behind."""
