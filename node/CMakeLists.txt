@@ -20,6 +20,7 @@ add_subdirectory(http)
 add_subdirectory(options)
 add_subdirectory(cluster)
 add_subdirectory(control)
+add_subdirectory(health)
 add_subdirectory(api)
 add_subdirectory(reconcile)
 

@@ -20,6 +20,7 @@ sf_library(sf_api
   forwarding/forward.cc
   forwarding/local.cc
   forwarding/peer_blobs.cc
+  forwarding/peer_health.cc
   forwarding/streams.cc
   openapi/openapi.cc
   openapi/schemas.cc
@@ -34,7 +35,6 @@ sf_library(sf_api
   routes/dry_run.cc
   routes/events.cc
   routes/groups.cc
-  routes/health.cc
   routes/images.cc
   routes/instances.cc
   routes/interfaces.cc
@@ -53,10 +53,9 @@ sf_library(sf_api
   routes/client.cc
   routes/client_file.cc
   auth/key_watch.cc
-  routes/conditions.cc
   query_options.cc
   waits.cc)
 target_include_directories(sf_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(sf_api
-  PUBLIC sf_control sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base
+  PUBLIC sf_control sf_health sf_http sf_model sf_store sf_cluster_view sf_compute sf_images sf_base
   PRIVATE sf_config sf_templates PkgConfig::SODIUM)

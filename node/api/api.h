@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -17,9 +18,9 @@
 #include "node/api/forwarding/local.h"
 #include "node/api/forwarding/streams.h"
 #include "node/api/router.h"
-#include "node/api/routes/health.h"
 #include "node/api/waits.h"
 #include "node/base/published.h"
+#include "node/types/status.h"
 
 namespace sf::api {
 
@@ -56,7 +57,14 @@ struct ApiOptions {
   const compute::UsageHistory& usage;
   /// Figures of this node's processes, by name.
   std::function<Result<std::map<std::string, double>>()> processes = {};
-  ReadHealthValues health_values = {};
+  std::function<HealthView()> health_report = {};  ///< See health::Monitor.
+  std::function<HealthView()> full_health_report = {};
+};
+
+/// Caches the health of all nodes, so that tenants who poll their status cause few requests.
+struct CachedReports {
+  std::chrono::steady_clock::time_point expires = {};
+  std::map<NodeId, Result<HealthView>> by_node = {};
 };
 
 /// All that a handler can use.
@@ -71,8 +79,7 @@ struct Context : ApiOptions {
   Delegation delegation{store.database, rows, forward, cluster, https};
   KeyWatch key_watch{rows, store.namespaces};
   Streams streams{store, self, keys, cluster, local, forward, key_watch, connect};
-  Health health{health_values};
-  Published<NodeNotices> node_notices;
+  Published<CachedReports> cached_reports;
   Slots arriving_uploads{forwards};
   Slots downloads{(forwards + 1) / 2};
   Slots copies{(forwards + 3) / 4};  ///< of blobs, to other nodes

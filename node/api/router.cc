@@ -127,6 +127,13 @@ void Router::NoteAnswer(const Route* matched, const http::Request& request, int 
   const std::string method = fits ? request.method : "other";
   ++answers_[{{"method", method}, {"route", route}, {"status", std::to_string(status)}}];
   took_[{{"method", method}, {"route", route}}].Observe(took);
+  const std::lock_guard lock(totals_mutex_);
+  totals_.Add(fits ? matched->endpoint.latency : endpoints::Latency::kQuick, status, took);
+}
+
+health::CallTotals Router::totals() const {
+  const std::lock_guard lock(totals_mutex_);
+  return totals_;
 }
 
 http::Response Router::Refuse(const http::Request& request, const Error& error) {

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <mutex>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "node/base/metrics.h"
 #include "node/base/result.h"
 #include "node/control/context.h"
+#include "node/health/call_totals.h"
 #include "node/http/message.h"
 #include "node/store/cache/current_picture.h"
 
@@ -53,10 +55,7 @@ class Router {
   /// Whether the route of this request takes the body as bytes, in pieces.
   bool StreamsBody(const http::Request& request) const;
 
-  /// Calls since the start, by method, route and status.
-  const ByLabels<Count>& answers() const { return answers_; }
-  /// Their durations, by method and route.
-  const ByLabels<Durations>& took() const { return took_; }
+  health::CallTotals totals() const;
 
  private:
   struct Entry {
@@ -83,6 +82,8 @@ class Router {
   Delegate delegate_;
   mutable ByLabels<Count> answers_;
   mutable ByLabels<Durations> took_;
+  mutable std::mutex totals_mutex_;
+  mutable health::CallTotals totals_;
 };
 
 /// The decoded segments of `path`. Empty ones are left out, because a client whose base URL ends in

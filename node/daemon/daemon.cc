@@ -113,7 +113,7 @@ void Daemon::AddMetrics() {
   core_.metrics.Gauge("shakenfist_rotation_unfinished",
                       "Whether this node accepts old secrets, or knows that another one does.",
                       [this] { return IsRotationUnfinished(); });
-  front_.api.context.health.AddMetrics(core_.metrics);
+  front_.monitor.AddMetrics(core_.metrics);
   AddHostMetrics(core_.metrics, core_.config, core_.cluster_id, *core_.accelerator);
 }
 
@@ -225,7 +225,7 @@ Result<void> Daemon::Run() {
   TRY(TellLocalCommands());
   core_.store->database.KeepAlive();  // The first requests need the distance.
   core_.certificates->Report(/*fresh=*/true);
-  front_.api.context.health.Sample();
+  front_.monitor.TakeSample();
   Schedule();  // A signal may follow the first answer.
   auto local_server = ServeLocally(core_.config, front_.api);
   front_.server.Start();

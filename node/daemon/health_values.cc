@@ -4,24 +4,23 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "node/base/number.h"
 #include "node/cluster/database_hosts.h"
 #include "node/daemon/host_metrics.h"
-#include "node/store/backup_schedule.h"
+#include "node/health/conditions.h"
+#include "node/health/judge_rows.h"
 #include "node/types/replicas.h"
 
 namespace sf {
 namespace {
 
 /// Jobs that stall together mostly have one cause, so they share a line with one error.
-void AddStalledJobs(const std::vector<StalledJob>& jobs, std::vector<api::Finding>& findings) {
-  std::map<std::string, std::vector<std::string>> names;
-  std::map<std::string, std::string> errors;
+void AddStalledJobs(const std::vector<StalledJob>& jobs, health::Findings& findings) {
+  std::map<const health::Condition*, std::vector<std::string>> names;
+  std::map<const health::Condition*, std::string> errors;
   for (const StalledJob& job : jobs) {
     names[job.condition].push_back('"' + job.name + '"');
     if (!job.last_error.empty()) errors.emplace(job.condition, "last error: " + job.last_error);
@@ -36,10 +35,10 @@ void AddStalledJobs(const std::vector<StalledJob>& jobs, std::vector<api::Findin
 }
 
 void AddReplicaFindings(const store::Database& database, const store::Picture& rows,
-                        std::vector<api::Finding>& findings) {
+                        health::Findings& findings) {
   const std::string shortage =
       DescribeReplicaShortage(CountDatabaseHosts(rows.cluster.database_hosts), rows.nodes.size());
-  if (!shortage.empty()) findings.push_back({"TooFewReplicas", shortage});
+  if (!shortage.empty()) findings.push_back({&health::kTooFewReplicas, shortage});
   const std::uint64_t connected = database.replicas();
   if (connected == 0 || connected >= database.host_count()) return;
   std::vector<std::string> missing = database.MissingHosts();
@@ -48,49 +47,41 @@ void AddReplicaFindings(const store::Database& database, const store::Picture& r
     if (node != rows.nodes.end()) host = node->name.value;
   }
   findings.push_back(
-      {"DatabaseCopyMissing",
+      {&health::kDatabaseCopyMissing,
        fmt::format("{} of {} replicas of the database are connected", connected,
                    database.host_count()),
        missing.empty() ? "" : fmt::format("it is missing on {}", fmt::join(missing, " and "))});
 }
 
-void AddBackupFindings(const store::Picture& rows, std::vector<api::Finding>& findings) {
-  constexpr int kLateDays = 2;
-  constexpr int kOldDays = 30;
-  const auto days_since = [&](std::int64_t time) {
-    const std::chrono::seconds age(static_cast<std::int64_t>(rows.as_of) - time);
-    return std::chrono::floor<std::chrono::days>(age).count();
-  };
-  if (const auto schedule = store::DecodeBackupSchedule(rows.cluster.backup_schedule)) {
-    const auto days = days_since(std::max(schedule->enabled_at, schedule->saved_at));
-    if (days < kLateDays) return;
-    findings.push_back(
-        {"BackupLate", fmt::format("the daily backup has not succeeded for {} days", days),
-         fmt::format("node {} should save to {}", schedule->node, schedule->directory)});
-  } else if (const auto saved_at = ToNumber<std::int64_t>(rows.cluster.saved_at)) {
-    if (const auto days = days_since(*saved_at); days >= kOldDays)
-      findings.push_back(
-          {"BackupOld", fmt::format("the last backup with all files is {} days old", days)});
-  }
-}
-
-void AddUpdateFindings(const PendingUpdates& updates, std::vector<api::Finding>& findings) {
+void AddUpdateFindings(const PendingUpdates& updates, health::Findings& findings) {
   std::vector<std::string> uses;
   for (const auto& [unit, file] : updates.replaced_files) {
     if (!file.empty()) uses.push_back(fmt::format("{} still uses the old {}", unit, file));
   }
   if (!uses.empty())
-    findings.push_back({"RestartDue", "a restart is due", fmt::to_string(fmt::join(uses, ", "))});
+    findings.push_back(
+        {&health::kRestartDue, "a restart is due", fmt::to_string(fmt::join(uses, ", "))});
   if (!updates.reboot_reason.empty())
-    findings.push_back({"RebootDue", "a reboot is due", updates.reboot_reason});
+    findings.push_back({&health::kRebootDue, "a reboot is due", updates.reboot_reason});
 }
 
-void AddInstanceProblems(const GuestParts& guests, std::vector<api::Finding>& findings) {
+void AddNetworkFindings(const NetworkParts& networks, health::Findings& findings) {
+  if (const std::string why = networks.meshes.ProbeProblem(); !why.empty())
+    findings.push_back({&health::kMeshLosesFrames, why});
+  if (const std::string why = networks.public_ports.problem(); !why.empty())
+    findings.push_back({&health::kPublicPortClosed, why});
+  if (const std::string why = networks.ipv6.problem(); !why.empty())
+    findings.push_back({&health::kNoIpv6, why});
+  if (const std::string why = networks.meshes.LanProblem(); !why.empty())
+    findings.push_back({&health::kLanBridgeMissing, "its guests are cut off from a LAN", why});
+}
+
+void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {
   if (const std::string why = guests.build_check.problem(); !why.empty())
-    findings.push_back({"CannotBuild", "it cannot build instances", why});
+    findings.push_back({&health::kCannotBuild, "it cannot build instances", why});
   if (const auto stalls = guests.reconciler.Stalls(); !stalls.empty()) {
     const auto& [object, error] = *stalls.begin();
-    findings.push_back({"NoProgress",
+    findings.push_back({&health::kNoProgress,
                         fmt::format("instances or images that make no progress: {}", stalls.size()),
                         fmt::format("{}: {}", object, error)});
   }
@@ -98,43 +89,39 @@ void AddInstanceProblems(const GuestParts& guests, std::vector<api::Finding>& fi
 
 }  // namespace
 
-api::HealthValues ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
-                             const GuestParts& guests, const api::Router& router) {
+health::Values ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
+                          const GuestParts& guests, const api::Router& router) {
   const auto cluster = core.cluster ? *core.cluster->figures() : ClusterFigures();
-  api::HealthValues values{.database = {.up = !core.rows.away(),
-                                        .writable = core.database_writable != 0,
-                                        .hosts = core.store->database.host_count(),
-                                        .replicas = core.store->database.replicas(),
-                                        .round_trip = core.store->database.round_trip()},
-                           .networks = {.serving = cluster.serving,
-                                        .capable = cluster.role.ready,
-                                        .failed = networks.services.networks_failed(),
-                                        .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
-                                        .mesh_encrypted = networks.meshes.IsEncrypted(),
-                                        .mesh_problem = networks.meshes.ProbeProblem(),
-                                        .public_ports_problem = networks.public_ports.problem(),
-                                        .ipv6_problem = networks.ipv6.problem()},
-                           .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
-                           .calls = api::CountCalls(router.answers(), router.took()),
-                           .passes = guests.reconciler.passes(),
-                           .blobs_out_of_reach = files.copies.out_of_reach(),
-                           .blobs_lacking_copies = files.copies.overdue(),
-                           .lost_found_entries = files.disposal.entries()};
+  health::Values values{.database = {.up = !core.rows.away(),
+                                     .writable = core.database_writable != 0,
+                                     .hosts = core.store->database.host_count(),
+                                     .replicas = core.store->database.replicas(),
+                                     .round_trip = core.store->database.round_trip()},
+                        .networks = {.serving = cluster.serving,
+                                     .capable = cluster.role.ready,
+                                     .failed = networks.services.networks_failed(),
+                                     .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
+                                     .mesh_encrypted = networks.meshes.IsEncrypted()},
+                        .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
+                        .calls = router.totals(),
+                        .passes = guests.reconciler.passes(),
+                        .blobs_out_of_reach = files.copies.out_of_reach(),
+                        .blobs_lacking_copies = files.copies.overdue(),
+                        .lost_found_entries = files.disposal.entries(),
+                        .findings = health::JudgeRows(*core.rows.Last())};
   if (core.certificates->server() != nullptr) {
     const Certificates::Expiry first = core.certificates->expiry();
     values.certificate_expires = first.time;
     values.expiring_certificate = first.of;
   }
   values.host.write_latency = core.disk_probe.latency();
-  AddInstanceProblems(guests, values.findings);
+  AddInstanceFindings(guests, values.findings);
   if (const auto damaged = files.repair.failures(); !damaged.empty()) {
     values.findings.push_back(
-        {"FilesDamaged", fmt::format("damaged files that it cannot repair: {}", damaged.size()),
-         damaged.front()});
+        {&health::kFilesDamaged,
+         fmt::format("damaged files that it cannot repair: {}", damaged.size()), damaged.front()});
   }
-  AddBackupFindings(*core.rows.Last(), values.findings);
-  if (const std::string why = networks.meshes.LanProblem(); !why.empty())
-    values.findings.push_back({"LanBridgeMissing", "its guests are cut off from a LAN", why});
+  AddNetworkFindings(networks, values.findings);
   AddUpdateFindings(*core.updates.Read(), values.findings);
   AddStalledJobs(core.jobs.stalled(), values.findings);
   // Without the database, the numbers are out of date.

@@ -173,9 +173,9 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
                 [bytes = ReserveBytes(config)] { return bytes; });
 }
 
-api::HealthValues::Host ReadHostValues(const Config& config, const std::string& cluster_id,
-                                       const compute::Accelerator& accelerator) {
-  api::HealthValues::Host host{
+health::Values::Host ReadHostValues(const Config& config, const std::string& cluster_id,
+                                    const compute::Accelerator& accelerator) {
+  health::Values::Host host{
       .cpus = std::thread::hardware_concurrency(),
       .load = LoadAverage(),
       .memory_bytes = MemoryBytes(),

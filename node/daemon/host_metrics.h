@@ -2,8 +2,8 @@
 #pragma once
 
 #include "compute/kvm_probe.h"
-#include "node/api/routes/health.h"
 #include "node/base/metrics.h"
+#include "node/health/values.h"
 #include "node/options/config.h"
 
 namespace sf {
@@ -14,7 +14,7 @@ void AddHostMetrics(Metrics& metrics, const Config& config, const std::string& c
                     const compute::Accelerator& accelerator);
 
 /// The values of this host that tell about its health.
-api::HealthValues::Host ReadHostValues(const Config& config, const std::string& cluster_id,
-                                       const compute::Accelerator& accelerator);
+health::Values::Host ReadHostValues(const Config& config, const std::string& cluster_id,
+                                    const compute::Accelerator& accelerator);
 
 }  // namespace sf

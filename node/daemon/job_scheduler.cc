@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "node/base/log.h"
+#include "node/health/conditions.h"
 
 namespace sf {
 namespace {
@@ -13,7 +14,8 @@ constexpr std::chrono::milliseconds kHalfTick{500};
 
 }  // namespace
 
-JobScheduler::Entry& JobScheduler::AddEntry(PeriodicJob& job, JobOptions options) {
+void JobScheduler::Add(PeriodicJob& job, JobOptions options, JobHooks hooks) {
+  if (options.condition == nullptr) options.condition = &health::kJobStalled;
   metrics_.Gauge(
       "shakenfist_job_last_success_timestamp_seconds",
       "When a periodic job last succeeded, since 1970; 0 if it has not yet.",
@@ -21,7 +23,7 @@ JobScheduler::Entry& JobScheduler::AddEntry(PeriodicJob& job, JobOptions options
         return std::chrono::duration<double>(job.state().last_success.time_since_epoch()).count();
       },
       {{"name", options.name}});
-  return entries_.emplace_back(Entry{.job = job, .options = std::move(options)});
+  entries_.push_back({.job = job, .options = std::move(options), .hooks = std::move(hooks)});
 }
 
 PeriodicJob& JobScheduler::Every(std::chrono::seconds period, JobOptions options, Work work) {
@@ -41,14 +43,12 @@ PeriodicJob& JobScheduler::OnDemand(JobOptions options, Work work) {
   job = std::make_unique<PeriodicJob>(loop_, workers_,
                                       options.key.empty() ? options.name : options.key,
                                       /*period_ticks=*/0, std::move(pass));
-  AddEntry(*job, std::move(options));
+  Add(*job, std::move(options), JobHooks());
   return *job;
 }
 
 void JobScheduler::Add(PeriodicJob& job, JobOptions options) {
-  Entry& entry = AddEntry(job, std::move(options));
-  entry.tick = [&job] { job.Tick(); };
-  entry.stop = [&job] { job.Stop(); };
+  Add(job, std::move(options), {.tick = [&job] { job.Tick(); }, .stop = [&job] { job.Stop(); }});
 }
 
 bool JobScheduler::IsBehind(const Entry& entry, const PeriodicJob::State& state) const {
@@ -78,7 +78,7 @@ void JobScheduler::Tick(bool database_works, Clock::time_point now) {
     if (entry.ticks_without_progress >= kStallTicks)
       found.push_back({options.name, options.condition, state.last_error});
 
-    if (is_wanted) entry.tick();
+    if (is_wanted) entry.hooks.tick();
     if (!entry.period) continue;
     // The clock decides, so that late ticks do not add up to a late heartbeat.
     const auto delay =
@@ -98,7 +98,7 @@ void JobScheduler::OnRowsChanged() {
 
 void JobScheduler::Stop() {
   stop_.request_stop();
-  for (const Entry& entry : entries_) entry.stop();
+  for (const Entry& entry : entries_) entry.hooks.stop();
 }
 
 }  // namespace sf

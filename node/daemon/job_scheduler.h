@@ -15,6 +15,7 @@
 #include "node/base/metrics.h"
 #include "node/base/periodic_job.h"
 #include "node/base/published.h"
+#include "node/health/condition.h"
 
 namespace sf {
 
@@ -24,14 +25,19 @@ struct JobOptions {
   std::string key = {};
   /// While it returns false, the scheduler neither starts nor judges the job. Thread: loop.
   std::function<bool()> when = [] { return true; };
-  std::string condition = "JobStalled";  ///< A stall is this problem of api::Conditions().
-  bool needs_database = true;            ///< An outage of the database then explains a stall.
-  bool follows_rows = false;             ///< A change of the cached rows wakes the job.
+  const health::Condition* condition = nullptr;  ///< of a stall; the default is kJobStalled
+  bool needs_database = true;  ///< An outage of the database then explains a stall.
+  bool follows_rows = false;   ///< A change of the cached rows wakes the job.
+};
+
+struct JobHooks {
+  std::function<void()> tick = [] {};  ///< It is called every second.
+  std::function<void()> stop = [] {};
 };
 
 struct StalledJob {
   std::string name;
-  std::string condition;
+  const health::Condition* condition;
   std::string last_error;  ///< It is empty if the job only hangs. It may name a user's object.
 };
 
@@ -59,15 +65,10 @@ class JobScheduler {
   /// Works like Every(), but runs `work` only when the job is woken.
   PeriodicJob& OnDemand(JobOptions options, Work work);
 
-  /// Adds a part that has a job() with a period of its own. The scheduler calls its Tick() and its
-  /// Stop(), if it has them and they take no arguments.
-  template <class Part>
-  void Add(Part& part, const JobOptions& options) {
-    Entry& entry = AddEntry(part.job(), options);
-    if constexpr (requires { part.Tick(); }) entry.tick = [&part] { part.Tick(); };
-    if constexpr (requires { part.Stop(); }) entry.stop = [&part] { part.Stop(); };
-  }
+  /// Adds a job that has a period of its own.
   void Add(PeriodicJob& job, JobOptions options);
+  /// Adds the job of a part that has more to tick or to stop. Only the hooks do so.
+  void Add(PeriodicJob& job, JobOptions options, JobHooks hooks);
 
   /// Call every second.
   void Tick(bool database_works, Clock::time_point now = Clock::now());
@@ -83,15 +84,13 @@ class JobScheduler {
   struct Entry {
     PeriodicJob& job;
     JobOptions options;
-    std::function<void()> tick = [] {};
-    std::function<void()> stop = [] {};
+    JobHooks hooks;
     std::optional<std::chrono::seconds> period = {};  ///< Only the jobs of Every() have it.
     Clock::time_point last_due = Clock::now();
     std::uint64_t progress = 0;
     int ticks_without_progress = 0;
   };
 
-  Entry& AddEntry(PeriodicJob& job, JobOptions options);
   /// Whether the job has failed, or has work that it should finish.
   bool IsBehind(const Entry& entry, const PeriodicJob::State& state) const;
 

@@ -9,6 +9,7 @@
 #include "node/cluster/database_hosts.h"
 #include "node/daemon/daemon.h"
 #include "node/daemon/database_identity.h"
+#include "node/health/judge_cluster.h"
 
 namespace sf {
 namespace {
@@ -71,7 +72,7 @@ bool Daemon::IsRotationUnfinished() const {
   const bool is_behind =
       !rows->cluster.rotation.empty() && rows->cluster.rotation != *rotation_.Read();
   return accepts_old_secrets_ || is_behind ||
-         (serving_term_ != 0 && !api::NodesWithOldSecrets(*rows).empty());
+         (serving_term_ != 0 && !health::NodesWithOldSecrets(*rows).empty());
 }
 
 PeriodicJob::Finish Daemon::FollowSecrets() {

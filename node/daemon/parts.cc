@@ -249,10 +249,11 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .connect = std::bind_front(&reconcile::NetworkServices::Connect, &networks.services),
            .usage = guests.usage,
            .processes = [&core] { return compute::MeasureProcesses(core.cluster_id); },
-           .health_values =
-               [this, &core, &files, &networks, &guests] {
-                 return ReadHealth(core, files, networks, guests, api.router);
-               }}),
+           .health_report = [this] { return monitor.Report(); },
+           .full_health_report = [this] { return monitor.FullReport(); }}),
+      monitor([this, &core, &files, &networks, &guests] {
+        return ReadHealth(core, files, networks, guests, api.router);
+      }),
       groups({.loop = core.loop,
               .workers = core.workers,
               .store = *core.store,

@@ -15,6 +15,7 @@
 #include "node/daemon/pending_updates.h"
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
+#include "node/health/monitor.h"
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
 #include "node/reconcile/images/replica_repair.h"
@@ -121,6 +122,7 @@ struct ApiParts {
 
   control::Context control;
   api::Api api;
+  health::Monitor monitor;
   reconcile::GroupKeeper groups;
   Tunnels tunnels;
   http::Server server;

@@ -6,6 +6,7 @@
 
 #include "node/base/pause.h"
 #include "node/daemon/daemon.h"
+#include "node/health/conditions.h"
 
 namespace sf {
 namespace {
@@ -28,29 +29,45 @@ JobScheduler::Work WithoutResult(std::function<void()> work) {
   };
 }
 
+JobHooks TickAndStop(auto& part) {
+  return {.tick = [&part] { part.Tick(); }, .stop = [&part] { part.Stop(); }};
+}
+
+JobHooks OnlyStop(auto& part) {
+  return {.stop = [&part] { part.Stop(); }};
+}
+
 }  // namespace
 
 void Daemon::AddKeepers() {
-  jobs_.Add(guests_.reconciler,
-            {.name = "instances", .condition = "NothingReconciled", .follows_rows = true});
-  jobs_.Add(guests_.build_check,
-            {.name = "build check", .condition = "DiskUnwritable", .needs_database = false});
-  jobs_.Add(guests_.agents, {.name = "agents", .follows_rows = true});
-  jobs_.Add(networks_.meshes, {.name = "meshes", .follows_rows = true});
-  jobs_.Add(networks_.connections, {.name = "connections"});
-  jobs_.Add(networks_.public_ports, {.name = "public ports"});
-  jobs_.Add(networks_.ipv6, {.name = "IPv6"});
-  jobs_.Add(networks_.database, {.name = "database firewall"});
-  jobs_.Add(files_.copies, {.name = "file replicas"});
-  jobs_.Add(files_.repair, {.name = "damaged files"});
-  jobs_.Add(secrets_job_, {.name = "secrets", .condition = "RotationUnfinished"});
+  jobs_.Add(guests_.reconciler.job(),
+            {.name = "instances", .condition = &health::kNothingReconciled, .follows_rows = true},
+            TickAndStop(guests_.reconciler));
+  jobs_.Add(guests_.build_check.job(),
+            {.name = "build check", .condition = &health::kDiskUnwritable, .needs_database = false},
+            TickAndStop(guests_.build_check));
+  jobs_.Add(guests_.agents.job(), {.name = "agents", .follows_rows = true},
+            OnlyStop(guests_.agents));
+  jobs_.Add(networks_.meshes.job(), {.name = "meshes", .follows_rows = true},
+            TickAndStop(networks_.meshes));
+  jobs_.Add(networks_.connections.job(), {.name = "connections"},
+            {.tick = [this] { networks_.connections.Tick(); }});
+  jobs_.Add(networks_.public_ports.job(), {.name = "public ports"},
+            TickAndStop(networks_.public_ports));
+  jobs_.Add(networks_.ipv6.job(), {.name = "IPv6"}, OnlyStop(networks_.ipv6));
+  jobs_.Add(networks_.database.job(), {.name = "database firewall"},
+            TickAndStop(networks_.database));
+  jobs_.Add(files_.copies.job(), {.name = "file replicas"}, TickAndStop(files_.copies));
+  jobs_.Add(files_.repair.job(), {.name = "damaged files"}, TickAndStop(files_.repair));
+  jobs_.Add(secrets_job_, {.name = "secrets", .condition = &health::kRotationUnfinished});
   jobs_.Add(networks_.services.container_job(),
-            {.name = "services container", .condition = "CannotServeNetworks"});
+            {.name = "services container", .condition = &health::kCannotServeNetworks});
   // TellServices() ticks these two, because they follow the network role.
-  jobs_.Add(networks_.services, {.name = "network services", .condition = "CannotServeNetworks"});
-  jobs_.Add(
-      front_.groups,
-      {.name = "groups", .when = [this] { return serving_term_ != 0; }, .follows_rows = true});
+  jobs_.Add(networks_.services.job(),
+            {.name = "network services", .condition = &health::kCannotServeNetworks}, JobHooks());
+  jobs_.Add(front_.groups.job(),
+            {.name = "groups", .when = [this] { return serving_term_ != 0; }, .follows_rows = true},
+            OnlyStop(front_.groups));
 }
 
 void Daemon::AddDatabaseJobs() {
@@ -81,7 +98,7 @@ void Daemon::AddDatabaseJobs() {
                 return {};
               });
   jobs_.Every(10s, {.name = "saving the rows"}, [this] { return RememberRows(); });
-  jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = "BackupMissing"},
+  jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = &health::kBackupMissing},
               [this] { return BackUpDaily(); });
 }
 
@@ -114,10 +131,10 @@ void Daemon::AddJobs() {
   jobs_.Every(60s, {.name = "pending updates", .needs_database = false}, WithoutResult([this] {
                 core_.updates.Write(FindPendingUpdates(core_.config.storage_path));
               }));
-  jobs_.Every(20s, {.name = "health"},
-              WithoutResult([this] { front_.api.context.health.Sample(); }));
-  jobs_.Every(20s, {.name = "test write", .condition = "DiskUnwritable", .needs_database = false},
-              [this] { return core_.disk_probe.Write(); });
+  jobs_.Every(20s, {.name = "health"}, WithoutResult([this] { front_.monitor.TakeSample(); }));
+  jobs_.Every(
+      20s, {.name = "test write", .condition = &health::kDiskUnwritable, .needs_database = false},
+      [this] { return core_.disk_probe.Write(); });
 }
 
 }  // namespace sf

@@ -21,7 +21,7 @@ from tiers import check_tiers
 # includes. The first line that matches a file counts. Tests and the top level (main, config,
 # daemon) may include everything.
 API = ("node/api/", "node/control/", "node/http/", "node/cluster/cluster_view.h", "node/model/", "node/store/",
-       "node/protocols/", "node/types/", "node/base/")
+       "node/health/", "node/protocols/", "node/types/", "node/base/")
 INCLUDES = (
     ("gossip/transport", ("gossip/", "node/base/")),
     ("gossip/", ("gossip/", "node/base/id.h", "node/base/check.h")),
@@ -57,6 +57,8 @@ INCLUDES = (
     ("node/control/", ("node/control/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
                        "compute/device_names.h", "compute/domain_spec.h", "compute/platform.h", "images/user_data.h",
                        "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
+    ("node/health/", ("node/health/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
+                      "node/base/")),
     ("node/api/api.h", (*API, "compute/usage_history.h", "images/")),
     ("node/api/forwarding/local.", (*API, "compute/", "images/")),
     ("node/api/routes/blobs.", (*API, "images/")),
@@ -109,7 +111,8 @@ HINT_FILE_LINES = 500
 MAX_FUNCTION_LINES = 60
 
 # Code that gets times and random numbers as arguments, so that it can be simulated.
-PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(images/copy_)?plan\.")
+PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(images/copy_)?plan\."
+                  r"|node/health/judge_")
 IMPURE = re.compile(
     r"::now\(|<(thread|mutex|iostream|fstream|random|unordered_map|unordered_set|sys/socket\.h)>"
     r"|std::(j?thread|mutex|cout|cerr|random_device|unordered_\w+)|\b(rand|socket|time|sleep)\("

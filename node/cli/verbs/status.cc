@@ -87,7 +87,7 @@ std::string DescribeProblems(const std::vector<ProblemView>& problems, std::stri
     text += "\n";
     for (const std::string& cause : problem.causes)
       text += fmt::format("{} {}\n", mark, Printable(cause));
-    text += fmt::format("  {}\n", Printable(problem.remedy));
+    if (!problem.remedy.empty()) text += fmt::format("  {}\n", Printable(problem.remedy));
   }
   return text;
 }

@@ -41,6 +41,13 @@ enum class Form : std::uint8_t {
   kFolder,  ///< The last {name} is the rest of the path, with its slashes.
 };
 
+/// Says what a request waits for. Only a quick one shows by its duration whether a node is healthy.
+enum class Latency : std::uint8_t {
+  kQuick,
+  kTransfer,
+  kGuest,  ///< its QEMU, a port of it, or a ready member of a group
+};
+
 /// Holds the part of an endpoint that does not depend on its types.
 struct Operation {
   std::string_view id = {};  ///< Generated clients use this name. {} stands for the kind of object.
@@ -56,6 +63,7 @@ struct Operation {
   std::string_view media_type = {};  ///< Only an answer of Bytes has one.
   std::string_view example = {};     ///< This is an answer in JSON, if its type has no example.
   bool can_wait = false;             ///< It takes ?wait=SECONDS: see node/api/waits.h.
+  Latency latency = Latency::kQuick;
 
   /// A {ref} may be a name, so such a call is always scoped.
   constexpr bool TakesNamespace() const {

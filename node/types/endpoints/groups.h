@@ -75,7 +75,8 @@ inline constexpr Endpoint<TakeRequest, InstanceView> kTakeMember = {
      .path = "/groups/{ref}/take",
      .summary = "Take a ready instance out of the group, which makes another one. It keeps its "
                 "addresses and disks. 503 if none is ready. With ssh_key, its agent adds the key: "
-                "see GET /instances/{ref}/agentoperations."}};
+                "see GET /instances/{ref}/agentoperations.",
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<PublishRequest, PortView> kPublishGroupPort = {
     {.id = "publishGroupPort",

@@ -126,7 +126,8 @@ inline constexpr Endpoint<Empty, void> kDeleteUpload = {
      .method = kDelete,
      .path = "/upload/{uuid}",
      .summary = "Delete an upload and its data. 409 while data is being received.",
-     .errors = {409}}};
+     .errors = {409},
+     .latency = Latency::kTransfer}};
 
 inline constexpr Endpoint<AppendQuery, std::int64_t> kAppendToUpload = {
     {.id = "appendToUpload",
@@ -135,7 +136,8 @@ inline constexpr Endpoint<AppendQuery, std::int64_t> kAppendToUpload = {
      .summary = "Append data of any size; returns the new size",
      .form = Form::kBytes,
      .errors = {409, 413, 507},
-     .example = R"(2097152)"}};
+     .example = R"(2097152)",
+     .latency = Latency::kTransfer}};
 
 inline constexpr Endpoint<Empty, void> kTruncateUpload = {
     {.id = "truncateUpload",
@@ -143,7 +145,8 @@ inline constexpr Endpoint<Empty, void> kTruncateUpload = {
      .path = "/upload/{uuid}/truncate/{offset}",
      .summary = "Truncate the upload to this size",
      .form = Form::kRead,
-     .errors = {409}}};
+     .errors = {409},
+     .latency = Latency::kTransfer}};
 
 inline constexpr Endpoint<UploadFinish, ArtifactView> kFinishUpload = {
     {.id = "finishUpload",
@@ -205,7 +208,8 @@ inline constexpr Endpoint<ByteRangeQuery, Bytes> kDownloadBlob = {
      .summary =
          "The content of a blob, from any node that has it. Range may ask for one part of it",
      .has_etag = true,
-     .media_type = "application/octet-stream"}};
+     .media_type = "application/octet-stream",
+     .latency = Latency::kTransfer}};
 
 inline constexpr Endpoint<Empty, std::optional<std::string>> kGetBlobChecksum = {
     {.id = "getBlobChecksum",
@@ -213,7 +217,8 @@ inline constexpr Endpoint<Empty, std::optional<std::string>> kGetBlobChecksum = 
      .path = "/blobs/{uuid}/checksum/{algorithm}",
      .summary = "A checksum of the blob as it was uploaded or fetched. Null for sha1 and xxh128, "
                 "which are not computed",
-     .example = R"("7b309ae13ec662a003790bcd6085b6bd5495479d21adf328373dee2fc6434704")"}};
+     .example = R"("7b309ae13ec662a003790bcd6085b6bd5495479d21adf328373dee2fc6434704")",
+     .latency = Latency::kTransfer}};
 
 inline constexpr Endpoint<Empty, std::optional<BlobView>> kFindBlob = {
     {.id = "findBlob",

@@ -144,7 +144,8 @@ inline constexpr Endpoint<Empty, Bytes> kGetViewerFile = {
                 "until the next one is made. Answered by the instance's node.",
      .access = Access::kControl,
      .errors = {406, 409},
-     .media_type = "application/x-virt-viewer"}};
+     .media_type = "application/x-virt-viewer",
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<TicketRequest, TicketView> kCreateTicket = {
     {.id = "createTicket",
@@ -165,7 +166,8 @@ inline constexpr Endpoint<Empty, Bytes> kOpenStream = {
                 "WebSocket, and no token.",
      .access = Access::kPublic,
      .errors = {401, 409, 426, 503},
-     .media_type = "text/plain"}};
+     .media_type = "text/plain",
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Scope, std::vector<PresentUsageView>> kListInstanceUsage = {
     {.id = "listInstanceUsage",
@@ -189,27 +191,31 @@ inline constexpr Endpoint<Empty, std::string> kTakeScreenshot = {
                 "kept, as versions of an artifact.",
      .access = Access::kControl,
      .errors = {406, 409},
-     .example = R"("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03")"}};
+     .example = R"("55aa0f6c-7e0d-4f5c-9d8e-8c1b0c8a3d03")",
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kRebootInstance = {
     {.id = "rebootInstance",
      .method = kPost,
      .path = "/instances/{ref}/rebootsoft",
      .summary = "Ask the operating system to reboot",
-     .errors = {406, 409}}};
+     .errors = {406, 409},
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kResetInstance = {{.id = "resetInstance",
                                                           .method = kPost,
                                                           .path = "/instances/{ref}/reboothard",
                                                           .summary = "Reset it",
-                                                          .errors = {406, 409}}};
+                                                          .errors = {406, 409},
+                                                          .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<PowerOffRequest, void> kPowerOffInstance = {
     {.id = "powerOffInstance",
      .method = kPost,
      .path = "/instances/{ref}/poweroff",
      .summary = "Switch the instance off without asking its operating system",
-     .errors = {406, 409}}};
+     .errors = {406, 409},
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kShutDownInstance = {
     {.id = "shutDownInstance",
@@ -217,25 +223,29 @@ inline constexpr Endpoint<Empty, void> kShutDownInstance = {
      .path = "/instances/{ref}/poweroffsoft",
      .summary =
          "Ask the operating system to shut down. power_state becomes off when it has done so.",
-     .errors = {406, 409}}};
+     .errors = {406, 409},
+     .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kPowerOnInstance = {{.id = "powerOnInstance",
                                                             .method = kPost,
                                                             .path = "/instances/{ref}/poweron",
                                                             .summary = "Switch it on",
-                                                            .errors = {406, 409}}};
+                                                            .errors = {406, 409},
+                                                            .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kPauseInstance = {{.id = "pauseInstance",
                                                           .method = kPost,
                                                           .path = "/instances/{ref}/pause",
                                                           .summary = "Stop its processors",
-                                                          .errors = {406, 409}}};
+                                                          .errors = {406, 409},
+                                                          .latency = Latency::kGuest}};
 
 inline constexpr Endpoint<Empty, void> kUnpauseInstance = {{.id = "unpauseInstance",
                                                             .method = kPost,
                                                             .path = "/instances/{ref}/unpause",
                                                             .summary = "Resume the instance",
-                                                            .errors = {406, 409}}};
+                                                            .errors = {406, 409},
+                                                            .latency = Latency::kGuest}};
 
 inline constexpr auto kListInstanceEvents = EventsAt("/instances/{ref}/events");
 inline constexpr auto kInstanceMetadata = MetadataAt("/instances/{ref}/metadata/{key}");

@@ -131,7 +131,8 @@ inline constexpr Endpoint<Empty, PingView> kPing = {
      .method = kGet,
      .path = "/networks/{ref}/ping/{address}",
      .summary = "The output of ping(8) to the address, run inside the network",
-     .errors = {406}}};
+     .errors = {406},
+     .latency = Latency::kGuest}};
 
 inline constexpr auto kListNetworkEvents = EventsAt("/networks/{ref}/events");
 inline constexpr auto kNetworkMetadata = MetadataAt("/networks/{ref}/metadata/{key}");

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/health/conditions.h"
+
+#include <algorithm>
+
+namespace sf::health {
+namespace {
+
+constexpr const Condition* kConditions[] = {
+    // Nodes and the database
+    &kNodeDown,
+    &kNodeSilent,
+    &kDatabaseAway,
+    &kDatabaseCopyMissing,
+    &kTooFewReplicas,
+    &kDatabaseFar,
+    // Networks
+    &kNoNetworkServices,
+    &kTwoNetworkServices,
+    &kMeshBroken,
+    &kMeshLosesFrames,
+    &kLanBridgeMissing,
+    &kPublicPortClosed,
+    &kNoIpv6,
+    &kFlowTableFull,
+    &kCannotServeNetworks,
+    &kNetworksNotServed,
+    &kDnsmasqRestarts,
+    // Instances
+    &kNothingReconciled,
+    &kCannotBuild,
+    &kNoProgress,
+    &kInstancesInError,
+    &kGroupIncomplete,
+    // Files, capacity and backups
+    &kFilesDamaged,
+    &kBlobsOutOfReach,
+    &kBlobsLackCopies,
+    &kNearlyFull,
+    &kDiskReserve,
+    &kFilesSetAside,
+    &kBackupMissing,
+    &kBackupLate,
+    &kBackupOld,
+    // The host and its daemon
+    &kGuestsEmulated,
+    &kCertificateExpires,
+    &kRotationUnfinished,
+    &kApiErrors,
+    &kApiSlow,
+    &kOutOfDescriptors,
+    &kDiskUnwritable,
+    &kJobStalled,
+    &kOverloaded,
+    &kDiskSlow,
+    &kRestartDue,
+    &kRebootDue,
+};
+
+}  // namespace
+
+std::span<const Condition* const> Conditions() { return kConditions; }
+
+const Condition* FindCondition(std::string_view name) {
+  const auto* const found = std::ranges::find(kConditions, name, &Condition::name);
+  return found == std::end(kConditions) ? nullptr : *found;
+}
+
+}  // namespace sf::health

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/health/judge_cluster.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <set>
+
+#include "node/health/conditions.h"
+#include "node/health/thresholds.h"
+#include "node/store/sql/database.h"
+#include "node/types/codec.h"
+
+namespace sf::health {
+namespace {
+
+using Milliseconds = std::chrono::duration<double, std::milli>;
+
+constexpr const char* kNoNodeServes = "no node serves DHCP, NAT and floating addresses";
+constexpr const char* kNoDatabase = "the database does not answer";
+
+/// Returns nothing if the node gave no report, or its release has no figures.
+std::optional<NodeFigures> FiguresIn(const Result<HealthView>& report) {
+  if (!report || report->figures.empty()) return std::nullopt;
+  return ReadAnswer<NodeFigures>(report->figures).value_or(NodeFigures());
+}
+
+/// A node beside the database is slowed by distance, too: each commit waits for all replicas.
+Milliseconds LongestRoundTrip(const ClusterState& cluster, const NodeId& node) {
+  double seconds = 0;
+  for (const NodeRecord& other : cluster.rows.nodes) {
+    if (other.name != node && !IsDatabaseNode(other, cluster.rows.cluster.database_hosts)) continue;
+    if (const auto figures = FiguresIn(cluster.reports.at(other.name)))
+      seconds = std::max(seconds, figures->database_round_trip_seconds);
+  }
+  return Milliseconds(1000 * seconds);
+}
+
+void AddReported(const ClusterState& cluster, Alert alert, Alerts& alerts) {
+  const Condition* const condition = FindCondition(alert.name);
+  if (condition == &kApiSlow) {
+    const Milliseconds round_trip = LongestRoundTrip(cluster, NodeId(alert.subject));
+    if (round_trip >= store::kFarRoundTrip) {
+      alert.name = kDatabaseFar.name;
+      alert.cause +=
+          fmt::format(", and changes wait for round trips of {:.0f} ms", round_trip.count());
+    }
+  } else if (condition != nullptr && condition->is_cluster_wide) {
+    if (std::ranges::count(alerts, alert.name, &Alert::name) > 0) return;
+    alert.subject.clear();
+  }
+  alerts.push_back(std::move(alert));
+}
+
+void JudgeCapacity(std::string_view what, std::int64_t used, std::int64_t limit, Alerts& alerts) {
+  if (limit > 0 && used * 100 > limit * thresholds::kFullPercent)
+    alerts.push_back(
+        MakeAlert(kNearlyFull, fmt::format("the cluster has used {} of {} {}", used, limit, what)));
+}
+
+void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
+  std::vector<std::string> serving;
+  Capacity used, limit;
+  for (NodeRecord node : cluster.rows.nodes) {
+    const Result<HealthView>& report = cluster.reports.at(node.name);
+    const std::string& name = node.name.value;
+    CorrectState(node, cluster.members);
+    if (node.state == "missing") {
+      alerts.push_back(MakeAlert(kNodeSilent, "it is silent", name));
+    } else if (!report) {
+      alerts.push_back(MakeAlert(kNodeDown,
+                                 node.state == "created"
+                                     ? "its API does not answer: " + report.error().message
+                                     : "it is stopped",
+                                 name));
+    } else {
+      for (const auto& [condition, cause] : report->problems)
+        AddReported(cluster, {condition, name, cause}, alerts);
+      for (const auto& [condition, cause] : report->notices)
+        AddReported(cluster, {condition, name, cause, /*is_notice=*/true}, alerts);
+      if (!node.mesh_problem.empty())
+        alerts.push_back(MakeAlert(kMeshBroken, node.mesh_problem, name));
+      used += node.drained ? Capacity() : node.used;
+      limit += node.drained ? Capacity() : node.limit;
+    }
+    const bool holds = node.state == "created" && node.name == cluster.members.role.holder;
+    const auto figures = FiguresIn(report);
+    if (figures ? figures->network_services_serving == 1 : holds) serving.push_back(name);
+  }
+  if (serving.empty()) alerts.push_back(MakeAlert(kNoNetworkServices, kNoNodeServes));
+  if (serving.size() > 1)
+    alerts.push_back(MakeAlert(kTwoNetworkServices,
+                               fmt::format("{} serve the networks", fmt::join(serving, " and "))));
+  JudgeCapacity("CPUs", used.cpus, limit.cpus, alerts);
+  JudgeCapacity("MB of memory", used.memory_mb, limit.memory_mb, alerts);
+  JudgeCapacity("GB of disk", used.disk_gb, limit.disk_gb, alerts);
+}
+
+void JudgeObjects(const store::Picture& rows, const ClusterView& cluster,
+                  const std::optional<NamespaceId>& only, Alerts& alerts) {
+  const auto called = [&](const NamespaceId& owner, const std::string& name) {
+    return only ? name : fmt::format("{}/{}", owner, name);
+  };
+  for (const Instance* const instance : rows.List(store::InstanceFilter{.name_space = only})) {
+    const std::string name = called(instance->spec.name_space, instance->spec.name);
+    const MemberView* const host = cluster.Find(instance->node);
+    const bool is_deleted = instance->state == InstanceState::kDeleteWait;
+    // Such a node may be unable to write a message into the row.
+    if (only && (is_deleted || IsUnderConstruction(instance->state)) &&
+        !CanBuild(cluster, instance->node))
+      alerts.push_back(MakeAlert(
+          kCannotBuild, fmt::format("node {} cannot work on it now", instance->node), name));
+    if (is_deleted && !instance->makes_no_progress()) continue;
+    if (!instance->error_message.empty()) {
+      alerts.push_back(MakeAlert(instance->makes_no_progress() ? kNoProgress : kInstancesInError,
+                                 fmt::format("instance {}: {}", name, instance->error_message)));
+    } else if (only && (host == nullptr || host->state >= gossip::MemberState::kUnreachable)) {
+      alerts.push_back(
+          MakeAlert(kNodeSilent, fmt::format("node {} does not answer", instance->node), name));
+    }
+  }
+  for (const Group& group : rows.List(store::GroupFilter{.name_space = only})) {
+    if (!group.problem.empty())
+      alerts.push_back(MakeAlert(
+          kGroupIncomplete,
+          fmt::format("group {}: {}", called(group.name_space, group.name), group.problem)));
+  }
+}
+
+/// Tells a user what the network node itself reports to administrators.
+void JudgeIpv6(const store::Picture& rows, const NodeId& holder, const NamespaceId& owner,
+               Alerts& alerts) {
+  const auto node = std::ranges::find(rows.nodes, holder, &NodeRecord::name);
+  if (node == rows.nodes.end() || !node->public_ip6.empty()) return;
+  for (const Network* const network : rows.List(store::NetworkFilter{.name_space = owner})) {
+    if (network->netblock6 && network->provide_nat)
+      alerts.push_back(
+          MakeAlert(kNoIpv6, "the network node has no way out by IPv6", network->name));
+  }
+}
+
+void JudgeFiles(const std::vector<Artifact>& artifacts, const NamespaceId& owner, Alerts& alerts) {
+  for (const Artifact& artifact : artifacts) {
+    for (const ArtifactVersion& version : artifact.versions) {
+      if (artifact.name_space != owner || !version.blob.is_missing) continue;
+      alerts.push_back(MakeAlert(
+          kBlobsOutOfReach,
+          fmt::format("version {} of {}: {}", version.index, artifact.source_url, kMissingFile)));
+    }
+  }
+}
+
+/// Tells a user about the nodes of her instances, such as that one is overloaded.
+void AddNoticesOfHosts(const ClusterState& cluster, const NamespaceId& owner, Alerts& alerts) {
+  std::set<NodeId> hosts;
+  for (const Instance* const instance :
+       cluster.rows.List(store::InstanceFilter{.name_space = owner}))
+    hosts.insert(instance->node);
+  for (const auto& [node, report] : cluster.reports) {
+    if (!report || !hosts.contains(node)) continue;
+    for (const auto& [name, cause] : report->notices) {
+      const Condition* const condition = FindCondition(name);
+      if (condition != nullptr && !condition->user_remedy.empty())
+        alerts.push_back(MakeAlert(*condition, cause, node.value));
+    }
+  }
+}
+
+}  // namespace
+
+Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
+  Alerts alerts;
+  JudgeObjects(cluster.rows, cluster.members, std::nullopt, alerts);
+  JudgeNodes(cluster, alerts);
+  if (cluster.rows_are_stale) {
+    alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
+  } else if (secrets_are_changing) {
+    alerts.push_back(MakeAlert(kRotationUnfinished,
+                               "the secrets are being changed, and the old ones still work"));
+  } else {
+    for (const NodeId& node : NodesWithOldSecrets(cluster.rows))
+      alerts.push_back(MakeAlert(kRotationUnfinished,
+                                 "the secrets have changed, but the old ones still work there",
+                                 node.value));
+  }
+  return alerts;
+}
+
+Alerts JudgeNamespace(const ClusterState& cluster, const NamespaceId& owner,
+                      const std::vector<Artifact>& artifacts) {
+  Alerts alerts;
+  JudgeObjects(cluster.rows, cluster.members, owner, alerts);
+  const MemberView* const holder = cluster.members.Find(cluster.members.role.holder);
+  if (holder == nullptr || holder->state >= gossip::MemberState::kUnreachable)
+    alerts.push_back(MakeAlert(kNoNetworkServices, kNoNodeServes));
+  AddNoticesOfHosts(cluster, owner, alerts);
+  JudgeIpv6(cluster.rows, cluster.members.role.holder, owner, alerts);
+  JudgeFiles(artifacts, owner, alerts);
+  if (cluster.rows_are_stale) alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
+  return alerts;
+}
+
+std::vector<NodeId> NodesWithOldSecrets(const store::Picture& rows) {
+  std::vector<NodeId> nodes;
+  for (const NodeRecord& node : rows.nodes) {
+    // A daemon reports none just after its start. If it cannot take the secrets, its job stalls.
+    if (!rows.cluster.rotation.empty() && !node.rotation.empty() &&
+        node.rotation != rows.cluster.rotation)
+      nodes.push_back(node.name);
+  }
+  return nodes;
+}
+
+}  // namespace sf::health

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/health/condition.h"
+#include "node/store/cache/picture.h"
+
+namespace sf::health {
+
+/// Returns the cluster-wide findings that follow from the rows alone. Each node reports them, so
+/// that they have a metric.
+Findings JudgeRows(const store::Picture& rows);
+
+}  // namespace sf::health
