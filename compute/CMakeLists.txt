@@ -26,7 +26,9 @@ sf_library(sf_compute
   usage_history.cc
   xml_document.cc
   domain_logs.cc
-  btrfs.cc)
+  btrfs.cc
+  self_test.cc
+  system_disks.cc)
 target_link_libraries(sf_compute
   PUBLIC sf_base sf_templates
   PRIVATE PkgConfig::LIBVIRT PkgConfig::XML)

@@ -18,7 +18,10 @@ constexpr const char* kTpmLogs = "swtpm/libvirt/qemu";
 
 void RemoveDomainLogs(const std::string& cluster_id, const InstanceId& id,
                       const std::filesystem::path& logs) {
-  const std::string domain = DomainName(cluster_id, id);
+  RemoveLogsByName(DomainName(cluster_id, id), logs);
+}
+
+void RemoveLogsByName(const std::string& domain, const std::filesystem::path& logs) {
   std::error_code ignored;
   std::filesystem::remove(logs / kQemuLogs / (domain + ".log"), ignored);
   std::filesystem::remove(logs / kTpmLogs / (domain + "-swtpm.log"), ignored);

@@ -15,6 +15,7 @@ inline constexpr const char* kSystemLogs = "/var/log";
 
 void RemoveDomainLogs(const std::string& cluster_id, const InstanceId& id,
                       const std::filesystem::path& logs = kSystemLogs);
+void RemoveLogsByName(const std::string& domain, const std::filesystem::path& logs = kSystemLogs);
 
 /// Deletes the logs of this cluster's instances that no longer exist, also the rotated ones. Those
 /// of the last hour stay, because they may explain a failure.

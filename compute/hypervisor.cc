@@ -231,15 +231,19 @@ Result<StartTimes> Hypervisor::Start(const InstanceId& id, const std::string& xm
     log::Warn("its disks use threads instance={} error={}", id, started.error().message);
     return DefineAndCreate(connection, id, WithDiskThreads(text));
   };
-  return link_->CallToStart(id, start);
+  auto started = link_->CallToStart(id, start);
+  if (!started) on_failed_start_();
+  return started;
 }
 
 Result<void> Hypervisor::Define(const InstanceId& id, const std::string& xml) {
-  return link_->CallToStart(id, [id, xml](virConnectPtr connection) -> Result<void> {
+  auto defined = link_->CallToStart(id, [id, xml](virConnectPtr connection) -> Result<void> {
     const DomainHandle domain(virDomainDefineXML(connection, WithDisplay(xml).c_str()));
     if (!domain) return LibvirtFailure("instance {} could not be defined", id);
     return {};
   });
+  if (!defined) on_failed_start_();
+  return defined;
 }
 
 Result<void> Hypervisor::Remove(const InstanceId& id, bool keep_nvram) {
@@ -269,12 +273,14 @@ Result<void> Hypervisor::Remove(const InstanceId& id, bool keep_nvram) {
 }
 
 Result<void> Hypervisor::PowerOn(const InstanceId& id) {
-  return Change(*link_, id,
-                {.verb = "switched on",
-                 .from = {Power::kOff, Power::kCrashed},
-                 .done = {Power::kOn},
-                 .act = &Create,
-                 .starts_qemu = true});
+  auto started = Change(*link_, id,
+                        {.verb = "switched on",
+                         .from = {Power::kOff, Power::kCrashed},
+                         .done = {Power::kOn},
+                         .act = &Create,
+                         .starts_qemu = true});
+  if (!started) on_failed_start_();
+  return started;
 }
 
 Result<void> Hypervisor::PowerOff(const InstanceId& id) {

@@ -3,10 +3,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "compute/screen.h"
 #include "compute/usage.h"
@@ -69,6 +71,9 @@ class Hypervisor {
              std::chrono::milliseconds patience = std::chrono::seconds(15));
   ~Hypervisor();
 
+  /// `listener` is called after each failed Start(), Define() or PowerOn(). Set it before these.
+  void OnFailedStart(std::function<void()> listener) { on_failed_start_ = std::move(listener); }
+
   Result<std::map<InstanceId, DomainState>> List();
   Result<DomainState> State(const InstanceId& id);
   /// For running domains only.
@@ -125,6 +130,7 @@ class Hypervisor {
 
  private:
   const std::shared_ptr<LibvirtLink> link_;  // shared with calls that are stuck
+  std::function<void()> on_failed_start_ = [] {};
 };
 
 }  // namespace sf::compute

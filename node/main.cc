@@ -91,6 +91,7 @@ Result<void> BootstrapSystemKey(const Invocation& invocation) {
 
 Result<void> Check(const Config& config) {
   auto findings = CheckHost(config);
+  AddSelfTest(config, findings);
   for (const Finding& finding : CheckRestarts(config)) findings.push_back(finding);
   fmt::print("{}", ToTable(findings));
   if (!AllWell(findings)) return Fail(Code::kUnavailable, "see the lines marked FAILED");

@@ -54,4 +54,9 @@ void RacePoint() {
 
 bool TestDropsHint() { return Happens(kDroppedShare); }
 
+int TestSpeedup() {
+  const char* const factor = std::getenv("SF_SPEEDUP");
+  return factor == nullptr ? 1 : std::stoi(factor);
+}
+
 }  // namespace sf

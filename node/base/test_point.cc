@@ -9,4 +9,6 @@ void RacePoint() {}
 
 bool TestDropsHint() { return false; }
 
+int TestSpeedup() { return 1; }
+
 }  // namespace sf

@@ -16,4 +16,7 @@ void RacePoint();
 /// Returns whether a test wants the next hint to be lost. It is always false in sf-node.
 bool TestDropsHint();
 
+/// Returns the factor by which a test shortens waits of minutes. It is always 1 in sf-node.
+int TestSpeedup();
+
 }  // namespace sf

@@ -20,6 +20,8 @@
 #include "compute/kvm_probe.h"
 #include "compute/platform.h"
 #include "compute/secure_boot.h"
+#include "compute/self_test.h"
+#include "compute/system_disks.h"
 #include "compute/tpm.h"
 #include "images/image_ref.h"
 #include "net/docker.h"
@@ -352,11 +354,31 @@ std::vector<Finding> CheckHost(const Config& config) {
   for (Finding& finding : CheckNetwork(config)) findings.push_back(std::move(finding));
   for (Finding& finding : CheckFirewall(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckDisk(config));
+  if (const std::string full = compute::DescribeFullSystemDisks(); !full.empty())
+    findings.push_back(
+        {"disk", Verdict::kNote, full, "delete files: no instance can start when it is full"});
   for (Finding& finding : CheckServer(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckTemplates(config));
   for (Finding& finding : CheckHardware(config)) findings.push_back(std::move(finding));
   findings.push_back(CheckHttps(config));
   return findings;
+}
+
+void AddSelfTest(const Config& config, std::vector<Finding>& findings) {
+  const auto is_ok = [&](std::string_view part) {
+    return std::ranges::any_of(findings, [&](const Finding& finding) {
+      return finding.part == part && finding.verdict == Verdict::kOk;
+    });
+  };
+  const auto templates = Templates::Load(/*folder=*/"");
+  if (!templates || !is_ok("libvirt")) return;
+  const bool uses_kvm = is_ok("KVM") && !config.wants_emulation();
+  const auto passed = compute::SelfTest(config.libvirt_uri, config.guest_architecture, *templates)
+                          .Run(uses_kvm ? compute::VirtType::kKvm : compute::VirtType::kQemu);
+  if (passed) return findings.push_back({"self-test", Verdict::kOk, "started a domain", ""});
+  findings.push_back(
+      {"self-test", Verdict::kFailed, passed.error().message,
+       "free disk space, or reinstall QEMU and its firmware; see journalctl -u libvirtd"});
 }
 
 void LogFindings(const std::vector<Finding>& findings) {

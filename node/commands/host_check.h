@@ -23,6 +23,10 @@ struct Finding {
 /// timeout. Works without SQL_URL and without an address.
 std::vector<Finding> CheckHost(const Config& config);
 
+/// Starts a test domain, unless the findings of CheckHost() rule that out. sf-upgrade reads its
+/// line.
+void AddSelfTest(const Config& config, std::vector<Finding>& findings);
+
 /// Logs a warning for each finding that is not ok.
 void LogFindings(const std::vector<Finding>& findings);
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "compute/system_disks.h"
 #include "node/cluster/database_hosts.h"
 #include "node/daemon/host_metrics.h"
 #include "node/health/conditions.h"
@@ -79,6 +80,8 @@ void AddNetworkFindings(const NetworkParts& networks, health::Findings& findings
 void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {
   if (const std::string why = guests.build_check.problem(); !why.empty())
     findings.push_back({&health::kCannotBuild, "it cannot build instances", why});
+  if (const std::string why = compute::DescribeFullSystemDisks(); !why.empty())
+    findings.push_back({&health::kSystemDiskFull, why});
   if (const auto stalls = guests.reconciler.Stalls(); !stalls.empty()) {
     const auto& [object, error] = *stalls.begin();
     findings.push_back({&health::kNoProgress,

@@ -167,8 +167,11 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
                       .flush = std::bind_front(&reconcile::Agents::Flush, &agents),
                       .templates = core.templates,
                       .metrics = core.metrics}),
-      build_check(core.loop, core.workers, core.config.storage_path,
-                  [&core](bool can_build) { core.cluster->SetCanBuild(can_build); }),
+      self_test(core.config.libvirt_uri, core.config.guest_architecture, core.templates),
+      build_check(
+          core.loop, core.workers, core.config.storage_path,
+          [this] { return self_test.Run(host.virt_type()); },
+          [&core](bool can_build) { core.cluster->SetCanBuild(can_build); }),
       reconciler({.loop = core.loop,
                   .workers = core.workers,
                   .store = *core.store,
@@ -193,7 +196,9 @@ GuestParts::GuestParts(Core& core, FileParts& files, NetworkParts& networks,
              .workers = core.workers,
              .prepare = std::bind_front(&reconcile::InstanceBuilder::PrepareStart, &builder),
              .boot_ends = std::bind_front(&reconcile::Agents::EndBoot, &agents),
-             .own_addresses = &ReadOwnAddresses}) {}
+             .own_addresses = &ReadOwnAddresses}) {
+  hypervisor.OnFailedStart([this] { build_check.NoteFailedStart(); });
+}
 
 ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestParts& guests,
                    const api::Wake& wake)

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "compute/self_test.h"
 #include "images/scrub.h"
 #include "node/api/api.h"
 #include "node/api/forwarding/peer_blobs.h"
@@ -110,6 +111,7 @@ struct GuestParts {
   reconcile::Agents agents;
   reconcile::InstanceBuilder builder;
   reconcile::SnapshotTaker snapshot_taker;
+  compute::SelfTest self_test;
   reconcile::BuildCheck build_check;
   reconcile::Reconciler reconciler;
   api::LocalInstances local;

@@ -38,6 +38,7 @@ constexpr const Condition* kConditions[] = {
     &kBlobsLackCopies,
     &kNearlyFull,
     &kDiskReserve,
+    &kSystemDiskFull,
     &kFilesSetAside,
     &kBackupMissing,
     &kBackupLate,

@@ -132,7 +132,8 @@ inline constexpr Condition kCannotBuild{
     .name = "CannotBuild",
     .remedy =
         "Other nodes get new instances first. Free or repair the disk there, or run `sudo "
-        "systemctl restart libvirtd` if the error names libvirt. The node returns by itself.",
+        "systemctl restart libvirtd` if libvirt does not answer. `sudo sf-node check` repeats the "
+        "self-test. The node returns by itself.",
     .user_remedy = kTellAdministrator};
 
 inline constexpr Condition kNoProgress{
@@ -183,6 +184,12 @@ inline constexpr Condition kNearlyFull{
 inline constexpr Condition kDiskReserve{
     .name = "DiskReserve",
     .remedy = "Free disk space there, or delete instances. They stop when the disk is full."};
+
+inline constexpr Condition kSystemDiskFull{
+    .name = "SystemDiskFull",
+    .remedy =
+        "Delete files there, such as old logs; see `df -h` and `df -i`. No instance can start when "
+        "that disk is full."};
 
 inline constexpr Condition kFilesSetAside{
     .name = "FilesSetAside",

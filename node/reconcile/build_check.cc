@@ -12,6 +12,7 @@
 #include "compute/capacity.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
+#include "node/base/test_point.h"
 
 namespace sf::reconcile {
 namespace {
@@ -50,11 +51,17 @@ Result<void> TestStorage(const std::filesystem::path& storage) {
 }  // namespace
 
 BuildCheck::BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesystem::path& storage,
-                       std::function<void(bool)> on_change)
-    : on_change_(std::move(on_change)),
-      job_(loop, workers, "build check", kCheckTicks, [this, storage] {
-        return [this, result = TestStorage(storage)] { OnStorageTested(result); };
-      }) {}
+                       std::function<Result<void>()> self_test, std::function<void(bool)> on_change)
+    : loop_(loop),
+      on_change_(std::move(on_change)),
+      job_(loop, workers, "build check", kCheckTicks,
+           [this, storage] {
+             return [this, result = TestStorage(storage)] { OnStorageTested(result); };
+           }),
+      self_test_job_(loop, workers, "self-test", /*period_ticks=*/0,
+                     [this, run = std::move(self_test)] {
+                       return [this, result = run()] { OnSelfTested(result); };
+                     }) {}
 
 void BuildCheck::Tick() {
   ticks_without_list_ = list_error_.Read()->empty() ? 0 : ticks_without_list_ + 1;
@@ -63,6 +70,28 @@ void BuildCheck::Tick() {
     storage_error_ = "a write to STORAGE_PATH does not return";
   Publish();
   job_.Tick();
+  if (ticks_until_self_test_ > 0) --ticks_until_self_test_;
+  StartSelfTestIfDue();
+}
+
+void BuildCheck::NoteFailedStart() {
+  loop_.Post([this] {
+    wants_self_test_ = true;
+    StartSelfTestIfDue();
+  });
+}
+
+void BuildCheck::StartSelfTestIfDue() {
+  if (ticks_until_self_test_ > 0 || (!wants_self_test_ && self_test_error_.empty())) return;
+  wants_self_test_ = false;
+  ticks_until_self_test_ = kTicksBetweenSelfTests / TestSpeedup();
+  self_test_job_.Begin();
+}
+
+void BuildCheck::OnSelfTested(const Result<void>& result) {
+  if (result) log::Info("the self-test has passed");
+  self_test_error_ = result ? "" : result.error().message;
+  Publish();
 }
 
 void BuildCheck::OnStorageTested(const Result<void>& result) {
@@ -75,6 +104,7 @@ void BuildCheck::OnStorageTested(const Result<void>& result) {
 void BuildCheck::Publish() {
   std::string found = storage_error_;
   if (found.empty() && ticks_without_list_ >= kMaxTicksWithoutList) found = *list_error_.Read();
+  if (found.empty()) found = self_test_error_;
   const std::string before = problem();
   if (found == before) return;
   problem_.Write(found);

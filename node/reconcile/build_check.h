@@ -12,8 +12,8 @@
 namespace sf::reconcile {
 
 /// Tests whether this node can build instances: its storage takes new files, the daemon has spare
-/// descriptors, and libvirt lists the domains. Failed builds do not count, because a tenant's image
-/// can cause them.
+/// descriptors, and libvirt lists the domains. A failed start of an instance does not count,
+/// because its tenant can cause it. It only leads to the self-test, which repeats until it passes.
 ///
 /// Thread: loop, unless noted.
 class BuildCheck {
@@ -22,30 +22,44 @@ class BuildCheck {
   static constexpr int kMaxTicksWithoutList = 10;
   /// A slow disk takes an unsynced block far sooner.
   static constexpr int kMaxTicksOfWrite = 40;
+  static constexpr int kTicksBetweenSelfTests = 60;
 
+  /// `self_test` runs on a worker.
   BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesystem::path& storage,
+             std::function<Result<void>()> self_test,
              std::function<void(bool can_build)> on_change);
 
   PeriodicJob& job() { return job_; }
   /// Call every second.
   void Tick();
-  void Stop() { job_.Stop(); }
+  void Stop() {
+    job_.Stop();
+    self_test_job_.Stop();
+  }
 
   /// Takes the error of the reconciler's last listing of this host, or an empty text. Thread: any.
   void NoteListing(std::string error) { list_error_.Write(std::move(error)); }
+  void NoteFailedStart();  ///< Thread: any.
   /// Why the node cannot build; empty if it can. Thread: any.
   std::string problem() const { return *problem_.Read(); }
 
  private:
   void OnStorageTested(const Result<void>& result);
+  void StartSelfTestIfDue();
+  void OnSelfTested(const Result<void>& result);
   void Publish();
 
+  EventLoop& loop_;
   const std::function<void(bool)> on_change_;
   PeriodicJob job_;
   std::string storage_error_;
   int ticks_of_write_ = 0;
   Published<std::string> list_error_;
   int ticks_without_list_ = 0;
+  PeriodicJob self_test_job_;
+  bool wants_self_test_ = false;
+  int ticks_until_self_test_ = 0;
+  std::string self_test_error_;
   Published<std::string> problem_;
 };
 

@@ -278,6 +278,16 @@ groups:
           description: "Changes are slow there. Keep the machines within 50 ms of each other and of the database."
           row: "a node is far from the database"
 
+      - alert: ShakenFistSystemDiskFull
+        expr: shakenfist_condition{name="SystemDiskFull"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the system disk of {{ $labels.instance }} is nearly full"
+          description: "Delete files there, such as old logs; see `df -h` and `df -i`. No instance can start when that
+            disk is full."
+          row: "a node's system disk fills up"
+
       - alert: ShakenFistFilesSetAside
         expr: shakenfist_lost_found_entries > 0
         labels: {severity: ticket}

@@ -217,7 +217,7 @@ class Node:
         """Starts the daemon. `options` are its settings, `variables` are for the environment."""
         if RACE_SEED:
             variables["SF_RACE_SEED"] = f"{RACE_SEED} {self.name}"
-        test_points = {"SF_CRASH_AT", "SF_HOLD_AT", "SF_RACE_SEED"} & variables.keys()
+        test_points = {"SF_CRASH_AT", "SF_HOLD_AT", "SF_RACE_SEED", "SF_SPEEDUP"} & variables.keys()
         program = "node/sf-node-crashable" if test_points else self.program
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
