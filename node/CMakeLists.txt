@@ -21,6 +21,7 @@ add_subdirectory(options)
 add_subdirectory(cluster)
 add_subdirectory(control)
 add_subdirectory(health)
+add_subdirectory(notify)
 add_subdirectory(api)
 add_subdirectory(reconcile)
 
@@ -43,7 +44,7 @@ sf_library(sf_daemon
   daemon/schedule.cc
   daemon/pending_updates.cc)
 target_link_libraries(sf_daemon
-  PUBLIC sf_cluster sf_api sf_http sf_config sf_reconcile sf_store sf_compute sf_net sf_images sf_templates sf_base
+  PUBLIC sf_cluster sf_api sf_http sf_config sf_notify sf_reconcile sf_store sf_compute sf_net sf_images sf_templates sf_base
   PRIVATE PkgConfig::SYSTEMD)
 
 add_subdirectory(commands)

@@ -31,6 +31,7 @@
 #include "node/commands/host_check.h"
 #include "node/commands/lost_found.h"
 #include "node/commands/members.h"
+#include "node/commands/notify.h"
 #include "node/commands/restart_check.h"
 #include "node/commands/rotate_secrets.h"
 #include "node/commands/setup.h"
@@ -149,6 +150,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kBackup: return Backup(invocation);
     case Command::kRestore: return RestoreDatabase(invocation);
     case Command::kCheck: return Check(invocation.config);
+    case Command::kNotify: return Notify(invocation);
     case Command::kDatabase: return ShowDatabase(invocation.config);
     case Command::kAddDatabase: return AddDatabaseCopy(invocation.config);
     case Command::kRecoverDatabase: return RecoverDatabase(invocation);

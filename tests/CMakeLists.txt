@@ -65,6 +65,7 @@ sf_unit_tests(node/options sf_config)
 sf_unit_tests(node/cluster sf_cluster)
 sf_unit_tests(node/control sf_api) # They also check how the API shows the results.
 sf_unit_tests(node/health sf_health)
+sf_unit_tests(node/notify sf_notify)
 sf_unit_tests(node/api sf_api)
 sf_unit_tests(node/reconcile sf_reconcile)
 sf_unit_tests(node/commands sf_commands)

@@ -106,9 +106,9 @@ using KeptSettings = std::map<std::string, std::string>;
 
 /// The rows about the database itself, such as the hosts of its copies.
 constexpr std::string_view kOwnRows = "name LIKE 'database\\_%'";
-/// A restore must not undo a rotation of the secrets, nor end the scheduled backups.
+/// A restore must not undo a rotation of the secrets, nor end scheduled backups or notifications.
 constexpr std::string_view kLastingRows =
-    "name IN ('gossip_keys', 'token_secret', 'authority', 'backup_schedule')";
+    "name IN ('gossip_keys', 'token_secret', 'authority', 'backup_schedule', 'notifications')";
 /// The state of a rotation. That of the backup is out of date.
 constexpr std::string_view kRotationRows = "(name = 'rotation' OR name LIKE '%\\_spare')";
 

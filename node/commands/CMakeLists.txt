@@ -33,5 +33,6 @@ sf_library(sf_commands
   backup/schedule.cc
   backup/verification.cc
   server_check.cc
+  notify.cc
   database/new_address.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

@@ -259,6 +259,9 @@ Result<void> SetUp(const Invocation& invocation) {
                 "backup that has them");
   }
   fmt::print("{}", DescribeOpenPorts(config, *store));
+  if (store->cluster.GetOrEmpty(store::kNotifications) == "")
+    fmt::print(
+        "Notifications are off. To hear of problems by chat or mail: sf-node notify --help\n");
 
   const auto token = MakeToken(config);
   if (!token) {

@@ -46,6 +46,7 @@ class Daemon {
   void AddJobs();
   void AddKeepers();
   void AddDatabaseJobs();
+  void AddHealthJobs();
   void Tick();  ///< It is called every second.
   enum class Ending { kStop, kRestart };
   void Stop(Ending ending = Ending::kStop);

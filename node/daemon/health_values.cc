@@ -93,7 +93,7 @@ void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {
 }  // namespace
 
 health::Values ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
-                          const GuestParts& guests, const api::Router& router) {
+                          const GuestParts& guests, const ApiParts& front) {
   const auto cluster = core.cluster ? *core.cluster->figures() : ClusterFigures();
   health::Values values{.database = {.up = !core.rows.away(),
                                      .writable = core.database_writable != 0,
@@ -106,7 +106,7 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
                                      .dnsmasq_restarts = networks.services.dnsmasq_restarts(),
                                      .mesh_encrypted = networks.meshes.IsEncrypted()},
                         .host = ReadHostValues(core.config, core.cluster_id, *core.accelerator),
-                        .calls = router.totals(),
+                        .calls = front.api.router.totals(),
                         .passes = guests.reconciler.passes(),
                         .blobs_out_of_reach = files.copies.out_of_reach(),
                         .blobs_lacking_copies = files.copies.overdue(),
@@ -126,6 +126,8 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
   }
   AddNetworkFindings(networks, values.findings);
   AddUpdateFindings(*core.updates.Read(), values.findings);
+  if (const std::string why = front.notifier.problem(); !why.empty())
+    values.findings.push_back({&health::kNotificationsFail, "cannot deliver notifications", why});
   AddStalledJobs(core.jobs.stalled(), values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)

@@ -8,6 +8,6 @@ namespace sf {
 
 /// Collects what the parts know about their health. It waits for nothing. Thread: any.
 health::Values ReadHealth(const Core& core, const FileParts& files, const NetworkParts& networks,
-                          const GuestParts& guests, const api::Router& router);
+                          const GuestParts& guests, const ApiParts& front);
 
 }  // namespace sf

@@ -2,6 +2,7 @@
 #include "node/daemon/parts.h"
 
 #include "compute/process_usage.h"
+#include "node/api/forwarding/peer_health.h"
 #include "node/base/number.h"
 #include "node/base/uuid.h"
 #include "node/cluster/database_hosts.h"
@@ -25,6 +26,20 @@ std::set<std::string> AddressesOfNodes(const Core& core) {
     addresses.insert(node.addresses6.begin(), node.addresses6.end());
   }
   return addresses;
+}
+
+notify::Notifier::Options NotifierOptions(Core& core, api::Context& context) {
+  return {.self = core.self,
+          .saved = notify::LoadState(core.config.storage_path),
+          .now = &notify::WallClock,
+          .rows = [&core] { return core.rows.Last(); },
+          .ask = std::bind_front(api::AskForHealth, std::ref(context)),
+          .check_cluster = std::bind_front(api::CheckCluster, std::ref(context)),
+          .deliver =
+              [&core](const auto& targets, auto kind, const auto& message) {
+                return notify::Deliver(targets, kind, message, {core.config.zone, core.self.value},
+                                       core.jobs.stop_token());
+              }};
 }
 
 }  // namespace
@@ -255,9 +270,15 @@ ApiParts::ApiParts(Core& core, FileParts& files, NetworkParts& networks, GuestPa
            .usage = guests.usage,
            .processes = [&core] { return compute::MeasureProcesses(core.cluster_id); },
            .health_report = [this] { return monitor.Report(); },
-           .full_health_report = [this] { return monitor.FullReport(); }}),
+           .full_health_report =
+               [this] {
+                 HealthView report = monitor.FullReport();
+                 report.notifier = notifier.Report();
+                 return report;
+               }}),
+      notifier(NotifierOptions(core, api.context)),
       monitor([this, &core, &files, &networks, &guests] {
-        return ReadHealth(core, files, networks, guests, api.router);
+        return ReadHealth(core, files, networks, guests, *this);
       }),
       groups({.loop = core.loop,
               .workers = core.workers,

@@ -17,6 +17,7 @@
 #include "node/daemon/settings.h"
 #include "node/daemon/storage_lock.h"
 #include "node/health/monitor.h"
+#include "node/notify/notifier.h"
 #include "node/reconcile/groups/group_keeper.h"
 #include "node/reconcile/images/copy_keeper.h"
 #include "node/reconcile/images/replica_repair.h"
@@ -124,6 +125,7 @@ struct ApiParts {
 
   control::Context control;
   api::Api api;
+  notify::Notifier notifier;
   health::Monitor monitor;
   reconcile::GroupKeeper groups;
   Tunnels tunnels;

@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "node/base/pause.h"
+#include "node/base/test_point.h"
 #include "node/daemon/daemon.h"
 #include "node/health/conditions.h"
 
@@ -102,9 +103,26 @@ void Daemon::AddDatabaseJobs() {
               [this] { return BackUpDaily(); });
 }
 
+void Daemon::AddHealthJobs() {
+  jobs_.Every(20s, {.name = "health"}, WithoutResult([this] { front_.monitor.TakeSample(); }));
+  // This is a job of its own, so that a hung disk cannot hold back the message about it.
+  PeriodicJob& saving = jobs_.OnDemand({.name = "saving the notifications"}, [this] {
+    return notify::SaveState(core_.config.storage_path, front_.notifier.state());
+  });
+  jobs_.Every(std::chrono::seconds(notify::kCheckPeriod) / TestSpeedup(),
+              {.name = "notifications",
+               .when = [this] { return !stopping_ && front_.notifier.IsNeeded(); },
+               .needs_database = false},
+              WithoutResult([this, &saving] {
+                front_.notifier.Run();
+                saving.Wake();
+              }));
+}
+
 void Daemon::AddJobs() {
   AddKeepers();
   AddDatabaseJobs();
+  AddHealthJobs();
   PeriodicJob& certificates =
       jobs_.Every(60s, {.name = "certificates"}, [this] { return RefreshCertificates(); });
   core_.loop.OnSignal(SIGHUP, [&certificates] { certificates.Begin(); });
@@ -131,7 +149,6 @@ void Daemon::AddJobs() {
   jobs_.Every(60s, {.name = "pending updates", .needs_database = false}, WithoutResult([this] {
                 core_.updates.Write(FindPendingUpdates(core_.config.storage_path));
               }));
-  jobs_.Every(20s, {.name = "health"}, WithoutResult([this] { front_.monitor.TakeSample(); }));
   jobs_.Every(
       20s, {.name = "test write", .condition = &health::kDiskUnwritable, .needs_database = false},
       [this] { return core_.disk_probe.Write(); });

@@ -24,6 +24,8 @@ struct Condition {
   bool has_metric = true;
   /// A tenant can cause it on healthy nodes, so it is no reason to call the operator.
   bool tenant_can_cause = false;
+  /// Only the daily reminder has this problem, as if it were a notice.
+  bool can_wait_a_day = false;
 
   using Symptoms = std::array<const Condition*, 6>;  ///< Unused elements are null.
   /// These are hidden on a node that has this condition.

@@ -46,6 +46,7 @@ constexpr const Condition* kConditions[] = {
     // The host and its daemon
     &kGuestsEmulated,
     &kCertificateExpires,
+    &kNotificationsFail,
     &kRotationUnfinished,
     &kApiErrors,
     &kApiSlow,

@@ -195,7 +195,8 @@ inline constexpr Condition kFilesSetAside{
     .name = "FilesSetAside",
     .remedy =
         "They are deleted after seven days. `sudo sf-node lost-found` there lists, exports "
-        "and deletes them."};
+        "and deletes them.",
+    .can_wait_a_day = true};
 
 inline constexpr Condition kBackupMissing{
     .name = "BackupMissing",
@@ -223,6 +224,12 @@ inline constexpr Condition kCertificateExpires{
     .remedy =
         "Renew it; the files are read within a minute. For the cluster's own CA, run "
         "`sudo sf-node rotate-secrets --authority`."};
+
+inline constexpr Condition kNotificationsFail{
+    .name = "NotificationsFail",
+    .remedy =
+        "The nodes keep trying. Run `sudo sf-node notify --test` there, and fix the server or the "
+        "settings."};
 
 inline constexpr Condition kRotationUnfinished{
     .name = "RotationUnfinished",

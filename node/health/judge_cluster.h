@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "node/base/result.h"
@@ -20,6 +21,13 @@ struct ClusterState {
   bool rows_are_stale;
   const ClusterView& members;
   const Reports& reports;
+};
+
+/// The result of a check, with what it was based on.
+struct ClusterHealth {
+  std::shared_ptr<const store::Picture> rows;
+  Reports reports;
+  Alerts alerts;
 };
 
 /// Returns what the operator sees. The rows must have their heartbeats, and each of their nodes an

@@ -67,6 +67,7 @@ const std::map<std::string, Command> kCommands = {
     {"backup", Command::kBackup},
     {"restore", Command::kRestore},
     {"check", Command::kCheck},
+    {"notify", Command::kNotify},
     {"clear-host", Command::kClearHost},
     {"database", Command::kDatabase},
     {"add", Command::kAddDatabase},
@@ -193,6 +194,31 @@ void AddBackupCommands(CLI::App& app, CommandLine& line) {
   restore->add_flag("--replace", line.replace, "drop all tables of the database first");
 }
 
+void AddNotifyCommand(CLI::App& app, CommandLine& line) {
+  auto* const notify = app.add_subcommand(
+      "notify", "Report the cluster's problems by chat or mail. Without options, show the state.");
+  const auto add_url = [&](const char* flag, std::optional<std::string>& url, const char* help) {
+    const auto keep = [&url](const std::string& text) { url = text; };
+    return notify->add_option_function<std::string>(flag, keep, help)->type_name("URL");
+  };
+  auto* const webhook = add_url("--webhook", line.notify.webhook,
+                                "post messages to this incoming webhook of Slack or Mattermost");
+  auto* const mail =
+      notify->add_option("--mail", line.notify.mail, "mail messages to these addresses")
+          ->type_name("ADDRESS")
+          ->delimiter(',');
+  auto* const smtp = add_url("--smtp", line.notify.smtp,
+                             "the mail server: smtps://USER@HOST, or smtp://USER@HOST:587 for "
+                             "STARTTLS; the password is read from standard input");
+  auto* const heartbeat = add_url(
+      "--heartbeat", line.notify.heartbeat,
+      "request this URL every five minutes, so that an outside monitor notices a dead cluster");
+  auto* const test = notify->add_flag("--test", line.notify.test,
+                                      "send a test message and a heartbeat from this host");
+  notify->add_flag("--off", line.off, "stop all notifications, and delete their settings")
+      ->excludes(webhook, mail, smtp, heartbeat, test);
+}
+
 void AddSecurityCommands(CLI::App& app, CommandLine& line) {
   auto* const rotate = app.add_subcommand("rotate-secrets",
                                           "Replace the secrets that the nodes share, and revoke "
@@ -259,6 +285,7 @@ void AddCommands(CLI::App& app, CommandLine& line) {
       ->add_flag("--defaults", line.defaults, "print a configuration file with the default values");
   app.add_subcommand("members", "List the nodes and their state, as this node sees them.")
       ->add_flag("--json", line.json, kJsonHelp);
+  AddNotifyCommand(app, line);
   AddDatabaseCommands(app, line);
   app.add_subcommand("migrate", "Migrate the database's schema to this release, and exit.");
   AddBackupCommands(app, line);

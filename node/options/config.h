@@ -123,6 +123,7 @@ enum class Command {
   kBackup,
   kRestore,
   kCheck,
+  kNotify,
   kDatabase,
   kAddDatabase,
   kRecoverDatabase,
@@ -143,11 +144,19 @@ enum class Command {
   kPrint
 };
 
+/// The flags of `sf-node notify`, as they were typed.
+struct NotifyFlags {
+  std::optional<std::string> webhook, smtp, heartbeat;
+  std::vector<std::string> mail;
+  bool test = false;
+};
+
 /// The command line of one call of sf-node.
 struct Invocation {
   Command command = Command::kRun;
   std::string encrypted;                    ///< For kEncrypt: "mesh" or "database".
-  bool off = false;                         ///< kEncrypt, kBackup
+  bool off = false;                         ///< kEncrypt, kBackup, kNotify
+  NotifyFlags notify;                       ///< kNotify
   bool new_authority = false;               ///< kRotateSecrets
   Config config;                            ///< Not for commands without options.
   std::string text;                         ///< kPrint: help, version or the settings in force.

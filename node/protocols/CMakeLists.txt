@@ -13,7 +13,7 @@ sf_library(sf_protocols
   web_socket.cc
   web_socket_frame.cc)
 if(NOT SF_CLIENT_ONLY)
-  # These need Linux. They are in no batch, so that the linker leaves them out of sf.
-  target_sources(sf_protocols PRIVATE epoll_watcher.cc tcp_port.cc)
+  # These need Linux, or serve only the daemon. They are in no batch, so that the linker leaves them out of sf.
+  target_sources(sf_protocols PRIVATE delivery.cc epoll_watcher.cc tcp_port.cc)
 endif()
 target_link_libraries(sf_protocols PUBLIC sf_common PRIVATE PkgConfig::CURL sf_md sf_sodium)

@@ -16,6 +16,17 @@ CURL* NewHandle() {
 
 }  // namespace
 
+std::string PartOfUrl(const char* url, CURLUPart part) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
+  char* text = nullptr;
+  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, url, 0) != CURLUE_OK ||
+      curl_url_get(parsed.get(), part, &text, 0) != CURLUE_OK) {
+    return {};
+  }
+  const std::unique_ptr<char, decltype(&curl_free)> owner(text, &curl_free);
+  return text;
+}
+
 CurlHandle::CurlHandle() : curl(NewHandle()) {}
 
 CurlHandle::~CurlHandle() { curl_easy_cleanup(curl); }

@@ -4,6 +4,7 @@
 #include <curl/curl.h>
 
 #include <array>
+#include <memory>
 #include <string>
 
 #include "node/base/check.h"
@@ -11,8 +12,16 @@
 
 namespace sf {
 
+struct FreeSlist {
+  void operator()(curl_slist* list) const { curl_slist_free_all(list); }
+};
+using Slist = std::unique_ptr<curl_slist, FreeSlist>;
+
+/// Returns a part of `url` as libcurl parses it, or an empty text.
+std::string PartOfUrl(const char* url, CURLUPart part);
+
 /// A handle of libcurl, with the options that all of our exchanges have in common. Only for
-/// http_client and http_tunnel.
+/// this directory.
 class CurlHandle {
  public:
   CurlHandle();

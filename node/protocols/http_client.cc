@@ -21,11 +21,6 @@ namespace {
 
 constexpr std::size_t kMaxHeadBytes = 64 << 10;
 
-struct FreeSlist {
-  void operator()(curl_slist* list) const { curl_slist_free_all(list); }
-};
-using Slist = std::unique_ptr<curl_slist, FreeSlist>;
-
 /// Holds the state of one exchange for libcurl's callbacks. They are noexcept, because no exception
 /// may cross C code.
 struct Exchange {
@@ -97,18 +92,6 @@ int OnProgress(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) no
   return exchange.stop.stop_requested() || (exchange.is_wanted && !exchange.is_wanted()) ? 1 : 0;
 }
 
-/// Returns the host of `url` as libcurl parses it, so that both always mean the same host.
-std::string HostOf(const char* url) {
-  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
-  char* host = nullptr;
-  if (!parsed || curl_url_set(parsed.get(), CURLUPART_URL, url, 0) != CURLUE_OK ||
-      curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0) != CURLUE_OK) {
-    return {};
-  }
-  const std::unique_ptr<char, decltype(&curl_free)> owner(host, &curl_free);
-  return host;
-}
-
 std::string ToText(const sockaddr& address) {
   std::array<char, INET6_ADDRSTRLEN> text = {};
   const void* bytes = nullptr;
@@ -125,7 +108,7 @@ bool Guarded(Exchange& exchange, std::string address) {
   const char* url = nullptr;
   curl_easy_getinfo(exchange.curl, CURLINFO_EFFECTIVE_URL, &url);
   if (url == nullptr) url = "";
-  HttpTarget target{WithoutCredentials(url), HostOf(url), std::move(address)};
+  HttpTarget target{WithoutCredentials(url), PartOfUrl(url, CURLUPART_HOST), std::move(address)};
   Result<void> judged = Fail(Code::kInvalid, "{}: the URL names no host", target.url);
   if (!target.host.empty()) judged = (*exchange.guard)(target);
   if (judged) return true;

@@ -14,10 +14,9 @@ constexpr const char* kForgetStatements[] = {
     // The first node makes these again, as in a new cluster.
     "DELETE FROM cluster WHERE name IN ('gossip_keys', 'mesh_encryption', 'saved_at')",
     "DELETE FROM cluster WHERE name = 'token_secret' OR name LIKE 'database\\_%'",
-    "DELETE FROM join_tokens",
-    "DELETE FROM ports",
-    "DELETE FROM blob_locations",
-    "UPDATE blobs SET inspect_node = ''",
+    // A recovery drill must not feed the heartbeat of the real cluster.
+    "DELETE FROM cluster WHERE name = 'notifications'", "DELETE FROM join_tokens",
+    "DELETE FROM ports", "DELETE FROM blob_locations", "UPDATE blobs SET inspect_node = ''",
     "UPDATE instances SET undo_uuid = '', undo_node = '', undo_until = 0",
     "UPDATE nodes SET state = 'stopped', heartbeat = 0 WHERE state <> 'deleted'"};
 

@@ -82,12 +82,14 @@ struct HealthView {
   std::map<std::string, std::string> problems = {};
   nlohmann::json figures = nlohmann::json::object();
   std::map<std::string, std::string> notices = {};
+  std::string notifier = {};  ///< See notify::SenderState.
 };
 
 void ListApiFields(HealthView& view, auto field) {
   field("problems", view.problems, {.about = "By the names of alerts"});
   field("figures", view.figures, {}, DescribedAs<std::map<std::string, std::optional<double>>>());
   field("notices", view.notices, {.about = "Only for other nodes", .omitted_if_unset = true});
+  field("notifier", view.notifier, {.about = "Only for other nodes", .omitted_if_unset = true});
 }
 
 struct NodeStatus : NodeView {

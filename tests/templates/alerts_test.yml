@@ -409,6 +409,15 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{alertname="ShakenFistSystemDiskFull"}', value: 1}]
 
+  - name: a notification cannot be delivered
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="NotificationsFail"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="ShakenFistNotificationsFail"}', value: 1}]
+
   - name: updates are not in use
     interval: 1m
     input_series:

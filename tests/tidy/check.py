@@ -59,6 +59,7 @@ INCLUDES = (
                        "images/ssh_keys.h", "images/image_ref.h", "node/base/")),
     ("node/health/", ("node/health/", "node/cluster/cluster_view.h", "node/model/", "node/store/", "node/types/",
                       "node/base/")),
+    ("node/notify/", ("node/notify/", "node/health/", "node/protocols/delivery.h", "node/base/")),
     ("node/api/api.h", (*API, "compute/usage_history.h", "images/")),
     ("node/api/forwarding/local.", (*API, "compute/", "images/")),
     ("node/api/routes/blobs.", (*API, "images/")),
@@ -112,7 +113,7 @@ MAX_FUNCTION_LINES = 60
 
 # Code that gets times and random numbers as arguments, so that it can be simulated.
 PURE = re.compile(r"gossip/(?!transport)|node/control/instances/(scheduler|affinity)|node/reconcile/(images/copy_)?plan\."
-                  r"|node/health/judge_")
+                  r"|node/health/judge_|node/notify/(ledger|message)")
 IMPURE = re.compile(
     r"::now\(|<(thread|mutex|iostream|fstream|random|unordered_map|unordered_set|sys/socket\.h)>"
     r"|std::(j?thread|mutex|cout|cerr|random_device|unordered_\w+)|\b(rand|socket|time|sleep)\("

@@ -68,6 +68,7 @@ DONE = {
     "sf-node rotate-secrets": ("tests/package/rotation", "sf-node rotate-secrets --authority"),
     "sf-node encrypt": ("tests/package/line", "sf-node encrypt {part}"),
     "sf-node lost-found": ("tests/functional/database/test_lost_found.py", '"lost-found", "export"'),
+    "sf-node notify": ("tests/functional/nodes/test_notifications.py", 'command("notify"'),
     "sf-node verify": ("tests/functional/images/test_damage.py", 'tool("verify"'),
     "sf image add salvaged": ("tests/functional/images/test_damage.py", '"image", "add", "salvaged"'),
     "sf-node check": ("tests/functional/nodes/test_lifecycle.py", 'tool("check"'),

@@ -42,7 +42,7 @@ health::Reports AskForHealth(Context& api, const std::vector<NodeRecord>& nodes)
   return reports;
 }
 
-ClusterHealth CheckCluster(Context& api) {
+health::ClusterHealth CheckCluster(Context& api) {
   const auto [rows, stale] = api.rows.Read(store::Heartbeats::kNeeded);
   health::Reports reports = AskForHealth(api, rows->nodes);
   const bool secrets_are_changing =

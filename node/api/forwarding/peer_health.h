@@ -11,13 +11,7 @@ namespace sf::api {
 /// Asks these nodes for their full reports, all at once. It waits less than a second.
 health::Reports AskForHealth(Context& api, const std::vector<NodeRecord>& nodes);
 
-struct ClusterHealth {
-  store::CurrentPicture::Rows rows;
-  health::Reports reports;
-  health::Alerts alerts;
-};
-
 /// Asks all nodes, and judges the cluster. It also works while the database is down.
-ClusterHealth CheckCluster(Context& api);
+health::ClusterHealth CheckCluster(Context& api);
 
 }  // namespace sf::api

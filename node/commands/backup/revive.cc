@@ -168,6 +168,7 @@ Result<std::size_t> Revive(const Config& config, const Revival& revival) {
   fmt::print(
       "The keys on the old machines still work. If others may get at those, run this before any "
       "machine joins: sudo sf-node rotate-secrets --authority\n");
+  fmt::print("Notifications are not restored, so that a drill cannot feed the real heartbeat.\n");
   WarnOfOrphanedSchedule(config);
   TRY(RemoveAll(RevivalMark(config)));
   return revival.files.size() - restored;

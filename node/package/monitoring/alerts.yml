@@ -361,6 +361,16 @@ groups:
           description: "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."
           row: "KVM does not work"
 
+      - alert: ShakenFistNotificationsFail
+        expr: shakenfist_condition{name="NotificationsFail"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot deliver notifications"
+          description: "The nodes keep trying. Run `sudo sf-node notify --test` there, and fix the server or the
+            settings."
+          row: "a notification cannot be delivered"
+
       - alert: ShakenFistRotationUnfinished
         expr: max(shakenfist_rotation_unfinished) > 0
         for: 30m

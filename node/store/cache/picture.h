@@ -65,7 +65,7 @@ struct ClusterRows {
   std::string database_hosts;                       ///< see ClusterStore::DatabaseHosts()
   std::string database_authority, mesh_encryption;  ///< see cluster_store.h; empty without a row
   std::string public_ports, database_clients, rotation;  ///< the same
-  std::string saved_at, backup_schedule;                 ///< the same
+  std::string saved_at, backup_schedule, notifications;  ///< the same
   NodeId role_holder;                                    ///< the node that serves the networks
   std::uint64_t role_term = 0;
 

@@ -35,7 +35,7 @@ constexpr char kChanges[] =
     " UNION ALL SELECT 'cluster', name, value, '' FROM cluster"
     " WHERE name IN ('id', 'gossip_keys', 'database_hosts', 'database_authority', "
     "'mesh_encryption', 'public_ports', 'saved_at', 'database_clients', 'rotation',"
-    " 'backup_schedule')"
+    " 'backup_schedule', 'notifications')"
     " UNION ALL SELECT 'role', holder, CAST(term AS CHAR), '' FROM roles"
     " WHERE role = 'network-services'"
     " UNION ALL SELECT 'lease', uuid, CAST(lease AS CHAR), '' FROM instances WHERE lease > 0"
@@ -101,6 +101,7 @@ bool TakeClusterRow(const Row& row, ClusterRows& cluster) {
    : row.Text(1) == kMeshEncryption    ? cluster.mesh_encryption
    : row.Text(1) == kSavedAt           ? cluster.saved_at
    : row.Text(1) == kBackupSchedule    ? cluster.backup_schedule
+   : row.Text(1) == kNotifications     ? cluster.notifications
    : row.Text(1) == kPublicPorts       ? cluster.public_ports
    : row.Text(1) == kDatabaseClients   ? cluster.database_clients
    : row.Text(1) == kRotation          ? cluster.rotation

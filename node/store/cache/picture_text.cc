@@ -47,6 +47,7 @@ Result<Picture> ParseBody(std::string_view body) {
   picture.cluster.public_ports = text.value("public_ports", "");
   picture.cluster.saved_at = text.value("saved_at", "");
   picture.cluster.backup_schedule = text.value("backup_schedule", "");
+  picture.cluster.notifications = text.value("notifications", "");
   picture.cluster.database_clients = text.value("database_clients", "");
   TRY(DecodeInto(text.at("nodes"), picture.nodes, "nodes"));
   TRY(DecodeInto(text.value("groups", json::array()), picture.groups, "groups"));
@@ -117,6 +118,7 @@ std::string ToText(const Picture& picture) {
                     {"public_ports", picture.cluster.public_ports},
                     {"saved_at", picture.cluster.saved_at},
                     {"backup_schedule", picture.cluster.backup_schedule},
+                    {"notifications", picture.cluster.notifications},
                     {"database_clients", picture.cluster.database_clients},
                     {"nodes", Encoded(picture.nodes)},
                     {"groups", Encoded(picture.groups)},

@@ -28,6 +28,8 @@ inline constexpr const char* kPublicPorts = "public_ports";
 inline constexpr const char* kDatabaseClients = "database_clients";
 /// The setting with SharedSecrets::rotation.
 inline constexpr const char* kRotation = "rotation";
+/// The setting with notify::Targets. It is empty after `sf-node notify --off`.
+inline constexpr const char* kNotifications = "notifications";
 
 /// The few settings that all nodes share. The first node that needs one stores it, and the others
 /// read it.

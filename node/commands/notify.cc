@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/commands/notify.h"
+
+#include <fmt/chrono.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "node/base/text.h"
+#include "node/base/text_encoding.h"
+#include "node/daemon/settings.h"
+#include "node/notify/channels.h"
+#include "node/notify/sender_state.h"
+#include "node/store/cache/picture_text.h"
+#include "node/store/store.h"
+
+namespace sf {
+namespace {
+
+using notify::Targets;
+
+constexpr std::string_view kNoTarget = "none";
+
+Result<std::string> ReadSecretLine(const std::string& what) {
+  std::string line;
+  if (::isatty(STDIN_FILENO) == 0) {
+    std::getline(std::cin, line);
+  } else if (const char* const typed = ::getpass(fmt::format("Enter {}: ", what).c_str())) {
+    line = typed;
+  }
+  line = ToUtf8(line);
+  if (line.ends_with('\r')) line.pop_back();
+  if (line.empty()) return Fail(Code::kInvalid, "expected {} on standard input", what);
+  return line;
+}
+
+Result<std::string> ReadUrlArgument(const std::string& flag, std::string typed) {
+  if (typed == "-") typed = TRY(ReadSecretLine("the URL for " + flag));
+  return std::string(Trimmed(typed));
+}
+
+Result<std::string> ReadHttpTarget(const std::string& flag, const std::string& typed) {
+  if (typed == kNoTarget) return "";
+  std::string url = TRY(ReadUrlArgument(flag, typed));
+  const std::string origin = OriginOf(url);
+  if (origin.starts_with("https:") || origin.starts_with("http:")) return url;
+  return Fail(Code::kInvalid, "{} needs an https:// or http:// URL, - for standard input, or none",
+              flag);
+}
+
+/// An address becomes part of mail headers and SMTP commands.
+Result<void> CheckMailAddress(std::string_view address) {
+  const auto is_plain = [](char c) { return c > ' ' && c <= '~'; };
+  if (std::ranges::all_of(address, is_plain) && std::ranges::count(address, '@') == 1 &&
+      address.find_first_of("<>()\",;") == std::string_view::npos && !address.starts_with('@') &&
+      !address.ends_with('@'))
+    return {};
+  return Fail(Code::kInvalid, "a mail address must look like ops@example.org, without a name");
+}
+
+Result<void> ApplyMailFlags(const NotifyFlags& flags, Targets& targets) {
+  if (!flags.mail.empty()) targets.recipients.clear();
+  if (flags.mail.size() == 1 && flags.mail.front() == kNoTarget) {
+    targets.smtp = {};
+    return {};
+  }
+  for (const std::string& address : flags.mail)
+    TRY(CheckMailAddress(targets.recipients.emplace_back(Trimmed(address))));
+  MailServer& server = targets.smtp;
+  if (flags.smtp) server = TRY(ParseMailServer(TRY(ReadUrlArgument("--smtp", *flags.smtp))));
+  if (targets.recipients.empty() != server.url.empty())
+    return Fail(Code::kInvalid, "mail needs both --mail ADDRESS and --smtp URL");
+  if (server.user.find('@') != std::string::npos) TRY(CheckMailAddress(server.user));
+  if (!server.user.empty() && server.password.empty())
+    server.password = TRY(ReadSecretLine("the SMTP password"));
+  return {};
+}
+
+Result<Targets> ChangeTargets(const Invocation& invocation) {
+  constexpr std::size_t kMaxSettingBytes = 4000;
+  const NotifyFlags& flags = invocation.notify;
+  const auto store = OpenStore(invocation.config);
+  const std::string before = TRY(store->cluster.GetOrMake(store::kNotifications, ""));
+  Targets targets = invocation.off ? Targets() : notify::DecodeTargets(before);
+  if (flags.webhook) targets.webhook = TRY(ReadHttpTarget("--webhook", *flags.webhook));
+  TRY(ApplyMailFlags(flags, targets));
+  if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
+  const std::string setting = ChannelsOf(targets).empty() ? "" : EncodeTargets(targets);
+  if (setting.size() > kMaxSettingBytes)
+    return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in all", kMaxSettingBytes);
+  if (setting != before) TRY(store->cluster.Replace(store::kNotifications, before, setting));
+  return targets;
+}
+
+Result<Targets> ReadTargets(const Config& config) {
+  const auto setting = OpenStore(config)->cluster.GetOrEmpty(store::kNotifications);
+  if (setting) return notify::DecodeTargets(*setting);
+  const store::Picture cached = store::RecallPicture(config.storage_path);
+  if (cached.as_of == 0) return tl::unexpected(setting.error());
+  fmt::print(stderr, "Warning: the database is unavailable; using this node's cached settings.\n");
+  return notify::DecodeTargets(cached.cluster.notifications);
+}
+
+void PrintChannels(const Config& config, const std::vector<notify::Channel>& channels) {
+  notify::SenderState state = notify::LoadState(config.storage_path);
+  if (channels.empty()) fmt::print("Notifications are off. See sf-node notify --help.\n");
+  for (const notify::Channel& channel : channels) {
+    fmt::print("{:<10} {}\n", channel.name, channel.destination);
+    const notify::ChannelLog& sent = state.ledger.channels[channel.id];
+    if (sent.sent_at > 0) fmt::print("  last sent: {:%F %T} UTC\n", fmt::gmtime(sent.sent_at));
+    for (const auto& [key, alert] : sent.reported)
+      fmt::print("  reported: {}{}{}\n", alert.name, alert.subject.empty() ? "" : " on ",
+                 alert.subject);
+    if (state.failures.contains(channel.id))
+      fmt::print("  FAILED: {}\n", state.failures[channel.id].error);
+  }
+}
+
+Result<void> TestChannels(const Config& config, const Targets& targets) {
+  const auto channels = ChannelsOf(targets);
+  if (channels.empty())
+    return Fail(Code::kNotFound,
+                "notifications are off: set --webhook, --mail or --heartbeat first");
+  int failed = 0;
+  for (const notify::Channel& channel : channels) {
+    const auto done = Deliver(targets, channel.kind, {.kind = notify::Message::Kind::kTest},
+                              {config.zone, config.node_name}, {});
+    fmt::print("{:<10} {}\n", channel.name, done ? "delivered" : "FAILED: " + done.error().message);
+    std::fflush(stdout);
+    if (!done) ++failed;
+  }
+  if (failed == 0) return {};
+  return Fail(Code::kUnavailable, "{} of {} deliveries failed", failed, channels.size());
+}
+
+}  // namespace
+
+Result<void> Notify(const Invocation& invocation) {
+  const NotifyFlags& flags = invocation.notify;
+  const bool changes =
+      invocation.off || flags.webhook || flags.smtp || flags.heartbeat || !flags.mail.empty();
+  const Targets targets = TRY(changes ? ChangeTargets(invocation) : ReadTargets(invocation.config));
+  const auto channels = ChannelsOf(targets);
+  if (!flags.test) PrintChannels(invocation.config, channels);
+  if (changes && !channels.empty())
+    fmt::print("Saved for all nodes.{}\n", flags.test ? "" : " Try it: sudo sf-node notify --test");
+  return flags.test ? TestChannels(invocation.config, targets) : Result<void>();
+}
+
+}  // namespace sf

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/notify/channels.h"
+
+#include <fmt/chrono.h>
+#include <fmt/ranges.h>
+
+#include <ctime>
+#include <nlohmann/json.hpp>
+
+#include "node/base/json_text.h"
+#include "node/base/text.h"
+#include "node/base/uuid.h"
+
+namespace sf::notify {
+namespace {
+
+std::string EncodeMailBody(std::string_view text) {
+  constexpr std::size_t kLineLength = 76;
+  std::string canonical;
+  for (const char c : text) {
+    if (c == '\n') canonical += '\r';
+    canonical += c;
+  }
+  const std::string encoded = EncodeBase64(canonical);
+  std::string lines;
+  for (std::size_t at = 0; at < encoded.size(); at += kLineLength)
+    lines.append(encoded, at, kLineLength).append("\r\n");
+  return lines;
+}
+
+Mail ComposeMail(const Targets& targets, const Message& message, const Sender& sender) {
+  // Most providers accept only the account's own address as the sender.
+  const std::string& user = targets.smtp.user;
+  const std::string& from = user.find('@') != std::string::npos ? user : targets.recipients.front();
+  return {from, targets.recipients,
+          fmt::format("From: Shaken Fist <{}>\r\n"
+                      "To: {}\r\n"
+                      "Subject: {}\r\n"
+                      "Date: {:%a, %d %b %Y %T} +0000\r\n"
+                      "Message-ID: <{}@shakenfist>\r\n"
+                      "Auto-Submitted: auto-generated\r\n"
+                      "MIME-Version: 1.0\r\n"
+                      "Content-Type: text/plain; charset=utf-8\r\n"
+                      "Content-Transfer-Encoding: base64\r\n"
+                      "\r\n{}",
+                      from, fmt::join(targets.recipients, ",\r\n "), TitleOf(message, sender),
+                      fmt::gmtime(std::time(nullptr)), MakeUuid(),
+                      EncodeMailBody(TextOf(message, sender, Markup::kPlain)))};
+}
+
+}  // namespace
+
+std::string EncodeTargets(const Targets& targets) {
+  return JsonText({{"webhook", targets.webhook},
+                   {"recipients", targets.recipients},
+                   {"smtp_url", targets.smtp.url},
+                   {"smtp_user", targets.smtp.user},
+                   {"smtp_password", targets.smtp.password},
+                   {"heartbeat", targets.heartbeat}});
+}
+
+Targets DecodeTargets(const std::string& setting) {
+  if (setting.empty()) return {};
+  try {
+    const auto fields = nlohmann::json::parse(setting);
+    return {.webhook = TextAt(fields, "webhook"),
+            .recipients = fields.value("recipients", std::vector<std::string>()),
+            .smtp = {TextAt(fields, "smtp_url"), TextAt(fields, "smtp_user"),
+                     TextAt(fields, "smtp_password")},
+            .heartbeat = TextAt(fields, "heartbeat")};
+  } catch (const nlohmann::json::exception&) {
+    return {};
+  }
+}
+
+std::vector<Channel> ChannelsOf(const Targets& targets) {
+  constexpr std::size_t kIdBytes = 16;
+  std::vector<Channel> channels;
+  const auto add = [&](Channel::Kind kind, std::string_view name, const std::string& target,
+                       const std::string& destination) {
+    if (!target.empty())
+      channels.push_back(
+          {kind, name, destination, HexDigest(std::string(name) + target, kIdBytes)});
+  };
+  const std::string to = fmt::to_string(fmt::join(targets.recipients, ", "));
+  add(Channel::Kind::kWebhook, "webhook", targets.webhook, OriginOf(targets.webhook) + "/...");
+  add(Channel::Kind::kMail, "mail", to, to + " via " + targets.smtp.url);
+  add(Channel::Kind::kHeartbeat, "heartbeat", targets.heartbeat,
+      OriginOf(targets.heartbeat) + "/...");
+  return channels;
+}
+
+Result<void> Deliver(const Targets& targets, Channel::Kind kind, const Message& message,
+                     const Sender& sender, const std::stop_token& stop) {
+  if (kind == Channel::Kind::kHeartbeat) return PingUrl(targets.heartbeat, stop);
+  if (kind == Channel::Kind::kMail)
+    return SendMail(targets.smtp, ComposeMail(targets, message, sender), stop);
+  return PostJson(targets.webhook, JsonText({{"text", TextOf(message, sender, Markup::kChat)}}),
+                  stop);
+}
+
+}  // namespace sf::notify

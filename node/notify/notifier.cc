@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/notify/notifier.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+
+#include "node/base/log.h"
+#include "node/base/periodic_job.h"
+#include "node/base/test_point.h"
+
+namespace sf::notify {
+namespace {
+
+void KeepOnly(const std::vector<Channel>& channels, auto& by_id) {
+  std::erase_if(by_id, [&](const auto& one) {
+    return std::ranges::count(channels, one.first, &Channel::id) == 0;
+  });
+}
+
+/// The pauses double, because a mail server may lock an account after many wrong logins.
+bool IsRetryDue(const Failure& failure, Seconds now) {
+  return Age(failure.last_at, now) >= std::min(failure.last_at - failure.first_at, kSendPeriod);
+}
+
+}  // namespace
+
+void Notifier::Run() {
+  const auto rows = options_.rows();
+  const Targets targets = DecodeTargets(rows->cluster.notifications);
+  const std::vector<Channel> channels = ChannelsOf(targets);
+  if (channels.empty()) return state_.Write({});
+
+  SenderState next = state();
+  std::vector<Channel> duties = channels;
+  for (const NodeRecord& node : rows->nodes) {
+    if (node.name < options_.self && !duties.empty())
+      Follow(options_.ask({node}), next.ledger, duties);
+  }
+  if (!duties.empty()) {
+    const health::ClusterHealth cluster = options_.check_cluster();
+    Follow(cluster.reports, next.ledger, duties);
+    std::set<std::string> silent_nodes;
+    for (const auto& [node, report] : cluster.reports) {
+      if (!report) silent_nodes.insert(node.value);
+    }
+    Observe(next.ledger, cluster.alerts, silent_nodes, options_.now());
+  }
+  KeepOnly(channels, next.ledger.channels);
+  KeepOnly(duties, next.failures);
+  state_.Write(next);
+  ran_at_ = options_.now();
+  for (const Channel& channel : duties) {
+    Serve(targets, channel, next);
+    state_.Write(next);
+    PeriodicJob::NoteProgress();
+  }
+}
+
+void Notifier::Follow(const health::Reports& reports, Ledger& ledger,
+                      std::vector<Channel>& duties) const {
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    const SenderState other = DecodeState(report->notifier);
+    Merge(ledger, other.ledger, options_.now());
+    if (node >= options_.self) continue;
+    std::erase_if(duties, [&](const Channel& channel) {
+      return other.ledger.channels.contains(channel.id) && !other.failures.contains(channel.id);
+    });
+  }
+}
+
+void Notifier::Serve(const Targets& targets, const Channel& channel, SenderState& state) const {
+  const Seconds now = options_.now();
+  const bool is_heartbeat = channel.kind == Channel::Kind::kHeartbeat;
+  ChannelLog& sent = state.ledger.channels[channel.id];
+  const Step step = is_heartbeat ? PlanHeartbeat(sent, now) : PlanMessage(state.ledger, sent, now);
+  if (step.message) {
+    Failure& failure = state.failures.try_emplace(channel.id, Failure{"", now, now}).first->second;
+    if (!IsRetryDue(failure, now)) return;
+    if (const auto done = options_.deliver(targets, channel.kind, *step.message); !done) {
+      const std::string error = fmt::format("{}: {}", channel.name, done.error().message);
+      if (error != failure.error) log::Warn("cannot deliver a notification error={}", error);
+      failure.error = error;
+      failure.last_at = now;
+      return;
+    }
+    if (!is_heartbeat) log::Info("notification sent channel={}", channel.name);
+  }
+  sent = step.log;
+  state.failures.erase(channel.id);
+}
+
+bool Notifier::IsNeeded() const {
+  return !options_.rows()->cluster.notifications.empty() || !state_.Read()->ledger.channels.empty();
+}
+
+std::string Notifier::Report() const {
+  const bool is_running = Age(ran_at_, options_.now()) < kSendPeriod;
+  return is_running ? EncodeState(*state_.Read()) : "";
+}
+
+std::string Notifier::problem() const {
+  const auto current = state_.Read();
+  std::vector<std::string> errors;
+  errors.reserve(current->failures.size());
+  for (const auto& [id, failure] : current->failures) errors.push_back(failure.error);
+  return fmt::to_string(fmt::join(errors, "; "));
+}
+
+Seconds WallClock() {
+  const std::chrono::duration<double> now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<Seconds>(now.count() * TestSpeedup());
+}
+
+}  // namespace sf::notify

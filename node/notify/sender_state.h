@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "node/base/result.h"
+#include "node/notify/ledger.h"
+
+namespace sf::notify {
+
+struct Failure {
+  std::string error = {};
+  Seconds first_at = 0;
+  Seconds last_at = 0;
+};
+
+/// A node's state as a sender. Other nodes get it with its health report. It has no secrets.
+struct SenderState {
+  Ledger ledger = {};
+  std::map<std::string, Failure> failures = {};  ///< of this node, by Channel::id
+};
+
+std::string EncodeState(const SenderState& state);
+/// An unreadable text gives an empty state, which at worst repeats a message.
+SenderState DecodeState(const std::string& text);
+
+/// The state outlives a restart in a file below `storage`. One without channels needs no file.
+Result<void> SaveState(const std::filesystem::path& storage, const SenderState& state);
+SenderState LoadState(const std::filesystem::path& storage);
+
+}  // namespace sf::notify

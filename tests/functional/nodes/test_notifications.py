@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cluster reports its problems to a webhook and a real mail server. Five minutes take ten seconds here."""
+
+import re
+import subprocess
+
+from support.cluster import Node, cluster, slow, wait_for
+from support.image_server import Status
+from support.receivers import PASSWORD, USER, Receivers
+from support.small_disk import full_disk
+from support.three_nodes import ThreeNodes
+from support.times import timed
+
+SECRET = "s3cr3t-path"
+SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt"
+
+
+class HastyNode(Node):
+    def start(self) -> None:
+        super().start(SF_SPEEDUP="30")
+
+
+class Notifications(ThreeNodes):
+    prefix, port, kind = "notify", 19350, HastyNode
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.first, cls.second, cls.third = cls.nodes
+        cls.servers = Receivers(cls.bed.settings["BED_MACHINE"])
+        cls.addClassCleanup(cls.servers.close)
+        for host in cls.hosts:
+            (cls.bed.disk(host) / "srv/receiver.pem").write_text(cls.servers.certificate)
+            cls.bed.run(host, "mount", "--bind", "/srv/receiver.pem", SYSTEM_CAS)
+            cls.addClassCleanup(cls.bed.run, host, "umount", "--lazy", SYSTEM_CAS)
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.wait_well()
+        for inbox in (self.servers.posts, self.servers.mails, self.servers.heartbeats, self.servers.refused):
+            inbox.clear()
+        url = f"{self.servers.url}/{SECRET}"
+        self.notify("--webhook", "-", "--mail", "ops@example.org, oncall@example.org", "--smtp", self.servers.smtps,
+                    "--heartbeat", url, typed=f"\ufeff{url} \r\n{PASSWORD}\r\n")
+
+    def tearDown(self) -> None:
+        self.assertIn("Notifications are off", self.notify("--off"))
+        self.wait_all_know(False)
+        seen = [node.log.read_text() for node in self.nodes] + [str(self.second.client().call("GET", "/events"))]
+        self.assertNotRegex("".join(seen), f"{SECRET}|{PASSWORD}")
+
+    def notify(self, *flags: str, typed: str = "", status: int = 0) -> str:
+        done = subprocess.run(self.second.command("notify", *flags), env=self.second.environment(), input=typed,
+                              encoding="utf-8", capture_output=True, timeout=120)
+        self.assertEqual(status, done.returncode, done)
+        self.assertNotRegex(done.stdout + done.stderr, f"{SECRET}|{PASSWORD}")
+        return done.stdout + done.stderr
+
+    def wait_all_know(self, is_on: bool = True) -> None:
+        for node in filter(Node.running, self.nodes):
+            node.client().call("GET", "/nodes")  # An idle node reads the settings only every 10 s.
+            wait_for(lambda: (node.storage / "notifications.json").exists() == is_on, 15, "it knows", node.tail)
+
+    def wait_message(self, section: str, line: str) -> str:
+        """Waits until the webhook and the mail have this line in this section. Returns the post."""
+        def find(texts: list[str]) -> str:
+            plain = (re.sub("[`\r]", "", text) for text in texts)
+            return next((text for text in plain if re.search(f"{section}:\n(.+\n)*- {line}", text)), "")
+
+        return wait_for(lambda: find([mail.get_content() for mail in self.servers.mails]) and find(self.servers.posts),
+                        40, f"{section}: {line}", lambda: "\n".join([*self.servers.posts, self.second.tail()]))
+
+    def test_the_test_message_needs_tls_and_the_password(self) -> None:
+        self.assertEqual(3, self.notify("--test").count("delivered"))
+        mail = next(mail for mail in self.servers.mails if mail["Subject"] == "Shaken Fist default: test message")
+        self.assertEqual((f"Shaken Fist <{USER}>", "ops@example.org, oncall@example.org"), (mail["From"], mail["To"]))
+        self.assertIn(mail.get_content().replace("\r", ""), self.servers.posts)
+        self.assertIn("refused the login", self.notify("--smtp", self.servers.smtps, "--test", typed="no", status=1))
+        self.assertIn("no STARTTLS", self.notify("--smtp", self.servers.without_tls, "--test", typed="no", status=1))
+        self.notify("--smtp", self.servers.starttls, "--test", typed=PASSWORD)
+
+        stranger = Receivers(self.servers.address)
+        self.addCleanup(stranger.close)
+        said = self.notify("--webhook", stranger.url, "--smtp", stranger.starttls, "--test", typed=PASSWORD, status=1)
+        self.assertEqual(2, said.count("certificate is untrusted"), said)
+        for wrong in (("--webhook", ""), ("--webhook", f"chat/{SECRET}"), ("--mail", "a@example.org\r\nBcc: b"),
+                      ("--smtp", self.servers.smtps), ("--heartbeat", f"{self.servers.url}/{'x' * 4000}")):
+            self.notify(*wrong, status=1)
+        self.notify("--webhook", "none", "--mail", "none")
+        self.assertEqual([f"heartbeat  https://{self.servers.address}/..."], re.findall(r"(?m)^\w.*", self.notify()))
+
+    def test_a_dead_sender_is_reported(self) -> None:
+        self.wait_all_know()
+        self.first.kill()
+        self.assertIn("sf node delete", self.wait_message("New", f"NodeSilent: {self.first.name}: "))
+        self.servers.heartbeats.clear()
+        wait_for(lambda: self.servers.heartbeats, 10, "the heartbeat goes on")
+        self.first.start()
+        self.wait_message("Resolved", f"Node(Silent|Down): {self.first.name}: ")
+
+    @slow
+    def test_a_stopped_database_is_reported_after_a_restart(self) -> None:
+        self.wait_all_know()
+        for node in self.nodes:
+            node.stop()
+        self.bed.hosts("db", "stop")
+        try:
+            for node in self.nodes:
+                node.start()
+            self.wait_message("New", "DatabaseAway: ")
+            self.assertEqual(3, self.notify("--test").count("delivered"))
+        finally:
+            self.bed.hosts("db", "start")
+        self.wait_message("Resolved", "DatabaseAway: ")
+
+    @slow
+    def test_a_full_system_disk_is_reported(self) -> None:
+        self.addCleanup(self.delete_all)
+        with full_disk(self.third, "/etc/libvirt/qemu"):
+            self.first.client().create("unlucky", placed_on=self.third.name)
+            self.wait_message("New", f"CannotBuild: {self.third.name}: .*No space left")
+        self.wait_message("Resolved", f"CannotBuild: {self.third.name}: ")
+
+    @slow
+    def test_failed_deliveries_are_shown_and_another_node_takes_over(self) -> None:
+        self.servers.refused.update(self.bed.address(host) for host in self.hosts)
+        self.first.wait_problem(f"{self.third.name}: cannot deliver notifications; .*webhook: .* status 503")
+        self.assertNotIn(SECRET, self.first.status()[1])
+        wait_for(lambda: "FAILED: webhook" in self.notify(), 5, "the command shows it")
+        with full_disk(self.first, "/var/log"):
+            self.servers.refused.remove(self.bed.address(self.third.host))
+            self.assertIn(f"Sent by node {self.third.name}", self.wait_message("New", "SystemDiskFull"))
+        self.servers.refused.clear()
+        wait_for(lambda: "cannot deliver" not in self.first.status()[1], 15, "the problem ends")
+
+    @slow
+    @timed
+    def test_a_rolling_restart_and_a_failed_instance_send_nothing(self) -> None:
+        self.addCleanup(self.delete_all)
+        self.wait_successors(self.first)
+        self.wait_all_know()
+        client = self.first.client()
+        client.wait(client.create("bad", cluster().images.offer("/notify/bad", Status(404)))["uuid"], "error")
+        for node in self.nodes:
+            node.stop()
+            node.start()
+            self.wait_well()
+        self.servers.heartbeats.clear()
+        wait_for(lambda: len(self.servers.heartbeats) > 2, 30, "ten minutes pass")
+        self.assertEqual(([], []), (self.servers.posts, self.servers.mails))

@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The servers of an operator: HTTPS for webhooks and heartbeats, and Debian's aiosmtpd for mail."""
+
+import asyncio
+import email
+import email.policy
+import http.server
+import json
+import pathlib
+import ssl
+import subprocess
+import tempfile
+import threading
+
+from aiosmtpd.smtp import SMTP, AuthResult
+
+USER, PASSWORD = "cloud@example.org", "hunter 2%41@ü"
+
+
+class Hook(http.server.BaseHTTPRequestHandler):
+    def respond(self, inbox: list[str], entry: str) -> None:
+        is_refused = self.client_address[0] in self.server.owner.refused
+        if not is_refused:
+            inbox.append(entry)
+        self.send_response(503 if is_refused else 200)
+        self.send_header("Content-Length", str(len(self.path)))
+        self.end_headers()
+        self.wfile.write(self.path.encode())
+
+    def do_GET(self) -> None:
+        self.respond(self.server.owner.heartbeats, self.client_address[0])
+
+    def do_POST(self) -> None:
+        assert self.headers["Content-Type"] == "application/json"
+        self.respond(self.server.owner.posts, json.loads(self.rfile.read(int(self.headers["Content-Length"])))["text"])
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+class Receivers:
+    def __init__(self, address: str):
+        self.address = address
+        self.posts: list[str] = []
+        self.heartbeats: list[str] = []  # the addresses of the senders
+        self.mails: list[email.message.EmailMessage] = []
+        self.refused: set[str] = set()  # These addresses get a 503.
+        tls = self.make_certificate()
+        self.web = http.server.ThreadingHTTPServer((address, 0), Hook)
+        self.web.socket = tls.wrap_socket(self.web.socket, server_side=True)
+        self.web.owner = self
+        self.url = f"https://{address}:{self.web.server_port}"
+        self.loop = asyncio.new_event_loop()
+        self.mail_servers: list[asyncio.Server] = []
+        self.smtps = self.listen(tls, auth_require_tls=False)
+        self.starttls = self.listen(None, tls_context=tls)
+        self.without_tls = self.listen(None, auth_require_tls=False)
+        for serve in (self.web.serve_forever, self.loop.run_forever):
+            threading.Thread(target=serve, daemon=True).start()
+
+    def make_certificate(self) -> ssl.SSLContext:
+        with tempfile.TemporaryDirectory() as directory:
+            subprocess.run("openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -subj /CN=receiver -keyout key"
+                           f" -out cert -addext subjectAltName=IP:{self.address}".split(),
+                           cwd=directory, check=True, capture_output=True)
+            self.certificate = pathlib.Path(directory, "cert").read_text()
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(f"{directory}/cert", f"{directory}/key")
+        return tls
+
+    def listen(self, tls: ssl.SSLContext | None, **options: object) -> str:
+        """Starts a mail server, and returns its URL."""
+        def log_in(_server, _session, _envelope, _mechanism, login) -> AuthResult:
+            return AuthResult(success=tuple(login) == (USER.encode(), PASSWORD.encode()), handled=False)
+
+        server = self.loop.run_until_complete(self.loop.create_server(
+            lambda: SMTP(self, hostname="mail", authenticator=log_in, loop=self.loop, **options),
+            self.address, 0, ssl=tls))
+        self.mail_servers.append(server)
+        return f"{'smtps' if tls else 'smtp'}://{USER}@{self.address}:{server.sockets[0].getsockname()[1]}"
+
+    async def handle_DATA(self, _server, session, envelope) -> str:
+        if not session.authenticated:
+            return "530 Authentication required"
+        self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.strict))
+        return "250 OK"
+
+    def close(self) -> None:
+        self.web.shutdown()
+        self.web.server_close()
+        for server in self.mail_servers:
+            self.loop.call_soon_threadsafe(server.close)
+        self.loop.call_soon_threadsafe(self.loop.stop)
