@@ -120,6 +120,7 @@ Result<void> Backup(const Invocation& invocation) {
   if (invocation.daily) return EnableDailyBackup(invocation);
   if (!invocation.backup_folder.empty()) return SaveOnce(invocation);
   const BackupDone done = TRY(TakeBackup(invocation.config, invocation.backup_file));
+  if (invocation.backup_file != "-") WarnIfNotPrivate(invocation.backup_file);
   // Not to standard output, which may get the backup.
   fmt::print(stderr, "The cluster {} is backed up, as of {}: {} lines, schema version {}.\n",
              done.head.cluster_id, done.head.taken_at, done.lines, done.head.schema);

@@ -35,6 +35,7 @@ restarts       -        hosts compiler packages:test
 servers        -        hosts compiler packages:test
 life           -        hosts compiler packages:test
 rotation       -        hosts compiler packages:test
+backups        -        hosts compiler packages:test
 generations    -        hosts compiler packages:test
 sick           -        hosts compiler packages:test
 busy           -        hosts compiler packages:test
@@ -239,6 +240,7 @@ stage_life() { for seed in ${SF_SEEDS:-1 2 3}; do SF_SEED=$seed package_tests li
 stage_sick() { package_tests sick; }
 stage_servers() { package_script servers && package_tests reboots; }
 stage_restarts() { package_script restarts; }
+stage_backups() { package_tests backups; }
 stage_generations() { package_script generations; }
 stage_client() { build "$programs" functional_programs && package_script client; }
 stage_provider() { package_script provider; }

@@ -127,7 +127,7 @@ LIST
         # The tests of the page are skipped without it. Ubuntu has only a snap.
         if_exists chromium
         printf '%s\n' python3-hypothesis python3-pytest-xdist python3-yaml tcpdump iperf3 wireguard-go keepalived isolinux jq rsync
-        printf '%s\n' python3-aiosmtpd
+        printf '%s\n' python3-aiosmtpd bindfs
       ;;
       # The machine's own server, which no node needs. The tests use its service, and its scripts for Galera.
       mariadb) printf '%s\n' mariadb-server mariadb-client ;;
@@ -140,7 +140,7 @@ LIST
         printf '%s\n' e2fsprogs fdisk grub-common ansible-core
       ;;
       # To try our Debian packages on machines with systemd.
-      systemd) packages bootstrap mariadb pytest && printf '%s\n' systemd dbus lintian openssl wireguard-go ;;
+      systemd) packages bootstrap mariadb pytest && printf '%s\n' systemd dbus lintian openssl wireguard-go restic ;;
       # tests/package/client installs these in a root of sid.
       libc++) printf '%s\n' clang libc++-dev libc++abi-dev ;;
       lint) packages pytest && printf '%s\n' clang-tidy cppcheck eslint flake8 mypy shellcheck ;;

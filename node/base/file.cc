@@ -27,7 +27,7 @@ Result<File> File::Create(const std::filesystem::path& path, Readable readable) 
   const auto mode = static_cast<mode_t>(readable);
   File file(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode), path);
   if (file.descriptor() < 0) return FailErrno("create", path);
-  if (::fchmod(file.descriptor(), mode) != 0) return FailErrno("set the mode of", path);
+  if (::fchmod(file.descriptor(), mode) != 0) return FailErrno("chmod", path);
   return file;
 }
 
@@ -164,7 +164,7 @@ Result<void> ReplaceFile(const std::filesystem::path& from, const std::filesyste
 }
 
 Result<void> PublishFile(const std::filesystem::path& from, const std::filesystem::path& to) {
-  if (::chmod(from.c_str(), 0644) != 0) return FailErrno("set the mode of", from);
+  if (::chmod(from.c_str(), 0644) != 0) return FailErrno("chmod", from);
   File file = TRY(File::OpenForReading(from));
   TRY(file.Sync());
   TRY(ReplaceFile(from, to));
@@ -191,9 +191,10 @@ Result<void> MakeFolder(const std::filesystem::path& folder, Readable readable) 
   const auto mode = std::filesystem::perms(readable == Readable::kByAll ? 0711 : 0700);
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (!error) std::filesystem::permissions(folder, mode, error);
+  if (error) return Fail(Code::kInternal, "cannot make {}: {}", folder.string(), error.message());
+  std::filesystem::permissions(folder, mode, error);
   if (!error) return {};
-  return Fail(Code::kInternal, "cannot make {}: {}", folder.string(), error.message());
+  return Fail(Code::kInternal, "cannot chmod {}: {}", folder.string(), error.message());
 }
 
 Result<void> RemoveAll(const std::filesystem::path& path) {

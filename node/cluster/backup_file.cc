@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "node/base/file.h"
 #include "node/base/json_text.h"
 #include "node/base/number.h"
 #include "node/base/text.h"
@@ -69,7 +70,7 @@ Result<void> BackupWriter::Add(const json& part) { return Write(part); }
 Result<void> BackupWriter::End() {
   TRY(Write({{"lines", lines_}, {"sha256", Sum(sum_)}}));
   if (std::fflush(file_) != 0) {
-    return Fail(Code::kInternal, "cannot write the backup: {}", std::strerror(errno));
+    return FailErrno("write", "the backup");
   }
   return {};
 }
@@ -84,7 +85,7 @@ Result<void> BackupWriter::Write(const json& line) {
   Update(sum_, text);
   ++lines_;
   if (std::fwrite(text.data(), 1, text.size(), file_) == text.size()) return {};
-  return Fail(Code::kInternal, "cannot write the backup: {}", std::strerror(errno));
+  return FailErrno("write", "the backup");
 }
 
 // ---- read ------------------------------------------------------------------------------------

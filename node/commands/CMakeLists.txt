@@ -34,5 +34,7 @@ sf_library(sf_commands
   backup/verification.cc
   server_check.cc
   notify.cc
+  backup/space_maker.cc
+  backup/watchdog.cc
   database/new_address.cc)
 target_link_libraries(sf_commands PUBLIC sf_daemon PRIVATE PkgConfig::SODIUM)

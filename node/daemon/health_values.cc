@@ -124,6 +124,9 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
         {&health::kFilesDamaged,
          fmt::format("damaged files that it cannot repair: {}", damaged.size()), damaged.front()});
   }
+  if (core.deserves_backup && health::LacksFirstBackup(core.rows.Last()->cluster))
+    values.findings.push_back(
+        {&health::kBackupOld, "snapshots and uploads have never been backed up"});
   AddNetworkFindings(networks, values.findings);
   AddUpdateFindings(*core.updates.Read(), values.findings);
   if (const std::string why = front.notifier.problem(); !why.empty())

@@ -59,6 +59,7 @@ struct Core : Ground {
   JobScheduler jobs{loop, workers, metrics};
   DiskProbe disk_probe{config.storage_path};
   Published<PendingUpdates> updates;
+  std::atomic<bool> deserves_backup = false;  ///< It is updated only until the first backup.
   Published<KeyRing> keys;  ///< These keys are in use. The job that writes heartbeats updates them.
   Count database_writable = 1;       ///< It is 1 if the last heartbeat could be written.
   std::unique_ptr<Cluster> cluster;  ///< It is null until the node joins, which is the last step.

@@ -8,6 +8,8 @@
 #include "node/base/test_point.h"
 #include "node/daemon/daemon.h"
 #include "node/health/conditions.h"
+#include "node/health/judge_rows.h"
+#include "node/store/backup_schedule.h"
 
 namespace sf {
 namespace {
@@ -105,6 +107,14 @@ void Daemon::AddDatabaseJobs() {
 
 void Daemon::AddHealthJobs() {
   jobs_.Every(20s, {.name = "health"}, WithoutResult([this] { front_.monitor.TakeSample(); }));
+  jobs_
+      .Every(1h, {.name = "first backup"},
+             [this]() -> Result<void> {
+               if (health::LacksFirstBackup(core_.rows.Last()->cluster))
+                 core_.deserves_backup = TRY(store::DeservesBackup(core_.store->database));
+               return {};
+             })
+      .Wake();
   // This is a job of its own, so that a hung disk cannot hold back the message about it.
   PeriodicJob& saving = jobs_.OnDemand({.name = "saving the notifications"}, [this] {
     return notify::SaveState(core_.config.storage_path, front_.notifier.state());

@@ -42,6 +42,8 @@ constexpr const Condition* kConditions[] = {
     &kFilesSetAside,
     &kBackupMissing,
     &kBackupLate,
+    &kBackupDamaged,
+    &kBackupNearlyFull,
     &kBackupOld,
     // The host and its daemon
     &kGuestsEmulated,

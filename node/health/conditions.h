@@ -209,6 +209,19 @@ inline constexpr Condition kBackupLate{
         "sf-node backup --to DIR --daily` on another.",
     .is_cluster_wide = true};
 
+inline constexpr Condition kBackupDamaged{
+    .name = "BackupDamaged",
+    .remedy =
+        "`journalctl -u sf-backup` there names them. Check the disk, replace or delete them, and "
+        "run `sudo systemctl start sf-backup`.",
+    .is_cluster_wide = true};
+
+inline constexpr Condition kBackupNearlyFull{
+    .name = "BackupNearlyFull",
+    .remedy = "Free or add disk space, or lower --keep-days. The next run checks again.",
+    .is_notice = true,
+    .is_cluster_wide = true};
+
 inline constexpr Condition kBackupOld{
     .name = "BackupOld",
     .remedy = "`sudo sf-node backup --to DIR --daily` makes one now, and each night.",

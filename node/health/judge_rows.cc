@@ -21,7 +21,13 @@ void JudgeBackups(const store::Picture& rows, Findings& findings) {
     return std::chrono::floor<std::chrono::days>(age).count();
   };
   if (const auto schedule = store::DecodeBackupSchedule(rows.cluster.backup_schedule)) {
-    const auto days = days_since(std::max(schedule->enabled_at, schedule->saved_at));
+    const std::string place = fmt::format("{} on node {}", schedule->directory, schedule->node);
+    if (schedule->has_damage)
+      findings.push_back({&kBackupDamaged, "the daily backup has damaged files", place});
+    if (schedule->is_nearly_full)
+      findings.push_back(
+          {&kBackupNearlyFull, "the disk of the daily backup is over 90 % full", place});
+    const auto days = days_since(schedule->LastGoodTime());
     if (days < kLateDays) return;
     findings.push_back(
         {&kBackupLate, fmt::format("the daily backup has not succeeded for {} days", days),
@@ -39,6 +45,11 @@ Findings JudgeRows(const store::Picture& rows) {
   Findings findings;
   JudgeBackups(rows, findings);
   return findings;
+}
+
+bool LacksFirstBackup(const store::ClusterRows& cluster) {
+  return !cluster.database_hosts.empty() && cluster.saved_at.empty() &&
+         cluster.backup_schedule.empty();
 }
 
 }  // namespace sf::health

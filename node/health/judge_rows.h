@@ -10,4 +10,7 @@ namespace sf::health {
 /// that they have a metric.
 Findings JudgeRows(const store::Picture& rows);
 
+/// Whether `setup` has made this cluster, and nobody has made or scheduled a backup with its files.
+bool LacksFirstBackup(const store::ClusterRows& cluster);
+
 }  // namespace sf::health

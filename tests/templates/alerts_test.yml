@@ -418,6 +418,24 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{alertname="ShakenFistNotificationsFail"}', value: 1}]
 
+  - name: a backup is damaged
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="BackupDamaged"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="ShakenFistBackupDamaged"}', value: 1}]
+
+  - name: the disk of the backups fills up
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="BackupNearlyFull"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="ShakenFistBackupNearlyFull"}', value: 1}]
+
   - name: updates are not in use
     interval: 1m
     input_series:

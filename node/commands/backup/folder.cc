@@ -74,9 +74,10 @@ Result<StorageLock> BackupFolder::Begin(const Config& config, const std::string&
 
   OptionTexts options = SharedOptions(config);
   std::erase_if(options, [](const auto& option) { return option.first.starts_with("SQL_"); });
-  const nlohmann::json label = {{"cluster", cluster_id}, {"options", options}};
-  TRY(WriteWhole(root_ / kFolderLabel, JsonText(label) + "\n", Readable::kByOwner,
-                 Durability::kLasting));
+  const std::string label = JsonText({{"cluster", cluster_id}, {"options", options}}) + "\n";
+  // A run must be able to begin on a full disk.
+  if (ReadWhole(root_ / kFolderLabel) != label)
+    TRY(WriteWhole(root_ / kFolderLabel, label, Readable::kByOwner, Durability::kLasting));
   for (const char* const name : kFileFolders) {
     TRY(MakeFolder(root_ / name, Readable::kByOwner));
     for (const fs::path& file : ListFolder(root_ / name)) {

@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <thread>
 #include <utility>
@@ -24,6 +25,7 @@
 #include "node/commands/backup/folder.h"
 #include "node/commands/backup/node_files.h"
 #include "node/commands/backup/retention.h"
+#include "node/commands/backup/space_maker.h"
 #include "node/daemon/settings.h"
 #include "node/store/store.h"
 
@@ -46,33 +48,45 @@ class FileSaver {
             DamagedFiles damaged)
       : config_(config), store_(store), folder_(folder), damaged_(std::move(damaged)) {}
 
-  void SaveAll(const std::vector<NeededFile>& files) {
+  void SaveAll(const std::vector<NeededFile>& files, SpaceMaker& space) {
+    std::vector<Result<void>> results(files.size());
     std::atomic<std::size_t> next = 0;
     std::vector<std::jthread> threads(kFilesAtOnce);
     for (std::jthread& thread : threads) {
       thread = std::jthread([&] {
-        for (std::size_t i = next++; i < files.size(); i = next++) Save(files[i]);
+        for (std::size_t i = next++; i < files.size(); i = next++) results[i] = Save(files[i]);
       });
+    }
+    threads.clear();
+    // One file at a time needs the least space, and so costs the fewest backups.
+    for (std::size_t i = 0; i < files.size(); ++i) {
+      if (!results[i] && results[i].error().code == Code::kNoCapacity)
+        results[i] = space.Run([&] { return Save(files[i]); });
+      if (results[i]) continue;
+      ++failed_;
+      fmt::print(stderr, "Not saved: {}: {}\n", files[i].name, results[i].error().message);
+      if (results[i].error().code == Code::kUnavailable) lost_database_ = true;
     }
   }
 
   std::size_t copied() const { return copied_; }
   std::size_t failed() const { return failed_; }
+  bool lost_database() const { return lost_database_; }
 
  private:
-  void Save(const NeededFile& file) {
+  Result<void> Save(const NeededFile& file) {
     const auto saved = folder_.Find(file.blob);
-    if (saved && !damaged_.contains(saved->path)) return;
+    if (saved && !damaged_.contains(saved->path)) return {};
     // Its owner may have deleted it since the run began.
     if (const auto rows = store_.blobs.List({.uuid = file.blob.uuid}); rows && rows->empty())
-      return;
+      return {};
     const auto bytes = static_cast<std::uint64_t>(file.blob.size);
     auto done = CheckRoom(bytes_under_way_ += bytes);
     if (done) done = CopyFromAnyNode(file.blob, saved);
     bytes_under_way_ -= bytes;
-    ++(done ? copied_ : failed_);
+    if (done) ++copied_;
     if (done && saved) fmt::print("Replaced: {}\n", file.name);
-    if (!done) fmt::print(stderr, "Not saved: {}: {}\n", file.name, done.error().message);
+    return done;
   }
 
   /// A backup must not fill the disk of the guests and the database.
@@ -103,7 +117,7 @@ class FileSaver {
       // All holders are asked. If that fails, their scrubs find the damage later.
       (void)store_.blob_copies.AskToVerify(blob.uuid, NodeId());
     }
-    return Fail(Code::kUnavailable, "{}", fmt::to_string(fmt::join(causes, "; ")));
+    return Fail(Code::kNotFound, "{}", fmt::to_string(fmt::join(causes, "; ")));
   }
 
   const Config& config_;
@@ -112,7 +126,8 @@ class FileSaver {
   const DamagedFiles damaged_;
   std::atomic<std::uint64_t> bytes_under_way_ = 0;
   std::atomic<std::size_t> copied_ = 0;
-  std::atomic<std::size_t> failed_ = 0;
+  std::size_t failed_ = 0;
+  bool lost_database_ = false;
 };
 
 void PrintUnsavedInstances(const std::vector<SavedInstance>& instances) {
@@ -124,6 +139,22 @@ void PrintUnsavedInstances(const std::vector<SavedInstance>& instances) {
                  instance.name);
   }
   fmt::print("Instances outside groups without a snapshot: {}.\n", unsaved);
+}
+
+void PrintStalestSnapshot(const BackupContents& backup) {
+  std::map<std::string, double> newest_by_lineage;
+  for (const SavedImage& image : backup.images)
+    newest_by_lineage[image.lineage] = std::max(newest_by_lineage[image.lineage], image.created_at);
+  std::map<double, std::string> names_by_time;
+  for (const SavedInstance& instance : backup.instances) {
+    if (instance.has_snapshot && !instance.is_in_group)
+      names_by_time[newest_by_lineage[instance.lineage]] = instance.name;
+  }
+  if (names_by_time.empty()) return;
+  const auto& [time, name] = *names_by_time.begin();
+  const std::chrono::seconds age(backup.taken_at - static_cast<std::time_t>(time));
+  fmt::print("Most days since an instance's last snapshot: {} ({}).\n",
+             std::chrono::duration_cast<std::chrono::days>(age).count(), name);
 }
 
 /// Checks the databases of all backups, and deletes the backups that have expired.
@@ -140,13 +171,9 @@ Result<void> CheckAndPrune(const BackupFolder& folder, const SaveRequest& reques
   if (!prunes) return {};
   const auto is_expired = [&](const BackupContents& backup) {
     if (!request.keep_days) return IsBackupOfRun(backup.path) && backup.path != newest.path;
-    return IsBackupOfTimer(backup.path) && std::chrono::seconds(newest.taken_at - backup.taken_at) >
-                                               std::chrono::days(*request.keep_days);
+    return HasExpired(backup, newest.taken_at, *request.keep_days);
   };
-  const auto is_intact = [&](const Blob& blob) {
-    const auto saved = folder.Find(blob);
-    return saved && !damaged.contains(saved->path);
-  };
+  const auto is_intact = [&](const Blob& blob) { return IsIntact(folder, damaged, blob); };
   const Retention kept = PlanRetention(catalog.backups, newest.instances, is_expired, is_intact);
   if (!kept.backups.contains(newest.path))
     return Fail(Code::kUnavailable, "cannot list {}, so nothing is pruned", folder.root().string());
@@ -170,6 +197,14 @@ Result<void> CheckNoDamageIsLeft(const DamagedFiles& damaged) {
 
 }  // namespace
 
+void WarnIfNotPrivate(const std::filesystem::path& backup) {
+  struct stat status = {};
+  if (::stat(backup.c_str(), &status) != 0 || (status.st_mode & (S_IRGRP | S_IROTH)) == 0) return;
+  fmt::print(stderr,
+             "Warning: the destination ignores chmod, so other users may read the private keys in "
+             "the backup. For SMB, mount it with file_mode=0600,dir_mode=0700.\n");
+}
+
 Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
                                 const SaveRequest& request) {
   const std::string cluster_id = TRY(store.cluster.Get("id"));
@@ -184,19 +219,24 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   if (request.verify == VerifyScope::kAll)
     fmt::print("Files verified: {}, of which {} damaged.\n", folder.Files().size(), damaged.size());
 
-  const BackupHead head = TRY(TakeBackup(config, folder.Unfinished())).head;
+  SpaceMaker space(folder, damaged, request.keep_days);
+  const BackupHead head =
+      TRY(space.Run([&] { return TakeBackup(config, folder.Unfinished()); })).head;
+  WarnIfNotPrivate(folder.Unfinished());
   BackupContents backup = TRY(ReadContents(folder.Unfinished()));
   FileSaver saver(config, store, folder, damaged);
-  saver.SaveAll(backup.files);
+  space.Protect(backup);
+  saver.SaveAll(backup.files, space);
   backup.path = TRY(folder.Finish(head, /*by_timer=*/request.keep_days.has_value()));
-  if (!damaged.empty()) damaged = TRY(VerifySavedFiles(folder, VerifyScope::kKnownDamage));
+  if (!damaged.empty()) damaged = TRY(VerifySavedFiles(folder, VerifyScope::kKnownDamage, damaged));
   fmt::print("The cluster {} is saved in {}, as of {}. Files: {}, of which {} new.\n", cluster_id,
              folder.root().string(), head.taken_at, backup.files.size() - saver.failed(),
              saver.copied());
   PrintUnsavedInstances(backup.instances);
+  PrintStalestSnapshot(backup);
   if (saver.failed() > 0) {
     // An earlier backup may have the only usable snapshot of an instance.
-    return Fail(Code::kUnavailable,
+    return Fail(saver.lost_database() ? Code::kUnavailable : Code::kNotFound,
                 "the backup lacks {} of {} files{}: fix the causes above, or delete those images "
                 "and snapshots, and repeat it",
                 saver.failed(), backup.files.size(),

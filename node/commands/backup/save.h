@@ -27,9 +27,13 @@ struct SaveOutcome {
 };
 
 /// Makes a complete backup, and then deletes the expired ones. If a file cannot be saved, it names
-/// that, saves the rest, deletes nothing, and fails.
+/// that, saves the rest, and fails. Only the timer may have deleted backups by then: see
+/// SpaceMaker. kUnavailable: a retry may help. kCorrupt: a saved database is unreadable.
 Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
                                 const SaveRequest& request);
+
+/// Some file systems accept chmod, and ignore it.
+void WarnIfNotPrivate(const std::filesystem::path& backup);
 
 /// Runs `sf-node backup --to DIR`.
 Result<void> SaveOnce(const Invocation& invocation);

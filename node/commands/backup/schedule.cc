@@ -2,15 +2,21 @@
 #include "node/commands/backup/schedule.h"
 
 #include <algorithm>
+#include <chrono>
+#include <cstdio>
 #include <ctime>
 #include <filesystem>
 #include <string>
 #include <system_error>
+#include <thread>
 
+#include "compute/capacity.h"
 #include "node/base/option_text.h"
+#include "node/base/test_point.h"
 #include "node/base/text.h"
 #include "node/commands/backup/folder.h"
 #include "node/commands/backup/save.h"
+#include "node/commands/backup/watchdog.h"
 #include "node/commands/systemd_unit.h"
 #include "node/daemon/settings.h"
 #include "node/store/backup_schedule.h"
@@ -19,10 +25,12 @@
 namespace sf {
 namespace {
 
+using namespace std::chrono_literals;
 using store::BackupSchedule;
 
 constexpr const char* kBackupTimer = "sf-backup.timer";
 constexpr int kDefaultKeepDays = 14;
+constexpr std::chrono::seconds kStallPeriod = 30min;
 
 std::string CommandToEnable(const BackupSchedule& schedule) {
   return fmt::format("sudo sf-node backup --to {} --daily --keep-days {}",
@@ -44,51 +52,30 @@ Result<void> CheckTimerHasSameOptions(const Invocation& invocation) {
 Result<void> SaveBySchedule(const Config& config, store::Store& store,
                             const BackupSchedule& schedule, const std::string& setting,
                             VerifyScope scope) {
-  const SaveOutcome outcome = TRY(SaveCluster(
+  const auto outcome = SaveCluster(
       config, store,
-      {.directory = schedule.directory, .verify = scope, .keep_days = schedule.keep_days}));
+      {.directory = schedule.directory, .verify = scope, .keep_days = schedule.keep_days});
   BackupSchedule done = schedule;
-  done.saved_at = outcome.taken_at;
+  if (outcome) {
+    done.saved_at = outcome->taken_at;
+    done.has_damage = !outcome->earlier_backups;
+  } else if (outcome.error().code == Code::kCorrupt ||
+             !KnownDamage(BackupFolder(schedule.directory)).empty()) {
+    done.has_damage = true;
+  }
+  if (const auto disk = compute::ReadDiskSpace(schedule.directory))
+    done.is_nearly_full = disk->free_bytes < disk->total_bytes / 10;
   auto recorded =
       store.cluster.Replace(store::kBackupSchedule, setting, EncodeBackupSchedule(done));
+  if (!outcome) return tl::unexpected(outcome.error());
   // The operator may have changed the schedule meanwhile.
   if (!recorded && recorded.error().code != Code::kConflict) return recorded;
-  return outcome.earlier_backups;
+  return outcome->earlier_backups;
 }
 
-}  // namespace
-
-Result<void> EnableDailyBackup(const Invocation& invocation) {
-  const Config& config = invocation.config;
-  TRY(CheckCanChangeServices());
-  TRY(CheckTimerHasSameOptions(invocation));
-  const auto store = OpenStore(config);
-  const auto before =
-      store::DecodeBackupSchedule(TRY(store->cluster.GetOrEmpty(store::kBackupSchedule)));
-  std::error_code unknown;
-  const BackupSchedule schedule{
-      .node = config.node_name,
-      .directory = std::filesystem::absolute(invocation.backup_folder, unknown),
-      .keep_days = invocation.keep_days.value_or(before ? before->keep_days : kDefaultKeepDays),
-      .enabled_at = std::time(nullptr)};
-  // An unusable directory must not replace a schedule that works.
-  const std::string cluster_id = TRY(store->cluster.Get("id"));
-  TRY(BackupFolder(schedule.directory).Begin(config, cluster_id));
-  TRY(ChangeUnit(kBackupTimer, UnitAction::kStart));
-  const std::string setting = EncodeBackupSchedule(schedule);
-  TRY(store->cluster.Set(store::kBackupSchedule, setting));
-  fmt::print(
-      "This node saves the cluster each night, and keeps {} days. To end that: sudo sf-node backup "
-      "--off\n",
-      schedule.keep_days);
-  if (before && (before->node != schedule.node || before->directory != schedule.directory))
-    fmt::print("This replaces the daily backup to {} on node {}.\n", before->directory,
-               before->node);
-  return SaveBySchedule(config, *store, schedule, setting,
-                        invocation.verify ? VerifyScope::kAll : VerifyScope::kNextShare);
-}
-
-Result<void> RunScheduledBackup(const Config& config) {
+Result<void> TryScheduledBackup(const Config& config) {
+  // The timer starts no other run until this one has ended.
+  const std::jthread watchdog = ExitWhenStalled(kStallPeriod / TestSpeedup());
   const auto store = OpenStore(config);
   const auto setting = store->cluster.Get(store::kBackupSchedule);
   if (!setting && setting.error().code == Code::kNotFound)
@@ -108,6 +95,50 @@ Result<void> RunScheduledBackup(const Config& config) {
                 schedule->directory, CommandToEnable(*schedule));
   }
   return SaveBySchedule(config, *store, *schedule, *setting, VerifyScope::kNextShare);
+}
+
+}  // namespace
+
+Result<void> EnableDailyBackup(const Invocation& invocation) {
+  const Config& config = invocation.config;
+  TRY(CheckCanChangeServices());
+  TRY(CheckTimerHasSameOptions(invocation));
+  const auto store = OpenStore(config);
+  const auto before =
+      store::DecodeBackupSchedule(TRY(store->cluster.GetOrEmpty(store::kBackupSchedule)));
+  std::error_code unknown;
+  const BackupSchedule schedule{
+      .node = config.node_name,
+      .directory = std::filesystem::absolute(invocation.backup_folder, unknown),
+      .keep_days = invocation.keep_days.value_or(before ? before->keep_days : kDefaultKeepDays),
+      // Only a successful run ends a problem.
+      .enabled_at = before ? before->LastGoodTime() : std::time(nullptr),
+      .has_damage = before && before->has_damage};
+  // An unusable directory must not replace a schedule that works.
+  const std::string cluster_id = TRY(store->cluster.Get("id"));
+  TRY(BackupFolder(schedule.directory).Begin(config, cluster_id));
+  TRY(ChangeUnit(kBackupTimer, UnitAction::kStart));
+  const std::string setting = EncodeBackupSchedule(schedule);
+  TRY(store->cluster.Set(store::kBackupSchedule, setting));
+  fmt::print(
+      "This node saves the cluster each night, and keeps {} days. To end that: sudo sf-node backup "
+      "--off\n",
+      schedule.keep_days);
+  if (before && (before->node != schedule.node || before->directory != schedule.directory))
+    fmt::print("This replaces the daily backup to {} on node {}.\n", before->directory,
+               before->node);
+  return SaveBySchedule(config, *store, schedule, setting,
+                        invocation.verify ? VerifyScope::kAll : VerifyScope::kNextShare);
+}
+
+Result<void> RunScheduledBackup(const Config& config) {
+  for (const std::chrono::seconds pause : {10s, 60s, 300s, 1800s}) {
+    Result<void> done = TryScheduledBackup(config);
+    if (done || done.error().code != Code::kUnavailable) return done;
+    fmt::print(stderr, "Retrying in {} s: {}\n", pause.count(), done.error().message);
+    std::this_thread::sleep_for(pause);
+  }
+  return TryScheduledBackup(config);
 }
 
 Result<void> DisableDailyBackup(const Config& config) {

@@ -60,7 +60,8 @@ bool HasItsDigest(const SavedFile& saved) {
 
 }  // namespace
 
-Result<DamagedFiles> VerifySavedFiles(const BackupFolder& folder, VerifyScope scope) {
+Result<DamagedFiles> VerifySavedFiles(const BackupFolder& folder, VerifyScope scope,
+                                      const DamagedFiles& suspects) {
   constexpr std::uintmax_t kShares = 30;
   const Verification before = ReadVerification(folder);
   std::vector<SavedFile> files = folder.Files();
@@ -75,15 +76,24 @@ Result<DamagedFiles> VerifySavedFiles(const BackupFolder& folder, VerifyScope sc
     if (scope == VerifyScope::kNextShare && share_bytes * kShares < total_bytes) {
       share_bytes += WeightOf(file);
       after.share_end = file.path;
-    } else if (scope != VerifyScope::kAll && !before.damaged.contains(file.path)) {
+    } else if (scope != VerifyScope::kAll && !before.damaged.contains(file.path) &&
+               !suspects.contains(file.path)) {
       continue;
     }
     if (!HasItsDigest(file)) after.damaged.insert(file.path);
   }
-  if (after != before) TRY(WriteVerification(folder, after));
+  if (after == before) return after.damaged;
+  // A full disk is pruned next, and that must know the damage.
+  const auto written = WriteVerification(folder, after);
+  if (!written && written.error().code != Code::kNoCapacity) return tl::unexpected(written.error());
   return after.damaged;
 }
 
 DamagedFiles KnownDamage(const BackupFolder& folder) { return ReadVerification(folder).damaged; }
+
+bool IsIntact(const BackupFolder& folder, const DamagedFiles& damaged, const Blob& blob) {
+  const auto saved = folder.Find(blob);
+  return saved && !damaged.contains(saved->path);
+}
 
 }  // namespace sf

@@ -316,12 +316,31 @@ groups:
             `sudo sf-node backup --to DIR --daily` on another."
           row: "backups have stopped"
 
+      - alert: ShakenFistBackupDamaged
+        expr: max(shakenfist_condition{name="BackupDamaged"}) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the daily backup has damaged files"
+          description: "`journalctl -u sf-backup` there names them. Check the disk, replace or delete them, and run
+            `sudo systemctl start sf-backup`."
+          row: "a backup is damaged"
+
+      - alert: ShakenFistBackupNearlyFull
+        expr: max(shakenfist_condition{name="BackupNearlyFull"}) == 1
+        for: 5m
+        labels: {severity: notice}
+        annotations:
+          summary: "the disk of the daily backup is over 90 % full"
+          description: "Free or add disk space, or lower --keep-days. The next run checks again."
+          row: "the disk of the backups fills up"
+
       - alert: ShakenFistBackupOld
         expr: max(shakenfist_condition{name="BackupOld"}) == 1
         for: 1h
         labels: {severity: notice}
         annotations:
-          summary: "the last backup with all files is over 30 days old"
+          summary: "there is no backup with all files from the last 30 days"
           description: "`sudo sf-node backup --to DIR --daily` makes one now, and each night."
           row: "backups have stopped"
 

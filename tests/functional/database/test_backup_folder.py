@@ -13,6 +13,7 @@ import time
 
 from support import damage, saved_directory
 from support.cluster import Node, slow, wait_for
+from support.small_disk import small_disk
 from support.three_nodes import ThreeNodes
 
 FOLDER = "/srv/saved"
@@ -138,9 +139,12 @@ class BackupFolder(ThreeNodes):
         self.assertIn(f"{digest} (damaged)", self.first.tool("backup", "--list", FOLDER).stdout)
         self.delete("rotten")
         self.assertIn("earlier ones have damaged files", self.run_timer(status=1))
+        self.second.wait_problem(f"the daily backup has damaged files; {FOLDER} on node {self.first.name}", 15)
         self.assertEqual(rotten, file.read_bytes())
         self.save("--prune")
         self.assertEqual(set(), self.saved())
+        self.run_timer()
+        wait_for(lambda: "backup has damaged" not in self.second.status()[1], 15, "the problem ends")
 
     def test_the_directory_of_an_earlier_release_stays_in_use(self) -> None:
         saved_directory.unpack_released(self.folder)
@@ -231,8 +235,7 @@ class BackupFolder(ThreeNodes):
 
     @slow
     def test_a_full_disk_is_usable_again_without_a_listed_file(self) -> None:
-        self.bed.run("h1", "mount", "--mkdir", "-t", "tmpfs", "-o", "size=5m", "small", FOLDER)
-        self.addCleanup(self.bed.run, "h1", "umount", FOLDER)
+        self.enterContext(small_disk(self.first, FOLDER, "size=5m"))
         self.upload(self.first, "old", os.urandom(3 << 20))
         self.save()
         path = self.first.tool("backup", "--list", FOLDER).stdout.split()[-1]
@@ -241,6 +244,65 @@ class BackupFolder(ThreeNodes):
         self.assertIn("No space left", self.save("--prune", status=1))
         self.bed.run("h1", "rm", path)
         self.assertIn("Files: 1, of which 1 new", self.save("--prune"))
+
+    def test_the_timer_frees_a_full_disk_but_keeps_the_last_good_backup(self) -> None:
+        self.enterContext(small_disk(self.first, FOLDER, "size=8m"))
+        self.folder = self.bed.proc("h1") / f"root{FOLDER}"
+        files, backups = {}, {}
+        for name in ("oldest", "older", "good", "rotten"):
+            files[name] = self.upload(self.first, name, os.urandom(1 << 20))
+            self.save()
+            self.delete(name)
+            made = self.backdate_newest(30 - len(files))
+            backups[name] = made.rename(made.with_name(made.name.replace("-", "-timer-", 1)))
+        (self.folder / "blobs" / files.pop("rotten")).write_bytes(b"cut")
+        self.bed.run("h1", "sh", "-c", f"! head -c 8M /dev/zero >{FOLDER}/ballast")
+
+        small = self.upload(self.first, "small")
+        self.damage(self.first.storage / "blobs" / self.upload(self.first, "lost", os.urandom(1000)))
+        self.assertIn("lacks 1 of 2 files", self.run_timer(status=1))
+        self.assertEqual(["older", "good", "rotten"], [name for name, path in backups.items() if path.exists()])
+        wait_for(lambda: "Notice: the disk of the daily backup" in self.second.status()[1], 15, "low space is a notice")
+
+        self.upload(self.first, "huge", os.urandom(4 << 20))
+        self.assertIn("No space left", self.run_timer(status=1))
+        self.assertEqual(["good"], [name for name, path in backups.items() if path.exists()])
+        self.assertEqual({files["good"], small}, self.saved())
+
+    @slow
+    def test_the_timer_outlasts_a_short_outage_of_the_database(self) -> None:
+        self.save()
+        self.schedule()
+        self.bed.hosts("cut", "h1", "infra", "--port", "3306")
+        with subprocess.Popen(self.first.command("backup", "--scheduled"), env=self.first.environment(), text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as run:
+            said = run.stdout.readline()
+            self.bed.hosts("heal")
+            said += run.communicate(timeout=180)[0]
+        self.assertEqual(0, run.returncode, said)
+        self.assertRegex(said, "(?s)^Retrying in 10 s.* is saved in")
+
+    @slow
+    def test_the_timer_gives_up_a_run_that_hangs(self) -> None:
+        self.folder.mkdir()
+        os.mkfifo(self.folder / "cluster.json")
+        self.schedule()
+        done = subprocess.run(self.first.command("backup", "--scheduled", program="node/sf-node-crashable"),
+                              env=self.first.environment(SF_SPEEDUP="600"), text=True, capture_output=True, timeout=120)
+        self.assertEqual(1, done.returncode)
+        self.assertIn("no progress for 3 s", done.stderr)
+
+    @slow
+    def test_a_destination_that_ignores_or_refuses_chmod(self) -> None:
+        self.folder.mkdir()
+        for option, status, text in (("--chmod-ignore", 0, "Warning: the destination ignores chmod"),
+                                     ("--chmod-deny", 1, f"cannot chmod {FOLDER}")):
+            self.bed.run("h1", "bindfs", option, "--perms=a+rX", FOLDER, FOLDER)
+            try:
+                self.assertIn(text, self.save(status=status))
+                self.assertIn(text, self.first.tool("backup", f"{FOLDER}/only-database").stderr)
+            finally:
+                self.bed.run("h1", "umount", FOLDER)
 
     def test_an_interrupted_run_leaves_the_last_backup(self) -> None:
         kept = self.upload(self.first, "kept")

@@ -9,13 +9,14 @@ import tempfile
 from instances.test_restore import MarkedBox
 from model import marks
 from support import manual, saved_directory
-from support.cluster import BUILD, slow
+from support.cluster import BUILD, slow, wait_for
 
 DIRECTORY = "/srv/saved-snapshots"
 
 
-class SavedSnapshots(MarkedBox):
-    prefix, port = "lastsaved", 15770
+class SavedBox(MarkedBox):
+    """Each test needs a cluster of its own, because the file of an earlier one would be saved, too."""
+
     hosts = ("h1",)
 
     def setUp(self) -> None:
@@ -48,9 +49,15 @@ class SavedSnapshots(MarkedBox):
         self.assertEqual("on", instance["power_state"])
         return marks.mark_on_disk(self.node, instance["uuid"])
 
+
+class SavedSnapshots(SavedBox):
+    prefix, port = "lastsaved", 15770
+
     def test_the_last_snapshot_stays_until_there_is_a_newer_one_or_no_instance(self) -> None:
         older, last = self.snapshot("base"), self.snapshot("nightly")
-        self.prune()
+        self.bed.sql(self.database, "UPDATE artifacts SET created_at = created_at - 86400 *"
+                     " IF(source_url LIKE '%/nightly', 365.5, 400)")
+        self.assertIn("Most days since an instance's last snapshot: 365 (team/box).", self.prune())
         self.sf("instance", "delete-snapshot", "box", "nightly")
         uuid = self.rebuild()["uuid"]
         # Without the daemon, this snapshot stays under way.
@@ -60,6 +67,7 @@ class SavedSnapshots(MarkedBox):
         said = [self.prune(), self.prune()]
         self.bed.sql(self.database, "DELETE FROM snapshots")
         self.node.start()
+        wait_for(lambda: "started again" in self.client.history(uuid), 10, "the test driver has its domain again")
         self.assertCountEqual(older + last, self.saved_marks())
         for text in said:
             self.assertRegex(text, "(?s)without a snapshot: 0.*Kept: the snapshot box/nightly.*team/box is under way")
@@ -79,7 +87,11 @@ class SavedSnapshots(MarkedBox):
         self.prune()
         self.assertEqual(([newer[0]], 1), (self.saved_marks(), len(list(self.directory.glob("*.backup")))))
 
-    @slow
+
+@slow
+class SavedThinSnapshots(SavedBox):
+    prefix, port = "thinsaved", 15770
+
     def test_a_thin_snapshot_stays_and_returns_with_its_base(self) -> None:
         written = self.write()
         self.sf("instance", "snapshot", "box", "--thin")
