@@ -82,6 +82,13 @@ inline constexpr Condition kMeshLosesFrames{
         "Guests on these nodes lose packets. Run `sudo sf-node check` on both: it names "
         "closed ports, and compares the MTUs."};
 
+inline constexpr Condition kPacketLoss{
+    .name = "PacketLoss",
+    .remedy =
+        "Check the cable, the NIC and the switch port there; see `ip -s link`. Until then, "
+        "requests may be slow on all nodes.",
+    .has_metric = false};
+
 inline constexpr Condition kLanBridgeMissing{
     .name = "LanBridgeMissing",
     .remedy =
@@ -100,6 +107,16 @@ inline constexpr Condition kNoIpv6{
         "Guests still get out by IPv4. Give each node an IPv6 address and a default route "
         "on NODE_EGRESS_NIC.",
     .user_remedy = kTellAdministrator};
+
+inline constexpr Condition kIpv4Only{
+    .name = "Ipv4Only",
+    .remedy =
+        "Their guests get out only by IPv4. To change that, give each node an IPv6 address and a "
+        "default route on NODE_EGRESS_NIC.",
+    .user_remedy = "Your guests get out only by IPv4.",
+    .is_notice = true,
+    .is_cluster_wide = true,
+    .tenant_can_cause = true};
 
 inline constexpr Condition kFlowTableFull{
     .name = "FlowTableFull",

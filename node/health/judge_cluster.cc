@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
 
@@ -98,6 +99,34 @@ void JudgeNodes(const ClusterState& cluster, Alerts& alerts) {
   JudgeCapacity("GB of disk", used.disk_gb, limit.disk_gb, alerts);
 }
 
+/// Blames the node that all lossy pairs share. Without one, it names both ends of each pair.
+void JudgePacketLoss(const ClusterState& cluster, Alerts& alerts) {
+  std::map<std::string, std::set<std::string>> peers_of;
+  std::size_t pairs = 0;
+  for (const auto& [node, report] : cluster.reports) {
+    if (!report) continue;
+    for (const std::string& peer : report->lossy_peers) {
+      if (peers_of[node.value].insert(peer).second) ++pairs;
+      peers_of[peer].insert(node.value);
+    }
+  }
+  // These symptoms show at the healthy end, too. NodeDown is one if only a request has timed out.
+  std::erase_if(alerts, [&](const Alert& alert) {
+    const MemberView* const member = cluster.members.Find(NodeId(alert.subject));
+    const bool is_alive = member != nullptr && member->state == gossip::MemberState::kAlive;
+    return peers_of.contains(alert.subject) &&
+           (alert.name == kApiSlow.name || alert.name == kDatabaseFar.name ||
+            (alert.name == kNodeDown.name && is_alive));
+  });
+  const auto is_shared = [&](const auto& one) { return one.second.size() == pairs; };
+  if (std::ranges::any_of(peers_of, is_shared)) std::erase_if(peers_of, std::not_fn(is_shared));
+  for (const auto& [node, peers] : peers_of) {
+    alerts.push_back(MakeAlert(
+        kPacketLoss, fmt::format("packets to or from {} are being lost", fmt::join(peers, ", ")),
+        node));
+  }
+}
+
 void JudgeObjects(const store::Picture& rows, const ClusterView& cluster,
                   const std::optional<NamespaceId>& only, Alerts& alerts) {
   const auto called = [&](const NamespaceId& owner, const std::string& name) {
@@ -134,10 +163,11 @@ void JudgeIpv6(const store::Picture& rows, const NodeId& holder, const Namespace
                Alerts& alerts) {
   const auto node = std::ranges::find(rows.nodes, holder, &NodeRecord::name);
   if (node == rows.nodes.end() || !node->public_ip6.empty()) return;
+  const Condition& condition = PublicIpv6AddressesOf(rows.nodes).empty() ? kIpv4Only : kNoIpv6;
   for (const Network* const network : rows.List(store::NetworkFilter{.name_space = owner})) {
     if (network->netblock6 && network->provide_nat)
       alerts.push_back(
-          MakeAlert(kNoIpv6, "the network node has no way out by IPv6", network->name));
+          MakeAlert(condition, "the network node has no way out by IPv6", network->name));
   }
 }
 
@@ -162,7 +192,8 @@ void AddNoticesOfHosts(const ClusterState& cluster, const NamespaceId& owner, Al
     if (!report || !hosts.contains(node)) continue;
     for (const auto& [name, cause] : report->notices) {
       const Condition* const condition = FindCondition(name);
-      if (condition != nullptr && !condition->user_remedy.empty())
+      // A cluster-wide notice may name the objects of other tenants.
+      if (condition != nullptr && !condition->user_remedy.empty() && !condition->is_cluster_wide)
         alerts.push_back(MakeAlert(*condition, cause, node.value));
     }
   }
@@ -174,6 +205,7 @@ Alerts JudgeCluster(const ClusterState& cluster, bool secrets_are_changing) {
   Alerts alerts;
   JudgeObjects(cluster.rows, cluster.members, std::nullopt, alerts);
   JudgeNodes(cluster, alerts);
+  JudgePacketLoss(cluster, alerts);
   if (cluster.rows_are_stale) {
     alerts.push_back(MakeAlert(kDatabaseAway, kNoDatabase));
   } else if (secrets_are_changing) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/health/judge_rows.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -39,11 +39,26 @@ void JudgeBackups(const store::Picture& rows, Findings& findings) {
   }
 }
 
+void JudgeIpv4OnlySite(const store::Picture& rows, Findings& findings) {
+  constexpr std::size_t kMaxNames = 5;
+  if (!PublicIpv6AddressesOf(rows.nodes).empty()) return;
+  std::vector<std::string> names;
+  for (const auto& [id, network] : rows.networks) {
+    if (network->netblock6 && network->provide_nat)
+      names.push_back(fmt::format("{}/{}", network->name_space, network->name));
+  }
+  if (names.empty()) return;
+  const std::string cause = fmt::format("networks with IPv6, which no node has: {}", names.size());
+  names.resize(std::min(names.size(), kMaxNames));
+  findings.push_back({&kIpv4Only, cause, fmt::to_string(fmt::join(names, ", "))});
+}
+
 }  // namespace
 
 Findings JudgeRows(const store::Picture& rows) {
   Findings findings;
   JudgeBackups(rows, findings);
+  JudgeIpv4OnlySite(rows, findings);
   return findings;
 }
 

@@ -70,6 +70,7 @@ HealthView Monitor::Report(Clock::time_point now) const {
 HealthView Monitor::FullReport(Clock::time_point now) const {
   const Sample sample{now, read_()};
   HealthView report{.figures = ToApi(FiguresOf(sample.values))};
+  report.lossy_peers = sample.values.networks.lossy_peers;
   for (const auto& [condition, cause, detail] : Judge(sample)) {
     auto& list = condition->is_notice ? report.notices : report.problems;
     list.emplace(condition->name, detail.empty() ? cause : fmt::format("{}; {}", cause, detail));

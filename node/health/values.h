@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/health/call_totals.h"
 #include "node/health/condition.h"
@@ -26,6 +27,7 @@ struct Values {
     std::uint64_t failed = 0;  ///< Counts the networks that this node should serve and cannot.
     std::uint64_t dnsmasq_restarts = 0;
     bool mesh_encrypted = false;
+    std::vector<std::string> lossy_peers = {};  ///< Only JudgeCluster() can tell who is at fault.
   };
   struct Host {
     unsigned cpus = 0;

@@ -82,6 +82,7 @@ struct HealthView {
   std::map<std::string, std::string> problems = {};
   nlohmann::json figures = nlohmann::json::object();
   std::map<std::string, std::string> notices = {};
+  std::vector<std::string> lossy_peers = {};
   std::string notifier = {};  ///< See notify::SenderState.
 };
 
@@ -89,6 +90,8 @@ void ListApiFields(HealthView& view, auto field) {
   field("problems", view.problems, {.about = "By the names of alerts"});
   field("figures", view.figures, {}, DescribedAs<std::map<std::string, std::optional<double>>>());
   field("notices", view.notices, {.about = "Only for other nodes", .omitted_if_unset = true});
+  field("lossy_peers", view.lossy_peers,
+        {.about = "Only for other nodes", .omitted_if_unset = true});
   field("notifier", view.notifier, {.about = "Only for other nodes", .omitted_if_unset = true});
 }
 

@@ -436,6 +436,26 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{alertname="ShakenFistBackupNearlyFull"}', value: 1}]
 
+  - name: no node has IPv6
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="Ipv4Only"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="ShakenFistIpv4Only"}', value: 1}]
+
+  - name: a node loses some of its packets
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_mesh_lossy_peers{instance="n1"}', values: '2x10'}
+      - {series: 'shakenfist_mesh_lossy_peers{instance="n2"}', values: '1x10'}
+      - {series: 'shakenfist_mesh_lossy_peers{instance="n3"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="ShakenFistPacketLoss"}', value: 1}]
+
   - name: updates are not in use
     interval: 1m
     input_series:

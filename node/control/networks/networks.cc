@@ -167,6 +167,13 @@ Result<void> AssignPort(const InstancePortCreate& port, const std::string& where
   return WrongField(where, "needs an address in a network with NAT (provide_nat)");
 }
 
+void WarnIfSiteLacksIpv6(const Context& context, const Request& request, const Network& network) {
+  if (network.netblock6 && network.provide_nat &&
+      PublicIpv6AddressesOf(context.rows.Last()->nodes).empty())
+    request.warnings.push_back(fmt::format(
+        "no node has IPv6, so guests of {} reach the outside only by IPv4", network.name));
+}
+
 }  // namespace
 
 Result<Network> ChooseNetwork(std::vector<Network> found, const std::string& ref,
@@ -248,6 +255,7 @@ Result<Network> CreateNetwork(Context& context, const Request& request) {
   TRY(CheckHasNoLookAlike(context, request, wanted));
   if (wanted.lan) TRY(WarnOfMissingBridges(context, request, *wanted.lan));
   TRY(WarnIfMeshResemblesLan(context, request, wanted));
+  WarnIfSiteLacksIpv6(context, request, wanted);
   return MakeNetwork(context, wanted);
 }
 
@@ -272,6 +280,7 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
   ChangeView change = VerdictOn(network.uuid.value, CompareNetworks(network, wanted));
   if (change.verdict == ChangeVerdict::kUnchanged) return change;
   TRY(CheckMayReplace(change, request.body));
+  WarnIfSiteLacksIpv6(context, request, wanted);
 
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
     if (change.verdict == ChangeVerdict::kInPlace)

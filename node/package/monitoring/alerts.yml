@@ -106,6 +106,16 @@ groups:
           description: "Guests still get out by IPv4. `sf status` names the cause."
           row: "the network node has no IPv6"
 
+      - alert: ShakenFistIpv4Only
+        expr: max(shakenfist_condition{name="Ipv4Only"}) == 1
+        for: 5m
+        labels: {severity: notice}
+        annotations:
+          summary: "networks have IPv6, but no node does"
+          description: "Their guests get out only by IPv4. To change that, give each node an IPv6 address and a
+            default route on NODE_EGRESS_NIC."
+          row: "no node has IPv6"
+
       - alert: ShakenFistFlowTableFull
         expr: shakenfist_host_flows > 0.9 * shakenfist_host_flows_limit
         for: 1m
@@ -343,6 +353,16 @@ groups:
           summary: "there is no backup with all files from the last 30 days"
           description: "`sudo sf-node backup --to DIR --daily` makes one now, and each night."
           row: "backups have stopped"
+
+      - alert: ShakenFistPacketLoss
+        expr: shakenfist_mesh_lossy_peers == scalar(max(shakenfist_mesh_lossy_peers)) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} loses packets"
+          description: "Check the cable, the NIC and the switch port there; see `ip -s link`. Until then, requests may
+            be slow on all nodes."
+          row: "a node loses some of its packets"
 
       - alert: ShakenFistLanBridgeMissing
         expr: shakenfist_condition{name="LanBridgeMissing"} == 1

@@ -34,6 +34,11 @@ Result<void> Ipv6Keeper::Keep() {
   if (options_.cluster()->role.holder != options_.self ||
       net::PublicIpv6Address(options_.egress_nic))
     return {};
+  const auto has_ipv6 = [&](const NodeRecord& node) {
+    return node.name != options_.self && !node.public_ip6.empty();
+  };
+  // A site without IPv6 is no fault of this node.
+  if (std::ranges::none_of(rows->nodes, has_ipv6)) return {};
   return Fail(Code::kNotReady,
               "it serves the networks, but lacks an IPv6 address or default route on '{}'",
               options_.egress_nic);

@@ -89,6 +89,7 @@ class MeshKeeper {
   bool IsEncrypted() const { return encrypted_.Read()->stage == net::Encryption::kOnly; }  // any
   /// Names the peers that fail the probes. It is empty if none does. Thread: any.
   std::string ProbeProblem() const { return prober_.problem(); }
+  std::vector<std::string> LossyPeers() const { return prober_.lossy_peers(); }
   /// Names a bridge of a LAN that guests here cannot use, if there is one. Thread: any.
   std::string LanProblem() const { return *lan_problem_.Read(); }
 

@@ -18,6 +18,8 @@ MeshProber::MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metri
       rounds_(ThisRelease()) {
   metrics.Gauge("shakenfist_mesh_failing_peers",
                 "Living nodes that do not answer a full-size frame through the mesh.", failing_);
+  metrics.Gauge("shakenfist_mesh_lossy_peers", "Living nodes whose probes keep losing some frames.",
+                [this] { return lossy_peers().size(); });
   if (!socket_) {
     log::Warn("{}", socket_.error().message);
     return;
@@ -47,6 +49,7 @@ bool MeshProber::Tick(const ClusterView& view) {
     socket_->Ask(peer, net::ProbeSocket::kSmall);
     socket_->Ask(peer, line_.mtu);
   }
+  lossy_peers_.Write(rounds_.LossyPeers());
   const auto faults = rounds_.Faults();
   failing_ = faults.size();
   const std::string now = Describe(faults);

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "net/mesh.h"
 #include "net/probe_socket.h"
@@ -17,7 +18,7 @@ namespace sf::reconcile {
 /// Proves that frames as large as those of guests cross the mesh to each peer, and back. Handshakes
 /// and gossip do not show that, because their packets are small and use other ports.
 ///
-/// Thread: loop, except for problem().
+/// Thread: loop, unless noted.
 class MeshProber {
  public:
   MeshProber(EventLoop& loop, const net::MeshSettings& settings, Metrics& metrics);
@@ -36,6 +37,7 @@ class MeshProber {
 
   /// Names the peers that fail, and the likely cause. It is empty if none does. Thread: any.
   std::string problem() const { return *problem_.Read(); }
+  std::vector<std::string> lossy_peers() const { return *lossy_peers_.Read(); }  ///< Thread: any.
 
  private:
   void Read();
@@ -47,6 +49,7 @@ class MeshProber {
   Line line_;
   ProbeRounds rounds_;
   Published<std::string> problem_;
+  Published<std::vector<std::string>> lossy_peers_;
   Count failing_ = 0;
 };
 

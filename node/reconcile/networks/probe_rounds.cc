@@ -25,6 +25,22 @@ void ProbeRounds::Follow(const ClusterView& view) {
   peers_ = std::move(present);
 }
 
+void ProbeRounds::Peer::CountProbe() {
+  constexpr int kFramesPerProbe = 2;
+  // Frames stay in order. So once a full answer has come, those that are still owed are lost.
+  if (asked == 0) {
+    if (std::exchange(frames_owed, 0) > 0) {
+      losses = std::min(losses + 1, kLosses);
+      clean_probes = 0;
+    } else if (losses > 0 && ++clean_probes == kCleanProbes) {
+      losses = 0;
+    }
+  }
+  if (has_answered) frames_owed += kFramesPerProbe;
+  asked = std::min(asked, kMissesOfNewPeer) + 1;
+  asked_since_small = std::min(asked_since_small, kMissesOfNewPeer) + 1;
+}
+
 std::vector<IpAddress> ProbeRounds::Tick(const ClusterView& view) {
   Follow(view);
   is_turn_ = !is_turn_;
@@ -35,12 +51,11 @@ std::vector<IpAddress> ProbeRounds::Tick(const ClusterView& view) {
   std::vector<IpAddress> due;
   for (auto& [address, peer] : peers_) {
     const bool has_turn = is_turn_ && address == last_turn_;
+    const bool is_well = peer.has_answered && peer.asked == 0 && peer.losses == 0;
     // A peer of another release is asked in its turn, so that two releases find each other.
-    if (!has_turn && (!peer.knows_probes || (peer.has_answered && peer.asked == 0))) continue;
+    if (!has_turn && (!peer.knows_probes || is_well)) continue;
     due.push_back(address);
-    if (!peer.knows_probes) continue;
-    peer.asked = std::min(peer.asked, kMissesOfNewPeer) + 1;
-    peer.asked_since_small = std::min(peer.asked_since_small, kMissesOfNewPeer) + 1;
+    if (peer.knows_probes) peer.CountProbe();
   }
   return due;
 }
@@ -48,7 +63,7 @@ std::vector<IpAddress> ProbeRounds::Tick(const ClusterView& view) {
 void ProbeRounds::Restart() {
   for (auto& [address, peer] : peers_) {
     peer.has_answered = false;
-    peer.asked = peer.asked_since_small = 0;
+    peer.asked = peer.asked_since_small = peer.frames_owed = 0;
   }
 }
 
@@ -62,6 +77,7 @@ void ProbeRounds::OnAnswer(IpAddress peer, bool is_full_size) {
   if (found == peers_.end()) return;
   found->second.knows_probes = true;
   found->second.asked_since_small = 0;
+  --found->second.frames_owed;
   if (!is_full_size) return;
   found->second.has_answered = true;
   found->second.asked = 0;
@@ -75,6 +91,14 @@ std::map<NodeId, ProbeRounds::Fault> ProbeRounds::Faults() const {
     faults[peer.name] = peer.asked_since_small > kMisses ? Fault::kNoFrames : Fault::kNoLargeFrames;
   }
   return faults;
+}
+
+std::vector<std::string> ProbeRounds::LossyPeers() const {
+  std::vector<std::string> names;
+  for (const auto& [address, peer] : peers_) {
+    if (peer.losses == kLosses) names.push_back(peer.name.value);
+  }
+  return names;
 }
 
 }  // namespace sf::reconcile

@@ -13,8 +13,8 @@
 namespace sf::reconcile {
 
 /// Decides which peers this node probes through the mesh, and judges the answers. One peer is asked
-/// every two seconds, in turn. A peer that is new, has changed or owes an answer is asked every
-/// second.
+/// every two seconds, in turn. A peer that is new, has changed, owes an answer or has lately lost a
+/// frame is asked every second.
 ///
 /// Only peers that gossip calls alive are asked, because others have a problem of their own. A peer
 /// of another release may not know probes, so it is judged only after one of its frames has come.
@@ -28,6 +28,10 @@ class ProbeRounds {
   static constexpr int kMisses = 3;
   /// A peer that has not answered yet may still be making its links, and gets more probes.
   static constexpr int kMissesOfNewPeer = 10;
+  /// A peer is lossy after this many separate losses, until kCleanProbes in a row lose nothing. An
+  /// outage is one loss, and a late answer is none.
+  static constexpr int kLosses = 5;
+  static constexpr int kCleanProbes = 40;
 
   explicit ProbeRounds(std::string release) : release_(std::move(release)) {}
 
@@ -40,6 +44,7 @@ class ProbeRounds {
   void OnAnswer(IpAddress peer, bool is_full_size);
 
   std::map<NodeId, Fault> Faults() const;
+  std::vector<std::string> LossyPeers() const;
 
  private:
   struct Peer {
@@ -49,6 +54,11 @@ class ProbeRounds {
     bool has_answered = false;
     int asked = 0;              ///< Counts the probes since its last full answer.
     int asked_since_small = 0;  ///< Counts the probes since its last answer of any size.
+    int frames_owed = 0;
+    int losses = 0;
+    int clean_probes = 0;
+
+    void CountProbe();
   };
 
   void Follow(const ClusterView& view);

@@ -65,5 +65,17 @@ TEST_CASE("JudgeCluster: the distance to the database explains slow requests") {
   CHECK(cluster.Judge().problems.at(0).name == "DatabaseFar");
 }
 
+TEST_CASE("JudgeCluster: packet loss is blamed on the node that all lossy pairs share") {
+  JudgedCluster cluster;
+  const HealthView slowed{.problems = {{"ApiSlow", "slow"}}, .lossy_peers = {"n1"}};
+  cluster.ReportOf("n2") = slowed;
+  CHECK(cluster.Judge().problems.at(0).causes.size() == 2);
+  cluster.ReportOf("n3") = slowed;
+  cluster.reports[NodeId("n1")] = Fail(Code::kTimeout, "no response");
+  const auto problems = cluster.Judge().problems;
+  REQUIRE(problems.size() == 1);
+  CHECK(problems[0].causes == Lines{"n1: packets to or from n2, n3 are being lost"});
+}
+
 }  // namespace
 }  // namespace sf::health

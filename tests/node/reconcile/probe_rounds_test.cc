@@ -65,6 +65,38 @@ TEST_CASE("ProbeRounds: a fault is named within two rounds, and ends with the ne
   CHECK(cluster.rounds.Faults().empty());
 }
 
+TEST_CASE("ProbeRounds: repeated losses make a peer lossy, and one outage does not") {
+  ProbedCluster cluster(3);
+  cluster.Pass(5);
+  cluster.silent = {2, 3};
+  cluster.Pass(60);
+  for (int loss = 1; loss < ProbeRounds::kLosses; ++loss) {
+    cluster.silent = {};
+    cluster.Pass(9);
+    CHECK(cluster.rounds.LossyPeers().empty());
+    cluster.silent = {2};
+    cluster.Pass(1);
+  }
+  cluster.silent = {};
+  cluster.Pass(2);
+  CHECK(cluster.rounds.LossyPeers() == std::vector<std::string>{"n2"});
+  cluster.Pass(ProbeRounds::kCleanProbes);
+  CHECK(cluster.rounds.LossyPeers().empty());
+}
+
+TEST_CASE("ProbeRounds: late answers are no losses") {
+  ProbedCluster cluster(2);
+  cluster.Pass(5);
+  cluster.silent = {2};
+  for (int stall = 0; stall < 20; ++stall) {
+    for (std::size_t owed = cluster.Pass(3); owed > 0; --owed) {
+      cluster.rounds.OnAnswer({2}, false);
+      cluster.rounds.OnAnswer({2}, true);
+    }
+  }
+  CHECK(cluster.rounds.LossyPeers().empty());
+}
+
 TEST_CASE("ProbeRounds: a peer that gossip doubts is no fault of the mesh") {
   ProbedCluster cluster(2);
   cluster.silent = {2};
