@@ -34,6 +34,8 @@ def step(weight):
 
 
 class ByteHistory(contextlib.AbstractContextManager):
+    weights, tenants = WEIGHTS, "ab"
+
     def __init__(self, nodes, seed, counts, sf, can_return=True):
         self.can_return = can_return  # whether the release has restores, undos and verify
         self.nodes, self.counts, self.program = {node.name: node for node in nodes}, counts, sf
@@ -41,7 +43,7 @@ class ByteHistory(contextlib.AbstractContextManager):
         self.story = [f"SF_SEED={seed}"]
         self.admin = nodes[0].client()
         self.clients = {"system": self.admin}
-        for owner in (f"a{seed}", f"b{seed}"):
+        for owner in (f"{letter}{seed}" for letter in self.tenants):
             self.admin.call("POST", "/auth/namespaces", {"namespace": owner, "key_name": "k", "key": "secret"})
             self.clients[owner] = nodes[0].client(owner, "secret")
         self.ledger = Ledger(self.clients, self.rng)
@@ -59,8 +61,8 @@ class ByteHistory(contextlib.AbstractContextManager):
     def play(self, steps):
         for owner in self.clients:
             self.upload(owner, marks.GOOD_KINDS)
-        chosen = (self.rng.choices(list(WEIGHTS), WEIGHTS.values())[0] for _ in range(100 * steps))
-        played = (method for method in chosen if method(self, self.rng.choice(list(self.clients))) is not False)
+        chosen = (self.rng.choices(list(self.weights), self.weights.values())[0] for _ in range(100 * steps))
+        played = (method for method in chosen if method(self, self.any_owner()) is not False)
         for method in itertools.islice(played, steps):
             self.finish_snapshots()
             self.ledger.check()
@@ -85,11 +87,13 @@ class ByteHistory(contextlib.AbstractContextManager):
         require(answer.status == 200, rules.GOOD_IS_ACCEPTED)
         return answer
 
+    def environment(self, actor):
+        return {"SHAKENFIST_API_URL": self.clients[actor].url.geturl(), "SHAKENFIST_NAMESPACE": actor,
+                "SHAKENFIST_KEY": self.clients[actor].key, "HOME": "/nonexistent"}
+
     def sf(self, actor, *words, stdin=""):
-        client = self.clients[actor]
         done = subprocess.run([self.program, *words], input=stdin, text=True, capture_output=True, timeout=2 * DEADLINE,
-                              env={"SHAKENFIST_API_URL": client.url.geturl(), "SHAKENFIST_NAMESPACE": actor,
-                                   "SHAKENFIST_KEY": client.key, "HOME": "/nonexistent"})
+                              env=self.environment(actor))
         self.story.append(f"{actor}: sf {' '.join(words)} {stdin}: {done.returncode} {done.stderr}")
         return done
 
@@ -103,6 +107,9 @@ class ByteHistory(contextlib.AbstractContextManager):
         self.counts["(refused)"] += not accepted
 
     # ---- choices
+
+    def any_owner(self):
+        return self.rng.choice(list(self.clients))
 
     def actor_for(self, owner):
         return self.rng.choice((owner, owner, "system"))
@@ -140,22 +147,33 @@ class ByteHistory(contextlib.AbstractContextManager):
         require(found == machine.mark, rules.IMAGE_IS_MEANT, base, found)
         self.enter(machine)
 
-    def welcome_back(self, instance, earlier, memory):
-        view = self.clients[earlier.owner].wait(instance, "created")
-        machine = dataclasses.replace(earlier, uuid=instance, node=self.nodes[view["node"]], memory=memory)
+    def welcome_back(self, instance, earlier, memory, stopped=False):
+        owner, name = earlier.owner, earlier.name
+        view = self.clients[owner].wait(instance, "created")
+        is_undo = any(one.predecessor is earlier for one in self.ledger.machines.values())
+        machine = dataclasses.replace(earlier, uuid=instance, node=self.nodes[view["node"]], memory=memory,
+                                      has_run=not stopped)
         shown = view["disk_spec"][0]["base"], view["memory"], view["disk_total"]
-        require(machine.has_its_marks() and shown == (earlier.base.word, memory, 2), rules.RETURN_IS_WHOLE,
-                earlier, view)
-        self.enter(machine)
+        require(machine.has_its_marks() and shown == (earlier.base.word, memory, 2),
+                rules.UNDO_IS_LAST_STARTED if is_undo else rules.RETURN_IS_WHOLE, earlier, view)
+        self.enter(machine, is_undo)
+        if name in IN_LAB:  # Its owner also takes back the changes of the file.
+            self.labs[owner][name] = {"name": name, **self.settings(earlier.base.word), "memory": memory}
 
-    def enter(self, machine):
+    def enter(self, machine, is_undo=False):
         key = machine.owner, machine.name
         if machine.name != MEMBER and (old := self.ledger.machines.get(key)):
-            machine.predecessor, machine.snapshots = old, old.snapshots
+            passes_undo_on = bool(old.predecessor) and not old.has_run and not is_undo
+            self.counts["(passed on)"] += passes_undo_on
+            machine.predecessor, machine.snapshots = old.predecessor if passes_undo_on else old, old.snapshots
         self.ledger.machines[key] = machine
-        self.write(machine)
+        if machine.has_run:
+            self.write(machine)
 
     def write(self, machine):
+        if not machine.has_run:
+            self.must(machine.owner, "POST", f"/instances/{machine.uuid}/poweron")
+            machine.has_run = True
         machine.mark = marks.new_mark(self.rng)
         marks.write_mark(machine.node, machine.uuid, machine.mark)
         if self.rng.random() < 0.5:
@@ -394,8 +412,6 @@ class ByteHistory(contextlib.AbstractContextManager):
         if earlier:
             self.counts["(undone)"] += 1
             self.welcome_back(answer.json["uuid"], earlier, earlier.memory)
-            if machine.name in IN_LAB:  # Its owner also takes back the change of the file.
-                self.labs[owner][machine.name].update(self.settings(earlier.base.word), memory=earlier.memory)
 
     @step(9)
     def rebuild(self, owner):
@@ -424,9 +440,8 @@ class ByteHistory(contextlib.AbstractContextManager):
         with self.perhaps_overlapping(machine) if not self.under_way else contextlib.nullcontext():
             self.must(owner, "DELETE", path, {"namespace": owner})
         self.clients[owner].wait(machine.uuid, "deleted")
-        del self.ledger.machines[owner, machine.name]
-        if machine.snapshots and machine.name != MEMBER:
-            self.ledger.deleted.append(machine)
+        self.ledger.remove(machine, can_return=machine.name != MEMBER)
+        self.labs[owner].pop(machine.name, None)
 
     @step(3)
     def make_or_change_group(self, owner):
@@ -479,7 +494,7 @@ class ByteHistory(contextlib.AbstractContextManager):
         if done.returncode != 0:
             return
         for name in self.labs[owner].keys() - entries.keys():
-            del self.ledger.machines[owner, name]
+            self.ledger.remove(self.ledger.machines[owner, name])
         for name, base in bases.items():
             self.welcome(owner, self.must(owner, "GET", f"/instances/{owner}%2F{name}").json["uuid"], base)
         self.labs[owner] = entries

@@ -13,7 +13,9 @@ SNAPSHOT_IS_DONE = "an accepted snapshot has the mark of its disk"
 BAD_IS_REFUSED = "nothing ends for the sake of a bad image"
 GOOD_IS_ACCEPTED = "a call with good images succeeds"
 IMAGE_IS_MEANT = "a new disk has the mark of the image that the user meant"
-RETURN_IS_WHOLE = "a restore and an undo bring back the marks of all disks, and the image's name"
+RETURN_IS_WHOLE = "a restore and a clone bring back the marks of all disks, and the image's name"
+UNDO_IS_LAST_STARTED = "an undo brings back all disks of the last predecessor that had started"
+LAB_KEEPS_OTHERS = "an unchanged lab file changes nothing, and deletes no instance that it did not create"
 ONE_UNDO_IS_KEPT = "the nodes keep the last predecessor of each instance outside groups, and nothing else"
 DOWNLOAD_IS_RIGHT = "a download of a damaged replica does not complete with wrong bytes"
 VERIFY_REPAIRS = "verify repairs each replica while one is good"
@@ -51,6 +53,7 @@ class Machine:
     mark: bytes
     memory: int
     second_mark: bytes | None = None  # of its second disk, which begins blank
+    has_run: bool = True
     predecessor: "Machine | None" = dataclasses.field(default=None, repr=False)
     snapshots: dict = dataclasses.field(default_factory=dict, repr=False)  # by name: the machine then, and the URL
 
@@ -80,6 +83,11 @@ class Ledger:
         files.append(file)
         if "max_versions" in warning:
             del files[0]
+
+    def remove(self, machine, can_return=True):
+        del self.machines[machine.owner, machine.name]
+        if machine.snapshots and can_return:
+            self.deleted.append(machine)
 
     def newest(self, actor, full_name):
         found = self.stored.get(full_name)

@@ -13,11 +13,12 @@ import unittest
 
 from model import ledger
 from model.byte_history import ByteHistory
+from model.mixed_history import MixedHistory
 from support.cluster import LONG, SF
 from support.three_nodes import ThreeNodes
 
 STEPS = int(os.environ.get("SF_STEPS", 3000 if LONG else 0))
-STEPS_OF_SEED = 100
+STEPS_OF_SEED, MIXED_STEPS_OF_SEED = 100, 40
 
 
 class WithoutGuests(ThreeNodes):
@@ -35,24 +36,32 @@ class WithoutGuests(ThreeNodes):
 class Bytes(WithoutGuests):
     prefix, port = "bytes", 21300
 
-    def test_histories(self):
+    def play(self, kind, steps, cases):
         seeds = random.sample(range(10**9), math.ceil(STEPS / STEPS_OF_SEED)) or [1]
         for seed in [int(os.environ["SF_SEED"])] if "SF_SEED" in os.environ else seeds:
-            with ByteHistory(self.nodes, seed, self.counts, SF) as history:
+            with kind(self.nodes, seed, self.counts, SF) as history:
                 try:
-                    history.play(STEPS_OF_SEED)
+                    history.play(steps)
                 except AssertionError as error:
                     self.fail("\n  ".join((*history.story, f"BROKEN with SF_SEED={seed}: {error}")))
             print(f"\nseed {seed}: {dict(self.counts)}", end=" ", flush=True)
-        for case in ("(refused)", "(overlaps)", "(restored)", "(undone)", "(changed)", "(truncated)",
-                     "restore_from_damaged_replica", "restore_deleted", "clone", "take_in_series"):
+        for case in cases:
             self.assertTrue(self.counts[case], self.counts)
 
+    def test_histories(self):
+        self.play(ByteHistory, STEPS_OF_SEED,
+                  ("(refused)", "(overlaps)", "(restored)", "(undone)", "(changed)", "(truncated)",
+                   "restore_from_damaged_replica", "restore_deleted", "clone", "take_in_series"))
 
-@unittest.skipUnless("SF_FAULTY" in os.environ, "a slow variant: SF_FAULTY names the build folder of commit 5172b2d")
+    def test_mixed_histories(self):
+        self.play(MixedHistory, MIXED_STEPS_OF_SEED,
+                  ("(interrupted)", "(renamed)", "(passed on)", "clone", "undo_with_sf", "apply_unchanged_lab_file"))
+
+
 class FaultsOfARelease(WithoutGuests):
-    prefix, port = "faulty", 21320
-    build = pathlib.Path(os.environ.get("SF_FAULTY", ""))
+    """Shows that the rules find the known faults of the release in `build`."""
+
+    build = pathlib.Path()
 
     @classmethod
     def make(cls, host, name):
@@ -60,10 +69,9 @@ class FaultsOfARelease(WithoutGuests):
         node.program = cls.build / "node/sf-node"
         return node
 
-    def test_the_rules_find_them(self):
-        missing = {ledger.BAD_IS_REFUSED, ledger.SNAPSHOT_IS_DONE, ledger.SNAPSHOT_STAYS, ledger.IMAGE_IS_MEANT}
+    def find(self, missing, kind, **options):
         for seed in range(100):
-            with ByteHistory(self.nodes, seed, self.counts, self.build / "node/cli/sf", can_return=False) as history:
+            with kind(self.nodes, seed, self.counts, self.build / "node/cli/sf", **options) as history:
                 try:
                     history.play(STEPS_OF_SEED)
                 except ledger.RuleBroken as broken:
@@ -72,3 +80,22 @@ class FaultsOfARelease(WithoutGuests):
             if not missing:
                 break
         self.assertEqual(set(), missing)
+
+
+@unittest.skipUnless("SF_FAULTY" in os.environ, "a slow variant: SF_FAULTY names the build folder of commit 5172b2d")
+class FaultsOfImages(FaultsOfARelease):
+    prefix, port = "faulty", 21320
+    build = pathlib.Path(os.environ.get("SF_FAULTY", ""))
+
+    def test_the_rules_find_them(self):
+        self.find({ledger.BAD_IS_REFUSED, ledger.SNAPSHOT_IS_DONE, ledger.SNAPSHOT_STAYS, ledger.IMAGE_IS_MEANT},
+                  ByteHistory, can_return=False)
+
+
+@unittest.skipUnless("SF_BUILD_6629EF9" in os.environ, "a slow variant: SF_BUILD_6629EF9 names that release's build")
+class FaultsOfRestores(FaultsOfARelease):
+    prefix, port = "mixed", 21330
+    build = pathlib.Path(os.environ.get("SF_BUILD_6629EF9", ""))
+
+    def test_the_rules_find_them(self):
+        self.find({ledger.LAB_KEEPS_OTHERS, ledger.UNDO_IS_LAST_STARTED}, MixedHistory)
