@@ -43,7 +43,7 @@ json MachineEntry(const Machine& machine) {
 json EntryFor(const NetworkView& view, const std::vector<DnsEntry>& dns) {
   NetworkCreate request;
   static_cast<NetworkSettings&>(request) = static_cast<const NetworkSettings&>(view);
-  request.metadata.erase(kOwner);
+  request.metadata.erase(kLabOwner);
   request.dns = dns;
   return ToApi(request, Spelling::kShortest);
 }
@@ -56,7 +56,7 @@ json EntryFor(const InstanceView& view, const LabObjects& present) {
   request.disks = view.disk_spec;
   request.force = view.memory_mb < kLeastMemoryMb;
   request.metadata = view.metadata;
-  request.metadata.erase(kOwner);
+  request.metadata.erase(kLabOwner);
   request.delete_after_s = view.delete_after_s;
   request.placed_on = view.requested_placement;
   for (const InterfaceView& nic : view.interfaces) {
@@ -77,7 +77,7 @@ json EntryFor(const InstanceView& view, const LabObjects& present) {
 json EntryFor(const GroupView& view, const LabObjects& present) {
   GroupCreate request;
   static_cast<GroupSettings&>(request) = static_cast<const GroupSettings&>(view);
-  request.metadata.erase(kOwner);
+  request.metadata.erase(kLabOwner);
   if (view.ready != kReadyWhenCreated) request.ready = view.ready;
   for (const PublishedPort& port : view.published) request.ports.push_back(RequestFor(port));
   if (auto member = ReadAnswer<MemberCreate>(view.instance)) {

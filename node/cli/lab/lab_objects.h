@@ -10,12 +10,10 @@
 #include "node/cli/client.h"
 #include "node/types/group.h"
 #include "node/types/instance_view.h"
+#include "node/types/lab_owner.h"
 #include "node/types/network.h"
 
 namespace sf::cli {
-
-/// This key of an object's metadata holds the name of the file that owns the object.
-inline constexpr const char* kOwner = "sf-apply";
 
 /// Holds the objects of a namespace, without those that are being deleted.
 struct LabObjects {
@@ -34,7 +32,7 @@ Result<LabObjects> ReadNamespace(ApiClient& client);
 
 /// Returns the name of the file that made the object with this metadata, or null if no file did.
 inline nlohmann::json OwnerIn(const nlohmann::json& metadata) {
-  return metadata.value(kOwner, nlohmann::json());
+  return metadata.value(kLabOwner, nlohmann::json());
 }
 
 /// Returns "belongs to the file lab", or "was not made by a file".

@@ -70,7 +70,7 @@ void AddStepsOfKind(ObjectKind kind, const Document& file, const LabObjects& pre
       json& request = made.step.request = entries[i];
       request["namespace"] = wish.name_space;
       const json& owner = made.is_foreign ? made.owner : lab;
-      if (!owner.is_null()) request["metadata"][kOwner] = owner;
+      if (!owner.is_null()) request["metadata"][kLabOwner] = owner;
     } else if (made.is_foreign) {
       all.warnings.push_back(fmt::format("{} stays, because it {}; --adopt would delete it, too",
                                          made.object(), DescribeOwner(made.owner)));

@@ -104,7 +104,7 @@ class StepDetails {
       const json from = difference.from.value(entry.key(), json());
       const json to = difference.to.value(entry.key(), json());
       if (from == to) continue;
-      const std::string what = difference.field == "metadata" && entry.key() == kOwner
+      const std::string what = difference.field == "metadata" && entry.key() == kLabOwner
                                    ? "belongs to the file"
                                    : difference.field + "." + entry.key();
       // The text "12" is not the number 12.

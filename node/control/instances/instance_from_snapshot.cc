@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "images/ssh_keys.h"
+#include "node/base/json_text.h"
 #include "node/base/uuid.h"
 #include "node/control/instances/earlier_guest.h"
 #include "node/control/instances/instance_request.h"
@@ -21,6 +22,7 @@
 #include "node/store/features.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
+#include "node/types/lab_owner.h"
 
 namespace sf::control {
 namespace {
@@ -59,18 +61,42 @@ Result<Instance> AsNewInstance(const Context& context, const Instance& then,
   return wanted;
 }
 
+void LeaveLabFile(Instance& wanted) {
+  if (wanted.metadata.contains(kLabOwner)) wanted.metadata.erase(kLabOwner);
+}
+
+void WarnOfLabFile(const Instance& wanted, Warnings& warnings) {
+  if (!wanted.metadata.contains(kLabOwner)) return;
+  warnings.push_back(fmt::format(
+      "{} belongs to the lab file {:.100} again; sf apply deletes it unless the file lists it",
+      wanted.spec.name, TextAt(wanted.metadata, kLabOwner)));
+}
+
+/// The guest's network settings name the MAC address, and `sf apply` would choose a new one.
+std::string HowToAddInterface(const Instance& wanted, const InterfaceSpec& nic) {
+  if (wanted.metadata.contains(kLabOwner)) {
+    return fmt::format(
+        "first give it the network {{name: NETWORK, macaddress: '{}'}} in its lab file, then run "
+        "sf "
+        "apply, then sf instance reboot {}",
+        nic.mac, wanted.spec.name);
+  }
+  return fmt::format("sf instance add-interface {} -N network_uuid=NETWORK{}", wanted.spec.name,
+                     nic.mac.empty() ? "" : ",macaddress=" + nic.mac);
+}
+
 /// No other network takes the place of a deleted one, because it might isolate the guest less.
-Result<void> DropDeletedNetworks(Context& context, InstanceSpec& spec, Warnings& warnings) {
+Result<void> DropDeletedNetworks(Context& context, Instance& wanted, Warnings& warnings) {
+  InstanceSpec& spec = wanted.spec;
   for (const InterfaceSpec& nic : std::exchange(spec.interfaces, {})) {
     const auto found = TRY(context.store.networks.List({.uuid = nic.network}));
     if (!found.empty() && found[0].state == NetworkState::kCreated) {
       spec.interfaces.push_back(nic);
       continue;
     }
-    warnings.push_back(fmt::format(
-        "{0} lacks an interface, because network {1} was deleted; to add one: sf instance "
-        "add-interface {0} -N network_uuid=NETWORK{2}",
-        spec.name, nic.network, nic.mac.empty() ? "" : ",macaddress=" + nic.mac));
+    warnings.push_back(
+        fmt::format("{} lacks an interface, because network {} was deleted; to add one: {}",
+                    spec.name, nic.network, HowToAddInterface(wanted, nic)));
   }
   return {};
 }
@@ -189,6 +215,7 @@ Result<Instance> DescribeClone(Context& context, const Request& request,
   Instance wanted = TRY(AsNewInstance(context, snapshot.instance, asked.name));
   InstanceSpec& spec = wanted.spec;
   wanted.login = {};
+  LeaveLabFile(wanted);
   spec.lineage = spec.guest_id = {};
   spec.user_data.reset();  // cloud-init would run it again.
   spec.lifetime_s = spec.delete_after_s = asked.delete_after_s;
@@ -199,7 +226,7 @@ Result<Instance> DescribeClone(Context& context, const Request& request,
   }
   for (InterfaceSpec& nic : spec.interfaces) nic.address = nic.mac = "";
   if (IsGiven(request.body, "network")) spec.interfaces.clear();
-  TRY(DropDeletedNetworks(context, spec, request.warnings));
+  TRY(DropDeletedNetworks(context, wanted, request.warnings));
   for (InterfaceCreate nic : asked.interfaces) {
     const std::size_t position = spec.interfaces.size();
     if (spec.windows && !IsGiven(request.body.at("network").at(position), "model"))
@@ -234,10 +261,12 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
     wanted.spec.lineage = LineageOf(then);
     wanted.power_wanted = !asked.stopped;
     wanted.devices = then.devices;
+    if (wanted.spec.name != then.spec.name) LeaveLabFile(wanted);
+    WarnOfLabFile(wanted, warnings);
     TRY(within.store.named_snapshots.LockLineage(snapshot));
     TRY(CheckIsGone(within, wanted));
     TRY(UseSnapshot(within, request, snapshot, asked, wanted));
-    TRY(DropDeletedNetworks(within, wanted.spec, warnings));
+    TRY(DropDeletedNetworks(within, wanted, warnings));
     wanted = TRY(Successor::Admit(within, wanted)).instance();
     TRY(CheckNodesUnderstand(within.store.nodes, wanted));
     const Placement placement =

@@ -131,6 +131,29 @@ class Debian13(DebianTest):
         self.assertNotEqual(key, own_key)
         self.shell("sf instance delete source copy")
 
+    def test_it_is_reachable_again_after_its_lab_was_deleted(self):
+        def write_lab(network):
+            self.shell(f"""cat >shop.yaml <<END
+name: shop
+networks: [front]
+instances: [{{name: db, image: '{self.debian}', memory: 512, networks: [{network}], ssh_key: '$(cat lab_key.pub)'}}]
+END""")
+
+        self.shell("ssh-keygen -qt ed25519 -N '' -f lab_key")
+        write_lab("front")
+        self.shell("sf apply shop.yaml")
+        self.wait_login("db", boot="complete")
+        said = self.shell("""sf ssh -i lab_key db 'echo precious >note'
+            sf instance snapshot db good
+            sf apply shop.yaml --delete --yes
+            sf instance restore db good""")
+        self.wait_login("db", boot="complete")
+        write_lab(re.search("{name: NETWORK.*}", said)[0].replace("NETWORK", "front"))
+        self.assertIn("precious", self.shell("""sf apply shop.yaml
+            sf instance reboot db
+            sf ssh -i lab_key db cat note
+            sf apply shop.yaml --delete --yes"""))
+
     def test_it_keeps_a_file_and_its_host_key_and_grows_its_file_system(self):
         self.shell(f"""sf instance create box --disk 4G@{self.debian} --memory 512
             sf ssh box 'echo before >mine'""")
