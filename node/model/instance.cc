@@ -40,6 +40,7 @@ json ToJson(const InstanceSpec& spec) {
   if (spec.architecture != Architecture::kAmd64)
     stored["architecture"] = ToString(spec.architecture);
   if (spec.keeps_old_disks) stored["keeps_old_disks"] = true;
+  if (spec.created_stopped) stored["created_stopped"] = true;
   if (!spec.lineage.empty()) stored["lineage"] = spec.lineage.value;
   if (!spec.guest_id.empty()) stored["guest_id"] = spec.guest_id.value;
   if (spec.restored) stored["restored"] = Encoded(spec.restored);
@@ -73,6 +74,7 @@ Result<InstanceSpec> ReadStoredSpec(const json& stored) {
   spec.lifetime_s =
       TRY(ReadField<std::optional<std::int64_t>>(stored, "delete_after", {.least = 0}));
   spec.keeps_old_disks = TRY(ReadField<bool>(stored, "keeps_old_disks"));
+  spec.created_stopped = TRY(ReadField<bool>(stored, "created_stopped"));
   spec.lineage = InstanceId(TRY(ReadField<std::string>(stored, "lineage")));
   spec.guest_id = InstanceId(TRY(ReadField<std::string>(stored, "guest_id")));
   TRY(DecodeInto(stored.value("restored", json()), spec.restored, "restored"));

@@ -49,7 +49,8 @@ struct InstanceSpec : InstanceSettings {
   std::optional<RestoredFiles> restored = {};
   /// Whether the predecessor's disks stay until this instance has started.
   bool keeps_old_disks = false;
-  bool new_devices = true;  ///< false if an older release made it: see DomainSpec
+  bool created_stopped = false;  ///< see Instance::has_never_run()
+  bool new_devices = true;       ///< false if an older release made it: see DomainSpec
   // These were chosen when it was made, by `agent` and `hyperv` or by their defaults.
   bool has_agent = false;
   bool has_hyperv = false;
@@ -151,6 +152,8 @@ struct Instance {
   std::int64_t power_ons = 0;  ///< how often its owner has switched it on again
 
   bool was_built() const { return power_state != "initial"; }
+  /// Whether it was restored without a start, and nobody has switched it on since.
+  bool has_never_run() const { return spec.created_stopped && power_ons == 0; }
   bool is_unfinished_undo() const { return !was_built() && !disks_from.empty(); }
   /// An error_message with this beginning is no failure: the node keeps trying, and then clears it.
   static constexpr const char* kNoProgress = "no progress on node ";

@@ -32,4 +32,11 @@ Result<void> DistrustDeadlines(Database& database) {
   return {};
 }
 
+Result<bool> MayLackChanges(Database& database, const std::string& instance) {
+  const auto rows = TRY(database.Query(
+      fmt::format("SELECT 1 FROM instances WHERE uuid = ? AND {}", kDeadlineIsDistrusted),
+      instance));
+  return !rows.empty();
+}
+
 }  // namespace sf::store

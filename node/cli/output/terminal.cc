@@ -53,6 +53,12 @@ void OnInterruption(int signal) {
   if (signal != SIGTERM) std::signal(signal, SIG_DFL);
 }
 
+void SayAndEnd(int signal) {
+  OnInterruption(signal);
+  std::signal(signal, SIG_DFL);
+  ::raise(signal);
+}
+
 }  // namespace
 
 std::size_t TerminalColumns() {
@@ -111,6 +117,13 @@ Result<void> Confirm(const std::string& consequence) {
 
 void Hint(const std::string& text) {
   if (::isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "hint: %s\n", Printable(text).c_str());
+}
+
+void SayIfInterrupted(const char* text) {
+  doing = text;
+  for (const int signal : {SIGINT, SIGTERM}) {
+    if (std::signal(signal, &SayAndEnd) == SIG_IGN) std::signal(signal, SIG_IGN);
+  }
 }
 
 HeldInterruption::HeldInterruption(const char* what) {

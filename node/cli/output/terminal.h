@@ -42,6 +42,9 @@ void Warn(const std::string& text);
 /// Prints a hint if standard error is a terminal.
 void Hint(const std::string& text);
 
+/// From now on, SIGINT and SIGTERM print `text` before they end the process.
+void SayIfInterrupted(const char* text);
+
 /// Delays the end of the process by a signal until this object is destroyed, so that nothing
 /// incomplete is left. A second signal ends the process at once.
 class HeldInterruption {

@@ -54,11 +54,15 @@ Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& 
 
 Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& body) {
   TRY(AddDiskSize(given, body));
-  if (!MayAsk(given)) return {};
-  const ChangeView change = TRY(TryRebuild(client, given, endpoints::kRestoreInstance, body));
-  const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {Text(given, "instance")}));
-  const NamedSnapshotView& snapshot = all[TRY(PositionOfSnapshot(all, Text(given, "snapshot")))];
-  return ConfirmRestore(client, given, change, snapshot);
+  const std::string& instance = Text(given, "instance");
+  const auto dry_run = [&] { return TryRebuild(client, given, endpoints::kRestoreInstance, body); };
+  if (MayAsk(given)) {
+    const ChangeView change = TRY(dry_run());
+    const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {instance}));
+    const NamedSnapshotView& snapshot = all[TRY(PositionOfSnapshot(all, Text(given, "snapshot")))];
+    TRY(ConfirmRestore(client, given, change, snapshot));
+  }
+  return AnnounceRestore(client, given, instance, dry_run);
 }
 
 Result<void> PrepareUndo(ApiClient& client, const Arguments& given, json& body) {
@@ -111,6 +115,21 @@ Result<void> ConfirmRestore(ApiClient& client, const Arguments& given, const Cha
       client, current, change,
       fmt::format("{} returns to the snapshot {}, taken {} ago. {}", Text(given, "instance"),
                   snapshot.name, AgeInWords(snapshot.created_at), since));
+}
+
+Result<void> AnnounceRestore(ApiClient& client, const Arguments& given, const std::string& instance,
+                             const std::function<Result<ChangeView>()>& dry_run) {
+  if (!MayAsk(given) && !instance.empty()) {
+    const InstanceView now = TRY(client.Call(endpoints::kGetInstance, {instance}));
+    if (now.undo_until && TRY(dry_run()).keeps_old_disks.has_value()) {
+      Warn(fmt::format("this deletes the disks that {} had before its last restore or rebuild",
+                       now.name));
+    }
+  }
+  SayIfInterrupted(
+      "the restore continues if the cluster has accepted it. Check sf instance events before you "
+      "repeat it, because a second restore deletes the undo");
+  return {};
 }
 
 Verb RebuildVerb(View view) {

@@ -125,14 +125,19 @@ Result<Outcome> RestoreFromSnapshot(ApiClient& client, const Arguments& given, S
   const NamedSnapshotView snapshot = TRY(ChooseSnapshot(client, Text(given, "instance"), name));
   // If somebody else restores a deleted instance meanwhile, the node refuses to replace that.
   body[KeyOf(&SnapshotRestore::replace)] = snapshot.current_instance_uuid.has_value();
-  if (snapshot.current_instance_uuid && MayAsk(given)) {
+  const auto dry_run = [&]() -> Result<ChangeView> {
     json trial = body;
     trial[KeyOf(&SnapshotRestore::dry_run)] = true;
-    const auto change = TRY(ParseAnswer<ChangeView>(
-        TRY(client.CallForText(endpoints::kRestoreSnapshot, {snapshot.artifact_uuid}, trial))));
-    TRY(ConfirmRestore(client, given, change, snapshot));
-  }
-  return StartFrom(client, endpoints::kRestoreSnapshot, snapshot, body, style);
+    return ParseAnswer<ChangeView>(
+        TRY(client.CallForText(endpoints::kRestoreSnapshot, {snapshot.artifact_uuid}, trial)));
+  };
+  if (snapshot.current_instance_uuid && MayAsk(given))
+    TRY(ConfirmRestore(client, given, TRY(dry_run()), snapshot));
+  TRY(AnnounceRestore(client, given, snapshot.current_instance_uuid.value_or(""), dry_run));
+  auto restored = StartFrom(client, endpoints::kRestoreSnapshot, snapshot, body, style);
+  if (!restored && restored.error().reason == Reason::kMustReplace)
+    restored.error().message = "another request has just restored " + snapshot.instance_name;
+  return restored;
 }
 
 Result<void> ChooseKindOfRestore(Verb& verb, const Arguments& given) {

@@ -70,6 +70,7 @@ Result<void> UseFilesOf(Context& context, const Request& request, const NamedSna
                  : fmt::format("it was running when snapshot {} was taken", snapshot.name)));
   }
   wanted.spec.restored = std::move(files);
+  wanted.spec.created_stopped = !wanted.power_wanted;
   return {};
 }
 
@@ -95,6 +96,7 @@ Instance AsEarlierGuest(const Context& context, const Instance& now, const Insta
   wanted.spec = then.spec;
   wanted.spec.guest_id = GuestIdOf(then);
   wanted.spec.restored.reset();
+  wanted.spec.created_stopped = false;
   wanted.spec.has_agent = then.spec.has_agent && context.gives_agent;
   // A guest prints its host keys only at its first boot.
   wanted.login = then.login;

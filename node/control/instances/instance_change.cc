@@ -161,9 +161,18 @@ Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance
   return placement;
 }
 
+/// Whether the disks of `old` become the undo of `wanted`. Otherwise, `old` passes its own undo on:
+/// an unused copy of a snapshot must not displace the last disks that a guest has written to.
+Result<bool> BecomesUndo(Context& context, const Instance& old, const Instance& wanted) {
+  if (!old.was_built()) return false;
+  if (!old.has_never_run() || old.undo.instance.empty() || !wanted.disks_from.empty()) return true;
+  // A row from a backup does not know of a later start.
+  return store::MayLackChanges(context.store.database, old.uuid.value);
+}
+
 /// Adds to `wanted` what each successor gets from `old`.
 Result<void> Inherit(Context& context, const Instance& old, const ChangeView& change,
-                     Instance& wanted) {
+                     bool becomes_undo, Instance& wanted) {
   if (!ContinuesGuest(wanted) && wanted.spec.has_config_drive())
     wanted.spec.password_hash = old.spec.password_hash;
   TRY(CheckNodesUnderstand(context.store.nodes, wanted));
@@ -173,7 +182,7 @@ Result<void> Inherit(Context& context, const Instance& old, const ChangeView& ch
   wanted.spec.lineage = LineageOf(old);
   if (wanted.disks_from.empty()) {
     wanted.devices = old.devices;
-    if (!old.was_built()) wanted.undo = old.undo;
+    if (!becomes_undo) wanted.undo = old.undo;
   } else if (old.is_unfinished_undo()) {
     wanted.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
   }
@@ -194,11 +203,12 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
                 old.spec.name, old.waits_for_node);
   }
   TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  TRY(Inherit(context, old, change, wanted));
+  const bool becomes_undo = TRY(BecomesUndo(context, old, wanted));
+  TRY(Inherit(context, old, change, becomes_undo, wanted));
   const bool all_know_undo = TRY(context.store.nodes.OlderThan(store::kRestoreSchema)).empty();
   const bool all_nodes_know =
       all_know_undo || TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
-  wanted.spec.keeps_old_disks = all_nodes_know && old.was_built();
+  wanted.spec.keeps_old_disks = all_nodes_know && becomes_undo;
   const bool waits = all_nodes_know && MayRun(old) && !LeavesGuestBehind(context, old, wanted);
   const Placement placement = TRY(PlaceSuccessor(context, old, wanted, all_nodes_know));
 
@@ -223,9 +233,8 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   }
   if (!made) return made;
   TestPoint("replace", "record");
-
   WarnOfFewCpus(context, request, *made);
-  if (old.was_built()) change.keeps_old_disks = wanted.spec.keeps_old_disks;
+  if (becomes_undo) change.keeps_old_disks = wanted.spec.keeps_old_disks;
   if (lacks_snapshot) {
     request.warnings.push_back(fmt::format("the last snapshot of {} has failed; the old disks {}",
                                            old.spec.name, store::kGoToLostFound));

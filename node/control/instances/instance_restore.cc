@@ -59,6 +59,17 @@ Result<void> UseInterfacesOf(Context& context, const Instance& then, Instance& w
   return {};
 }
 
+/// Clients repeat a request after kNotReady. If a restore waited so for another replacement, it
+/// would then delete the undo of that one.
+Result<void> CheckIsNotBeingReplaced(const Instance& instance) {
+  if (IsEnding(instance.state))
+    return Fail(Code::kConflict, "another request has replaced or deleted {}", instance.spec.name);
+  if (!IsUnderConstruction(instance.state) || instance.spec.guest_id.empty()) return {};
+  return Fail(Code::kConflict,
+              "{0} is already being restored; to follow that: sf instance events {0}",
+              instance.spec.name);
+}
+
 Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& request,
                                          const Instance& instance, const NamedSnapshot& snapshot,
                                          const RestoreOverrides& overrides, bool stopped) {
@@ -71,6 +82,8 @@ Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& reques
   TRY(UseSnapshot(context, request, snapshot, overrides, wanted));
   auto restored = ReturnTo(context, request, instance, snapshot.instance, std::move(wanted),
                            "instance restored from snapshot " + snapshot.name);
+  if (!restored && restored.error().code == Code::kNotReady)
+    TRY(CheckIsNotBeingReplaced(TRY(context.store.instances.Find(instance.uuid))));
   if (!restored && restored.error().field == "placed_on" && !overrides.placed_on)
     restored.error().message += "; the instance is bound to that node, so name another one";
   return restored;
@@ -81,6 +94,7 @@ Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& reques
 Result<RebuiltInstance> RestoreInstance(Context& context, const Request& request,
                                         const Instance& instance, const InstanceRestore& asked) {
   TRY(context.store.nodes.CheckAllKnow(store::kRestoreSchema));
+  TRY(CheckIsNotBeingReplaced(instance));
   TRY(CheckMayBeRebuilt(instance));
   const NamedSnapshot snapshot = TRY(FindNamedSnapshot(context, instance, asked.snapshot));
   return ReturnToSnapshot(context, request, instance, snapshot, asked, /*stopped=*/false);
@@ -102,6 +116,7 @@ Result<RebuiltInstance> RestoreSnapshot(Context& context, const Request& request
                                 "instance {} exists, and keeps its name; a clone can run beside it",
                                 instance->spec.name));
   }
+  TRY(CheckIsNotBeingReplaced(*instance));
   TRY(CheckMayBeRebuilt(*instance));
   return ReturnToSnapshot(context, request, *instance, snapshot, asked, asked.stopped);
 }

@@ -1,16 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 """Snapshots and restores lose no data when they meet lab files, quotas, interruptions, or each other."""
 
+import concurrent.futures
 import json
 import re
+import signal
+import subprocess
 
-from instances import test_after_deletion
-from support.cluster import slow
+from instances import test_after_deletion, test_restore
+from support.client import DEADLINE
+from support.cluster import SF, slow, wait_for
+from support.held import libvirt_held
+from support.sf_program import REFUSED
 
 
 @slow
 class Combinations(test_after_deletion.SnapshotCase):
     prefix, port = "combined", 22750
+
+    def begin(self, line):
+        process = subprocess.Popen([SF, "instance", *line.split()], env=self.environment(), text=True,
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+        return process
 
     def apply(self, *flags, **nic):
         box = {"name": "box", "image": self.image, "memory": 64, "spare_disk": 1, "disk": [{"size": 1}],
@@ -37,3 +50,41 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.assertIn("belongs to the lab file shop again", said)
         self.apply(macaddress=re.search("macaddress: '(.*?)'", said)[1])
         self.assertEqual((written, mac), (self.read(), self.client.show("box")["interfaces"][0]["macaddr"]))
+
+    def test_a_guest_that_never_ran_passes_its_undo_on(self):
+        self.snapshot()
+        newest = self.write()
+        for line in ("restore box before --stopped", f"restore box before --stopped -p {self.other.name}",
+                     "rebuild box", "restore box --undo"):
+            self.instance(line)
+        self.assertEqual(newest, self.read())
+
+        self.warnings("restore box before --stopped")
+        self.instance("poweron box")
+        newest = self.write()
+        self.assertEqual(test_restore.ENDS_UNDO, self.warnings("restore box before --stopped"))
+        self.instance("restore box --undo")
+        self.assertEqual(newest, self.read())
+
+    def test_an_interrupted_restore_continues_and_its_repeat_is_refused_or_warns(self):
+        self.snapshot()
+        for line in ("restore box before", "rebuild box --snapshot before"):
+            old = self.place()[1]
+            with libvirt_held(self.node):
+                process = self.begin(line)
+                wait_for(lambda old=old: self.client.show("box")["uuid"] != old, 30, "the restore is accepted")
+                process.send_signal(signal.SIGINT)
+                self.assertIn("the restore continues", process.communicate(timeout=DEADLINE)[1])
+                self.assertEqual(-signal.SIGINT, process.returncode)
+                self.assertIn("already being restored", self.refused(REFUSED, line))
+            self.wait_kept({old: True})
+            self.assertEqual(test_restore.ENDS_UNDO, self.warnings(line))
+
+    def test_only_one_of_several_restores_at_once_is_accepted(self):
+        def restore(_):
+            client = self.node.client("team", self.client.key)
+            return client.request("POST", "/instances/box/restore", {"snapshot": "before"}).status
+
+        self.snapshot()
+        with libvirt_held(self.node), concurrent.futures.ThreadPoolExecutor(4) as pool:
+            self.assertEqual([200, 409, 409, 409], sorted(pool.map(restore, range(4))))

@@ -18,6 +18,8 @@ from support.cluster import cluster, slow, wait_for
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
+ENDS_UNDO = "sf: warning: this deletes the disks that box had before its last restore or rebuild\n"
+
 
 class MarkedBox(SfCommands, ThreeNodes):
     hosts = ("h1", "h2")
@@ -76,7 +78,10 @@ class MarkedBox(SfCommands, ThreeNodes):
         return written
 
     def rebuild(self, *flags):
-        return json.loads(self.sf("--json", "instance", "rebuild", "box", *flags))
+        ends_undo = "--snapshot" in flags and "undo_until" in self.client.show("box")
+        done = self.run_sf("--json", "instance", "rebuild", "box", *flags)
+        self.assertEqual((0, ENDS_UNDO if ends_undo else ""), (done.returncode, done.stderr), flags)
+        return json.loads(done.stdout)
 
     def change(self, **fields):
         answer = self.client.insist("PUT", "/instances/box", {**self.request, "replace": True, **fields})
@@ -301,6 +306,17 @@ class Backups(MarkedBox):
         wait_for(lambda: self.node.tool("restore", "--replace", file).returncode == 0, 10, "the backup is restored")
         self.node.start()
         self.wait_well()
+
+    def test_a_guest_that_started_after_the_backup_keeps_its_disks_for_an_undo(self):
+        self.snapshot()
+        self.sf("instance", "restore", "box", "before", "--stopped")
+        stopped = self.back_up("stopped")
+        self.sf("instance", "poweron", "box")
+        written = self.write()
+        self.restore(stopped)
+        self.rebuild()
+        self.rebuild("--undo")
+        self.assertEqual(written, self.read())
 
     def test_an_older_backup_deletes_no_disks_of_an_undo(self):
         before = self.snapshot()
