@@ -4,9 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <thread>
+#include <chrono>
 
 #include "node/base/text.h"
+#include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/verbs/snapshot_series.h"
 #include "node/cli/verbs/snapshot_waits.h"
@@ -35,6 +36,23 @@ Result<void> RequestSnapshot(ApiClient& client, const Arguments& given, const st
   return {};
 }
 
+/// cron may start several series at once. A name is in use if the last run began in this second.
+Result<void> RequestInTurn(ApiClient& client, const Arguments& given, const std::string& series,
+                           std::string& answer) {
+  constexpr std::chrono::hours kMaxWaitForTurn{6};
+  Progress progress;
+  return WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
+    const auto requested =
+        RequestSnapshot(client, given, NameInSeries(series, std::time(nullptr)), answer);
+    if (requested) return true;
+    const Reason reason = requested.error().reason;
+    if ((reason != Reason::kLocked && reason != Reason::kNameInUse) || waited >= kMaxWaitForTurn)
+      return tl::unexpected(requested.error());
+    progress.Show(series, "waiting for another snapshot");
+    return false;
+  });
+}
+
 Result<void> TakeInSeries(ApiClient& client, const Arguments& given, const std::string& series,
                           std::string& answer) {
   const std::int64_t keep = TRY(WholeNumber("--keep", Text(given, "keep")));
@@ -43,14 +61,7 @@ Result<void> TakeInSeries(ApiClient& client, const Arguments& given, const std::
     return Fail(Code::kInvalid, "with --keep, a name has at most {} characters", kMaxSeriesName);
   if (client.patience().count() == 0)
     return Fail(Code::kInvalid, "--keep needs the finished snapshot: do not use --async continue");
-  const auto request = [&] {
-    return RequestSnapshot(client, given, NameInSeries(series, std::time(nullptr)), answer);
-  };
-  if (auto first = request(); !first) {
-    if (first.error().reason != Reason::kNameInUse) return first;
-    std::this_thread::sleep_for(std::chrono::seconds(1));  // The last one began in this second.
-    TRY(request());
-  }
+  TRY(RequestInTurn(client, given, series, answer));
   TRY(AwaitNamedSnapshot(client, WaitLimit::kNoProgress, answer));
   const auto taken = TRY(ParseAnswer<NamedSnapshotView>(answer));
   const auto all = TRY(client.Call(endpoints::kListNamedSnapshots, {taken.instance_uuid}));

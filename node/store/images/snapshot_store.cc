@@ -5,10 +5,13 @@
 
 #include "node/base/uuid.h"
 #include "node/store/access/leftovers.h"
+#include "node/store/access/namespace_limits.h"
 #include "node/store/event_store.h"
 #include "node/store/images/artifact_store.h"
+#include "node/store/instances/instance_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
+#include "node/types/error.h"
 
 namespace sf::store {
 namespace {
@@ -26,6 +29,21 @@ Result<std::vector<Snapshot>> SelectSnapshots(auto& source, const InstanceId& in
       {instance.value});
 }
 
+/// The size of a snapshot is not known yet. Files count in whole GB, so a namespace at its limit
+/// may still have space for it, unless its instances alone reach that limit.
+Result<void> CheckHasQuotaLeft(Session& session, const NamespaceId& name) {
+  const auto rows = TRY(session.Query(
+      fmt::format(
+          "SELECT most, (SELECT SUM(i.disk_gb) FROM instances i WHERE i.namespace = ? AND {})"
+          " FROM namespace_limits WHERE namespace = ? AND resource = 'disk'",
+          kTakesRoom),
+      name, name));
+  if (rows.empty()) return {};
+  const std::int64_t limit = rows[0].Integer(0);
+  return CheckLimits(session, name, {{"disk", limit}},
+                     {{"disk", rows[0].Integer(1) >= limit ? 1 : 0}});
+}
+
 }  // namespace
 
 Result<void> LockForSnapshot(Session& session, const Instance& instance) {
@@ -39,11 +57,12 @@ Result<void> LockForSnapshot(Session& session, const Instance& instance) {
       fmt::format("SELECT 1 FROM snapshots s WHERE s.instance_uuid = ? AND {} LIMIT 1", kUnderWay),
       instance.uuid));
   if (!busy.empty()) {
-    return Fail(Code::kConflict, "a snapshot of instance {} is under way", instance.uuid);
+    return Because(Reason::kLocked,
+                   Fail(Code::kConflict, "a snapshot of instance {} is under way", instance.uuid));
   }
   // If it fails after the end of the instance, the disks go to lost-found.
   TRY(RoomFor(session, instance.spec.name_space, Leftover::kLostDisks));
-  return {};
+  return CheckHasQuotaLeft(session, instance.spec.name_space);
 }
 
 Result<void> InsertSnapshot(Session& session, const Snapshot& snapshot, const NodeId& node) {

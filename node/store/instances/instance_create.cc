@@ -69,6 +69,19 @@ Shortage ShortageOfNode(Reason reason) {
   return reason == Reason::kDeviceBusy ? Shortage::kDevice : Shortage::kCapacity;
 }
 
+/// A namespace may be over a quota that was lowered. It can still replace an instance by one that
+/// needs no more.
+Limits NeedsToCheck(const Instance& made, const Instance* predecessor) {
+  Limits needs = NeedsOf(made);
+  if (predecessor == nullptr || !TakesRoom(*predecessor)) return needs;
+  Limits freed = NeedsOf(*predecessor);
+  // A failed instance counts only with its disks.
+  if (predecessor->state == InstanceState::kError && !predecessor->lost_from)
+    freed["cpus"] = freed["memory"] = 0;
+  std::erase_if(needs, [&freed](const auto& need) { return need.second <= freed[need.first]; });
+  return needs;
+}
+
 Result<void> InsertDisks(Session& session, Instance& made) {
   int position = 0;
   for (InstanceDisk& disk : made.disks) {
@@ -87,7 +100,7 @@ Result<void> InsertDisks(Session& session, Instance& made) {
 }  // namespace
 
 Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& placement,
-                                       const First& first) {
+                                       const First& first, const Instance* predecessor) {
   json passed_over = json::array();
   std::string refusals;
   Reason reason = Reason::kNoRoom;
@@ -101,7 +114,7 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
     placed.extra["node"] = choice.node.value;
     placed.extra["passed_over"] = passed_over;
     bool refused = false;
-    auto made = CreateOn(instance, first, placed, refused);
+    auto made = CreateOn(instance, first, predecessor, placed, refused);
     if (!refused || wanted.spec.placed_on) return made;
     if (made.error().reason == Reason::kDeviceBusy) reason = Reason::kDeviceBusy;
     const std::string& why = made.error().message;
@@ -115,13 +128,14 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
 }
 
 Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& first,
-                                         const Event& placed, bool& refused) {
+                                         const Instance* predecessor, const Event& placed,
+                                         bool& refused) {
   auto created = database_.Transaction<Instance>([&](Session& session) -> Result<Instance> {
     Instance made = wanted;
     refused = false;
     const Limits limits = TRY(LockNamespace(session, made.spec.name_space));
     if (first) TRY(first(session, made));
-    TRY(CheckLimits(session, made.spec.name_space, limits, NeedsOf(made)));
+    TRY(CheckLimits(session, made.spec.name_space, limits, NeedsToCheck(made, predecessor)));
     refused = true;  // until the resources of the node are claimed
     TRY(ClaimDevices(session, made, /*locks=*/!database_.rehearses()));
     TRY(ClaimCapacity(session, made));
@@ -222,21 +236,25 @@ Result<int> InstanceStore::NextFreePort(Session& session, const NodeId& node, in
 
 Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wanted,
                                         const Placement& placement, bool waits) {
-  return Create(wanted, placement, [&](Session& session, Instance& made) -> Result<void> {
-    if (made.spec.keeps_old_disks) TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
-    const bool stays = made.node == old.node;
-    if (waits || (stays && made.spec.keeps_old_disks)) made.waits_for_node = old.node;
-    // In an undo, both sets of disks are there already.
-    if (stays && made.spec.keeps_old_disks && made.disks_from.empty())
-      made.old_disks_gb = DiskTotalGb(old);
-    TRY(PassInterfaces(session, old.uuid, made));
-    TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
-    TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
-    // Without a tombstone, the old disks are never deleted, but at most set aside. After an
-    // unfinished undo, the disks that their owner wanted back may have either UUID.
-    if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);
-    return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
-  });
+  return Create(
+      wanted, placement,
+      [&](Session& session, Instance& made) -> Result<void> {
+        if (made.spec.keeps_old_disks)
+          TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
+        const bool stays = made.node == old.node;
+        if (waits || (stays && made.spec.keeps_old_disks)) made.waits_for_node = old.node;
+        // In an undo, both sets of disks are there already.
+        if (stays && made.spec.keeps_old_disks && made.disks_from.empty())
+          made.old_disks_gb = DiskTotalGb(old);
+        TRY(PassInterfaces(session, old.uuid, made));
+        TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
+        TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
+        // Without a tombstone, the old disks are never deleted, but at most set aside. After an
+        // unfinished undo, the disks that their owner wanted back may have either UUID.
+        if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);
+        return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
+      },
+      &old);
 }
 
 Result<void> InstanceStore::Revive(const Instance& instance) {

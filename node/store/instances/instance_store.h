@@ -68,7 +68,7 @@ class InstanceStore {
   /// `first` begins the transaction, and may give the instance interfaces that exist already.
   using First = std::function<Result<void>(Session&, Instance& made)>;
   Result<Instance> Create(const Instance& wanted, const Placement& placement,
-                          const First& first = {});
+                          const First& first = {}, const Instance* predecessor = nullptr);
   /// The same, but `old` ends, and `wanted` gets those of its interfaces that fit. With `waits`,
   /// it is not built before the node of `old` has stopped that guest.
   Result<Instance> Replace(const Instance& old, const Instance& wanted, const Placement& placement,
@@ -152,8 +152,8 @@ class InstanceStore {
 
  private:
   /// `refused`: only this node cannot take it, so another may.
-  Result<Instance> CreateOn(const Instance& wanted, const First& first, const Event& placed,
-                            bool& refused);
+  Result<Instance> CreateOn(const Instance& wanted, const First& first, const Instance* predecessor,
+                            const Event& placed, bool& refused);
   Result<void> ClaimCapacity(Session& session, const Instance& wanted) const;
   /// Gives the instance ports for its console and its screen.
   Result<void> ClaimPorts(Session& session, Instance& instance) const;

@@ -124,8 +124,8 @@ class NoSurprises(SfTest):
                       self.warning("--async", "continue", "group", "set", "web", "--image", "large"))
 
     def test_a_rebuild_keeps_the_disks_whose_snapshot_has_just_failed(self):
-        self.limit(disk=1)
         box = self.box()
+        self.client.call("POST", "/instances/box/poweron")  # The test driver then fails to copy its disk.
         blob = self.client.call("POST", "/instances/box/snapshot")["vda"]["blob_uuid"]
         self.assertEqual("error", self.client.wait_snapshot(box, blob)["state"])
         self.assertIn("the last snapshot of box has failed", self.warning("instance", "rebuild", "box"))

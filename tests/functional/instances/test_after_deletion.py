@@ -149,7 +149,7 @@ class AfterDeletion(SnapshotCase):
         self.assertEqual(others + series[1:], names())
         self.limit(disk=2)
         self.assertIn("its limit", self.refused(REFUSED, "snapshot box nightly --keep 1"))
-        self.assertEqual(others + series[1:], names()[:-1])
+        self.assertEqual(others + series[1:], names())
 
     def test_a_guess_works_or_names_the_command(self):
         self.assertIn("sf instance snapshot box NAME", self.refused(NOT_FOUND, "restore box"))

@@ -2,6 +2,7 @@
 """Snapshots and restores lose no data when they meet lab files, quotas, interruptions, or each other."""
 
 import concurrent.futures
+import contextlib
 import json
 import re
 import signal
@@ -88,3 +89,37 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.snapshot()
         with libvirt_held(self.node), concurrent.futures.ThreadPoolExecutor(4) as pool:
             self.assertEqual([200, 409, 409, 409], sorted(pool.map(restore, range(4))))
+
+    def test_a_series_waits_for_another_snapshot(self):
+        self.write()
+        with contextlib.ExitStack() as held:
+            held.enter_context(libvirt_held(self.node))
+            hourly = self.begin("snapshot box hourly --keep 1")
+            wait_for(self.listed, 30, "the first snapshot is accepted")
+            status, shown = self.on_terminal(*"instance snapshot box nightly --keep 1".split(), on_output=held.close)
+        self.assertEqual((0, 0), (status, hourly.wait(DEADLINE)), shown)
+        self.assertEqual(["created"] * 2, [one["state"] for one in self.listed()])
+
+    def test_a_series_deletes_nothing_if_its_snapshot_fails(self):
+        self.write()
+        self.instance("snapshot box nightly --keep 1")
+        with libvirt_held(self.node):
+            run = self.begin("snapshot box nightly --keep 1")
+            wait_for(lambda: len(self.listed()) == 2, 30, "the snapshot is accepted")
+            self.limit(disk=2)
+        self.assertEqual(REFUSED, run.wait(DEADLINE))
+        self.assertEqual(["created", "error"], [one["state"] for one in self.listed()])
+
+    def test_a_full_quota_refuses_snapshots_at_once_and_allows_restores(self):
+        self.limit(disk=2)
+        for path, body in (("named-snapshots", {"name": "more"}), ("snapshot", {})):
+            self.client.refused(507, "POST", f"/instances/box/{path}", body)
+        self.limit(disk=3)
+        before = self.snapshot()
+        later = self.snapshot("in-the-same-gb")
+        self.limit(disk=1, memory=32)
+        self.assertIn("its limit", self.refused(REFUSED, "restore box before --disk-size 5"))
+        self.instance("restore box before")
+        self.assertEqual(before, self.read())
+        self.instance("restore box --undo")
+        self.assertEqual(later, self.read())

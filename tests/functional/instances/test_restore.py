@@ -15,6 +15,7 @@ import unittest
 from model import marks
 from support import disk_images
 from support.cluster import cluster, slow, wait_for
+from support.held import libvirt_held
 from support.sf_program import NOT_FOUND, REFUSED, USAGE, SfCommands
 from support.three_nodes import ThreeNodes
 
@@ -76,6 +77,14 @@ class MarkedBox(SfCommands, ThreeNodes):
         written = self.write()
         self.assertRegex(self.sf("instance", "snapshot", "box", "--name", name), f"{name} +created .* vda, ?vdc")
         return written
+
+    def fail_snapshot(self, name):
+        path = "/instances/box/named-snapshots"
+        with libvirt_held(self.node):
+            self.client.call("POST", path, {"name": name})
+            self.limit(disk=2)
+        self.assertIn("its limit", wait_for(lambda: self.client.call("GET", path)[-1]["error_message"], 30, "it fails"))
+        self.limit(disk=None)
 
     def rebuild(self, *flags):
         ends_undo = "--snapshot" in flags and "undo_until" in self.client.show("box")
@@ -155,11 +164,9 @@ class Returns(MarkedBox):
         self.client.refused(409, "POST", f"/artifacts/{taken['artifact_uuid']}/versions", {"max_versions": 1})
         self.client.refused(409, "DELETE", f"/artifacts/{taken['artifact_uuid']}/versions/1")
 
-        self.limit(disk=2)
-        self.assertIn("its limit", self.fails(REFUSED, "instance", "snapshot", "box", "--name", "more"))
+        self.fail_snapshot("more")
         self.assertIn("has failed", self.fails(REFUSED, "instance", "rebuild", "box", "--snapshot", "more"))
         self.assertEqual([], self.client.call("GET", "/instances/box/snapshot"))
-        self.limit(disk=None)
         self.snapshot("more")
         self.assertEqual(self.first["uuid"], self.place()[1])
 
