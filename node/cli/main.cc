@@ -130,9 +130,10 @@ Result<int> Run(const CommandLine& line) {
   if (Has(arguments, "namespace") &&
       std::ranges::count(verb.parameters, "--namespace", &Parameter::name) > 0)
     client.ActIn(Text(arguments, "namespace"));
-  if (verb.TakesSeveral() && All(arguments, verb.parameters.front().Key()).size() > 1) {
+  // The parser has followed the declared verb, and not the adapted one.
+  if (line.verb->TakesSeveral() && All(arguments, verb.parameters.front().Key()).size() > 1) {
     if (verb.name == "delete" && ::isatty(STDIN_FILENO) == 1 && TerminalColumns() > 0)
-      TRY(CheckAllExist(client, verb, arguments));
+      TRY(CheckAllExist(client, *line.verb, arguments));
     return RunEach(client, verb, arguments, body, line.style);
   }
   return Perform(client, verb, arguments, body, line.style, &Print);

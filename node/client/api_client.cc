@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/client/api_client.h"
 
+#include <algorithm>
 #include <limits>
 #include <thread>
 #include <utility>
@@ -87,6 +88,17 @@ std::string AsSegment(const std::string& text) {
   return PercentEncoded(text);
 }
 
+Result<void> CheckGuestRuns(ApiClient& client, const std::string& ref) {
+  const auto instance = client.Call(endpoints::kGetInstance, {ref});
+  if (!instance) return {};
+  const bool is_off = instance->status == InstanceStatus::kOff;
+  if (!is_off && instance->status != InstanceStatus::kPaused) return {};
+  return Because(
+      Reason::kAgentNotReady,
+      Fail(Code::kNotReady, "{} is {}, so its agent cannot respond; first run sf instance {} {}",
+           instance->name, ToString(instance->status), is_off ? "start" : "unpause", ref));
+}
+
 }  // namespace
 
 std::string PathOf(const endpoints::Operation& endpoint, const Names& names) {
@@ -104,6 +116,8 @@ std::string PathOf(const endpoints::Operation& endpoint, const Names& names) {
 
 Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint, Names names,
                                            json body, const CallOptions& options) {
+  // The path would be that of another endpoint, or of none.
+  if (std::ranges::count(names, "") > 0) return Fail(Code::kInvalid, "a name must not be empty");
   const char* const scope = KeyOf(&Scope::name_space);
   if (!acting_.empty()) {
     if (endpoint.path == endpoints::kGetLabel.path && names.at(0).find('/') == std::string::npos)
@@ -129,6 +143,9 @@ Result<std::string> ApiClient::CallForText(const endpoints::Operation& endpoint,
     // The API also answers "not yet" for an object in error, where waiting does not help.
     if (answer.error().reason == Reason::kInError) return answer;
     if (options.caller_waits != nullptr && options.caller_waits(answer.error())) return answer;
+    // At the first attempt, the node may not know yet that the instance was just started.
+    if (attempt > 1 && answer.error().reason == Reason::kAgentNotReady && !names.empty())
+      TRY(CheckGuestRuns(*this, names.front()));
     if (attempt == 3 && listener_.waits_for) listener_.waits_for(answer.error().message);
     std::this_thread::sleep_for(kTooEarlyInterval);
   }

@@ -101,7 +101,10 @@ Result<void> CheckFieldNames(const Route& route, Call& call) {
   }
   bool has_query_fields = false;
   for (const auto& [name, value] : call.request.query) {
-    if (!IsQueryOption(route, name)) {
+    if (name == "wait" && !route.endpoint.can_wait && call.request.method != "GET" &&
+        known.Find("wait") == nullptr) {
+      call.warnings.emplace_back("wait has no effect: this request cannot wait; poll with GET");
+    } else if (!IsQueryOption(route, name)) {
       has_query_fields = true;
     } else if (call.request.method == "GET") {
       call.body.erase(name);

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "node/base/text.h"
 #include "node/cli/files/pending_file.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
@@ -18,6 +19,23 @@ template <class Value>
 Result<Value> AsInvalid(Result<Value> written) {
   if (!written) written.error().code = Code::kInvalid;
   return written;
+}
+
+/// The metadata of a named snapshot has the blob of each device.
+void WarnOfOtherDisks(const ArtifactView& artifact) {
+  if (!artifact.source_url.starts_with("sf://snapshots/")) return;
+  std::string commands;
+  for (const auto& entry : artifact.metadata.items()) {
+    if (entry.key() == "nvram" || entry.key() == "tpm") continue;
+    for (const auto& [index, version] : artifact.blobs) {
+      if (version.uuid == artifact.blob_uuid || entry.value() != "sf://blob/" + version.uuid)
+        continue;
+      commands += fmt::format("{}sf blob download {} {}", commands.empty() ? "" : "; ",
+                              version.uuid, ShellQuoted(entry.key() + ".qcow2"));
+    }
+  }
+  if (!commands.empty())
+    Warn("this is only the first disk of the snapshot; for the others: " + commands);
 }
 
 }  // namespace
@@ -70,6 +88,7 @@ Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
                             const std::filesystem::path& path) {
   if (!artifact.blob_uuid) return Fail(Code::kNotFound, "{} has no version", artifact.source_url);
   const VersionView newest = NewestVersionOf(artifact);
+  WarnOfOtherDisks(artifact);
   return DownloadBlob(
       client, {.uuid = *artifact.blob_uuid, .size = newest.size, .depends_on = newest.depends_on},
       path);

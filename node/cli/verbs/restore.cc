@@ -61,6 +61,30 @@ Result<std::map<std::string, std::string>> NewerUnnamed(ApiClient& client,
   return images;
 }
 
+bool IsRestorable(const NamedSnapshotView& snapshot) {
+  return snapshot.state == SnapshotState::kCreated && !snapshot.error_message;
+}
+
+/// The name of a living instance hides deleted ones. Returns advice if one of those has the
+/// snapshot `name`, or without a name any snapshot. Otherwise, it returns an empty text.
+std::string AdviceOnNamesake(ApiClient& client, const std::string& instance,
+                             const std::optional<std::string>& name) {
+  const auto now = client.Call(endpoints::kGetInstance, {instance});
+  if (!now) return "";
+  const NamedSnapshots all =
+      client.Call(endpoints::kFindNamedSnapshots, {}, In<NamedSnapshotQuery>(now->name_space))
+          .value_or(NamedSnapshots());
+  const auto found = std::find_if(all.rbegin(), all.rend(), [&](const NamedSnapshotView& one) {
+    return one.instance_name == now->name && !one.current_instance_uuid && IsRestorable(one) &&
+           one.name == name.value_or(one.name);
+  });
+  if (found == all.rend()) return "";
+  return fmt::format(
+      "; a deleted instance called {0} has the snapshot {1}: sf instance restore {2} {1} --as "
+      "{0:.59}-old",
+      now->name, found->name, found->instance_uuid);
+}
+
 /// An older snapshot must not silently take the place of the one that the user has just made.
 Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& instance,
                                          const NamedSnapshots& named) {
@@ -79,9 +103,19 @@ Result<NamedSnapshotView> NewestSnapshot(ApiClient& client, const std::string& i
                 "the newest snapshot of {} has no name, so it is only an image; to use it: {}",
                 instance, advice);
   }
-  if (named.empty())
-    return Fail(Code::kNotFound, "{0} has no snapshot; to take one: sf instance snapshot {0} NAME",
-                instance);
+  if (named.empty()) {
+    std::string advice = AdviceOnNamesake(client, instance, std::nullopt);
+    if (advice.empty())
+      advice = fmt::format("; to take one: sf instance snapshot {} NAME", instance);
+    return Fail(Code::kNotFound, "{} has no snapshot{}", instance, advice);
+  }
+  const auto good = std::find_if(named.rbegin(), named.rend(), IsRestorable);
+  if (const auto& error = named.back().error_message; error && good != named.rend()) {
+    return Fail(Code::kConflict,
+                "the newest snapshot, {}, cannot be restored ({}); for the newest good one: sf "
+                "instance restore {} {}",
+                named.back().name, *error, instance, good->name);
+  }
   fmt::print(stderr, "sf: using the newest snapshot, {}, taken {} ago\n",
              Printable(named.back().name), AgeInWords(named.back().created_at));
   return named.back();
@@ -93,7 +127,9 @@ Result<NamedSnapshotView> ChooseSnapshot(ApiClient& client, const std::string& i
   const NamedSnapshots all = TRY(SnapshotsOf(client, instance));
   NamedSnapshotView chosen;
   if (name) {
-    chosen = all[TRY(PositionOfSnapshot(all, *name))];
+    auto position = PositionOfSnapshot(all, *name);
+    if (!position) position.error().message += AdviceOnNamesake(client, instance, name);
+    chosen = all[TRY(std::move(position))];
   } else {
     chosen = TRY(NewestSnapshot(client, instance, all));
   }

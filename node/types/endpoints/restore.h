@@ -60,7 +60,8 @@ inline constexpr Endpoint<SnapshotClone, InstanceView> kCloneSnapshot = {
      .method = kPost,
      .path = "/named-snapshots/{uuid}/clone",
      .summary = "Create a new guest with all disks of the snapshot with this artifact_uuid",
-     .errors = {406, 409, 507}}};
+     .errors = {406, 409, 507},
+     .can_wait = true}};
 
 inline constexpr Endpoint<InstanceUndo, InstanceView> kUndoRebuild = {
     {.id = "undoRebuild",

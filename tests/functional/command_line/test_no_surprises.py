@@ -7,10 +7,11 @@ import json
 import os
 import pathlib
 import random
+import re
 import tempfile
 
 from model import marks
-from support import disk_images
+from support import disk_images, manual
 from support.cluster import cluster, wait_for
 from support.image_server import Status
 from support.sf_program import REFUSED, SfTest
@@ -67,6 +68,27 @@ class NoSurprises(SfTest):
         return self.run_sf("--simple", "apply", "-", "--yes", *words, stdin=json.dumps({"name": "lab", **lists}))
 
     # ---- images
+
+    def test_a_command_with_several_names_acts_on_each_with_any_switch(self):
+        usage = r"(?ms)^`sf (\w+ [a-z-]+) (?:\[OPTIONS\] )?[A-Z]+\.\.\.`$(.*?)^#"
+        commands = dict(re.findall(usage, manual.page("reference.md")))
+        self.assertIn("namespace delete", commands)
+        names = ["absent1", "absent2", "absent3"]
+        del commands["image delete"]  # It stops at the first failure, so it needs names that exist.
+        for name in names:
+            self.sf("image", "add", name, self.file())
+        self.sf("image", "delete", *names, "--yes")
+        self.assertNotIn("absent", self.sf("image", "list"))
+        for command, options in commands.items():
+            for switch in ("", *re.findall(r"(?m)^\| `(?:-\w, )?(--[a-z-]+)` \|", options)):
+                done = self.run_sf(*command.split(), *names, *switch.split(), client=self.admin)
+                self.assertEqual(names, re.findall(r"(?m)^(?:sf: )?(absent\d): ", done.stdout + done.stderr), done)
+
+        doomed = {f"{self.own}-{letter}" for letter in "abc"}
+        for name in doomed:
+            self.admin.call("POST", "/auth/namespaces", {"namespace": name})
+        self.sf("namespace", "delete", *doomed, "--with-content", "--yes", client=self.admin)
+        self.assertEqual(set(), doomed & {one["name"] for one in self.admin.call("GET", "/auth/namespaces")})
 
     def test_a_bad_file_ends_no_instance_and_displaces_no_version(self):
         box = self.box()

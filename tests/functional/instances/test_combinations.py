@@ -4,15 +4,18 @@
 import concurrent.futures
 import contextlib
 import json
+import pathlib
 import re
 import signal
 import subprocess
+import tempfile
 
 from instances import test_after_deletion, test_restore
+from model import marks
 from support.client import DEADLINE
 from support.cluster import SF, slow, wait_for
 from support.held import libvirt_held
-from support.sf_program import REFUSED
+from support.sf_program import NOT_FOUND, NOT_READY, REFUSED, USAGE
 
 
 @slow
@@ -89,6 +92,7 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.snapshot()
         with libvirt_held(self.node), concurrent.futures.ThreadPoolExecutor(4) as pool:
             self.assertEqual([200, 409, 409, 409], sorted(pool.map(restore, range(4))))
+        self.wait_kept({self.first["uuid"]: True})
 
     def test_a_series_waits_for_another_snapshot(self):
         self.write()
@@ -123,3 +127,36 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.assertEqual(before, self.read())
         self.instance("restore box --undo")
         self.assertEqual(later, self.read())
+
+    def test_a_download_names_the_commands_for_the_other_disks(self):
+        written = self.snapshot()
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        said = self.run_sf("image", "download", f"sf://snapshot/{self.listed()[0]['artifact_uuid']}",
+                           folder / "vda.qcow2").stderr
+        commands = said.partition("for the others: ")[2]
+        subprocess.run(commands, shell=True, cwd=folder, env=self.environment(), check=True)
+        self.assertEqual(written, [marks.mark_in(file.read_bytes()) for file in sorted(folder.iterdir())])
+
+    def test_a_restore_names_the_good_snapshot_and_the_deleted_namesake(self):
+        self.snapshot()
+        self.fail_snapshot("bad")
+        self.assertIn("sf instance restore box before", self.refused(REFUSED, "restore box"))
+        self.instance("delete box")
+        self.create()
+        advice = f"restore {self.first['uuid']} before --as box-old"
+        for line in ("restore box", "restore box before"):
+            self.assertIn(f"sf instance {advice}", self.refused(NOT_FOUND, line))
+        self.instance(advice)
+
+    def test_a_clone_waits_and_a_snapshot_says_that_it_cannot(self):
+        self.snapshot()
+        path = f"/named-snapshots/{self.listed()[0]['artifact_uuid']}/clone?wait=120"
+        self.assertEqual("created", self.client.call("POST", path, {"name": "copy"})["state"])
+        answer = self.client.request("POST", "/instances/box/named-snapshots?wait=1", {"name": "more"})
+        self.assertIn("cannot wait", answer.warning)
+
+    def test_an_empty_name_and_a_guest_that_is_off_are_named(self):
+        self.snapshot()
+        self.assertIn("empty", self.fails(USAGE, "instance", "delete-snapshot", "box", ""))
+        for line in ("password box", "execute box true"):
+            self.assertIn("sf instance start box", self.refused(NOT_READY, line))
