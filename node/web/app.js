@@ -6,6 +6,7 @@ import { showArtifact } from "./artifacts.js";
 import { showClient } from "./client.js";
 import { showCluster } from "./cluster.js";
 import { DOTS } from "./controls.js";
+import { say } from "./dialog.js";
 import { button, decoded, h, icon, link, morph } from "./dom.js";
 import { showEvents } from "./events.js";
 import { showGroup, showGroups } from "./groups.js";
@@ -138,16 +139,6 @@ function askToLogIn(options) {
 }
 
 // ---- what is said at the edges ------------------------------------------------------------------
-
-let hush = 0;
-
-/** Something has happened: read out, and shown for a while. A failure stays longer. */
-function say(text, isFailure = false) {
-  const said = document.getElementById("said");
-  morph(said, h("p", { class: isFailure && "failure" }, text));
-  clearTimeout(hush);
-  hush = setTimeout(() => said.replaceChildren(), isFailure ? 20000 : 6000);
-}
 
 const notes = new Map();
 

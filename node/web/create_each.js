@@ -43,7 +43,7 @@ export async function createForEach(spaces, { live, say }) {
     const namesakes = (await get("/instances")).filter(({ name, status }) => name === body.name && status !== "deleting");
     results = [];
     for (const { name: namespace } of spaces) {
-      signal.throwIfAborted();
+      if (signal.aborted) throw new Error(`Cancelled. Instances: ${summaryOf(results) || "none created"}.`);
       show(progressBar("Creating instances", results.length, spaces.length, String));
       results.push({ namespace, ...await createIfMissing({ ...body, namespace }, namesakes) });
     }

@@ -7,14 +7,15 @@ import { button, h, morph, progressBar } from "./dom.js";
 /**
  * Asks by a form of `fields`. `submit` is given the form and promises to be done; what it throws is
  * shown in the dialog, which then stays. An error about one of its fields marks that field. True if it was done.
- * `submit` also gets a signal that aborts when the dialog closes.
+ * `submit` also gets a signal that aborts when the dialog closes, and a function that shows a progressBar().
  */
 export function ask(title, fields, verb, submit, danger = false) {
   return new Promise((resolve) => {
     const error = h("p", { class: "error", role: "alert" });
+    const bar = h("div");
     const doIt = h("button", { class: danger ? "danger" : "main" }, verb);
     const form = h("form", { onsubmit }, h("h2", { id: "dialog-title" }, title), fields,
-      h("footer", null, error, h("p", { class: "actions" }, button("Cancel", () => dialog.close()), doIt)));
+      h("footer", null, bar, error, h("p", { class: "actions" }, button("Cancel", () => dialog.close()), doIt)));
     const dialog = h("dialog", { "aria-labelledby": "dialog-title" }, form);
     const closed = new AbortController();
     let done = false;
@@ -34,10 +35,12 @@ export function ask(title, fields, verb, submit, danger = false) {
       morph(error);
       for (const control of form.elements) control.removeAttribute("aria-invalid");
       try {
-        await submit(form, closed.signal);
+        await submit(form, closed.signal, (...state) => morph(bar, progressBar(...state)));
         done = true;
         dialog.close();
       } catch (problem) {
+        if (closed.signal.aborted && problem.name !== "AbortError") say(problem.message, true);
+        morph(bar);
         morph(error, problem.message);
         doIt.disabled = false;
         pointTo(problem.field && form.elements.namedItem(problem.field));
@@ -92,4 +95,14 @@ export async function withProgress(title, work) {
 /** Asks before something is destroyed; `object` is named in the question. */
 export function confirm(verb, object, what, act) {
   return ask(`${verb} ${object}?`, h("p", null, what), verb, act, true);
+}
+
+let hush = 0;
+
+/** Something has happened: read out, and shown for a while. A failure stays longer. */
+export function say(text, isFailure = false) {
+  const said = document.getElementById("said");
+  morph(said, h("p", { class: isFailure && "failure" }, text));
+  clearTimeout(hush);
+  hush = setTimeout(() => said.replaceChildren(), isFailure ? 20000 : 6000);
 }

@@ -8,7 +8,7 @@ import { ask, confirm } from "./dialog.js";
 import { badge, copyable, facts, field, h, link, morph, table } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { imageOf, sizeOf } from "./instances.js";
-import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js";
+import { firstStep, forEach, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { checkFields, checkInWords, checkRoom, chosenCheck } from "./members.js";
 import { metadataOf } from "./metadata.js";
 import { portLink, publish } from "./ports.js";
@@ -128,7 +128,7 @@ async function change(group, { changed }) {
 
 async function remove(groups, { changed }) {
   const names = named(groups, "group");
-  const done = await confirm("Delete", names, "The members are deleted, too. All data on their disks is lost.",
+  const done = await confirm("Delete", names, [nameList(groups), "The members are deleted, too. All data on their disks is lost."],
     forEach(groups, ({ uuid }) => call("DELETE", path("groups", uuid))));
   if (!done) return;
   changed(`Deleted ${names}`);

@@ -7,7 +7,7 @@ import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, morph, plural, table, tick, time } from "./dom.js";
-import { firstStep, forEach, makeList, named } from "./list.js";
+import { firstStep, forEach, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { session } from "./session.js";
 import { labelBlob } from "./snapshots.js";
 import { uploadFile } from "./upload.js";
@@ -89,8 +89,10 @@ async function fetchImage({ changed }) {
 async function remove(images, { changed, say }) {
   if (images.length === 0) return say("None of these is stored in your namespace");
   const groups = images.filter((one) => !["short_name", "url"].includes(one.kind)).flatMap((one) => one.groups);
+  const snapshots = (await get("/named-snapshots")).filter((one) => images.some((image) => image.artifact_uuid === one.artifact_uuid));
   const done = await confirm("Delete", named(images, "image"),
-    ["Instances keep their disks.", groups.length > 0 && ` These groups can then make no new members: ${groups.join(", ")}.`],
+    [nameList(images), snapshotLoss(snapshots), "Instances keep their disks.",
+      groups.length > 0 && ` These groups can then make no new members: ${groups.join(", ")}.`],
     forEach(images, (one) => call("DELETE", path("artifacts", one.artifact_uuid))));
   return done && changed(`Deleted ${named(images, "image")}`);
 }

@@ -39,6 +39,18 @@ async function invite(name, { days, read_only: readOnly }, limits) {
   }
 }
 
+/** After Cancel, it still shows the links that exist already. */
+async function inviteEach(people, inviteOne, signal, report) {
+  const invited = [];
+  for (const { name } of people) {
+    if (signal.aborted) break;
+    report("Inviting", invited.length, people.length, String);
+    invited.push(await inviteOne(name));
+  }
+  if (invited.length > 0) showLinks(invited);
+  return invited;
+}
+
 function showLinks(invited) {
   const made = invited.filter((one) => one.url);
   inform(plural(made.length, "invitation"), [
@@ -50,7 +62,7 @@ function showLinks(invited) {
 
 /** Returns the names of the new namespaces. */
 export async function invitePeople() {
-  const invited = [];
+  let invited = [];
   const preview = h("p", { class: "hint" });
   const oninput = ({ target }) => {
     const { people, leftOut } = readPeople(target.value);
@@ -61,11 +73,10 @@ export async function invitePeople() {
     field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput },
       "One person on each line, or the rows of a spreadsheet"), preview,
     h("fieldset", null, h("legend", null, "Quota of each"), limitFields(USUAL_QUOTA)), daysField(),
-  ], "Invite", async ({ elements }) => {
+  ], "Invite", async ({ elements }, ...progress) => {
     const { people } = readPeople(elements.people.value);
     checkAreNew(people, await get("/auth/namespaces"));
-    for (const { name } of people) invited.push(await invite(name, elements, readLimits(elements)));
-    showLinks(invited);
+    invited = await inviteEach(people, (name) => invite(name, elements, readLimits(elements)), ...progress);
   });
   return invited.filter((one) => one.url).map((one) => one.name);
 }
@@ -73,10 +84,7 @@ export async function invitePeople() {
 /** Makes another link for each of the `spaces`, which exist. */
 export async function askNewLinks(spaces, { live }) {
   await ask(`New link for ${named(spaces, "namespace")}`, [h("p", null, "Older links work until you delete their keys."), daysField(),
-    tick("It can only read", "read_only", false)], "Make link", async ({ elements }) => {
-    const invited = [];
-    for (const { name } of spaces) invited.push(await invite(name, elements));
-    showLinks(invited);
-  });
+    tick("It can only read", "read_only", false)], "Make link",
+  ({ elements }, ...progress) => inviteEach(spaces, (name) => invite(name, elements), ...progress));
   live.refresh();
 }

@@ -4,7 +4,7 @@
 import { call, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { field, h, memory, plural, share } from "./dom.js";
-import { forEach, named } from "./list.js";
+import { forEach, nameList, named } from "./list.js";
 import { readSize, sizeField } from "./sizes.js";
 
 // `write` gives an amount its unit, and `say` makes it a part of a sentence.
@@ -51,7 +51,8 @@ export function readLimits(elements) {
 /** Asks for one quota for each of the `spaces`. */
 export async function askLimits(spaces, { changed }) {
   const done = await ask(`Quota of ${named(spaces, "namespace")}`,
-    [h("p", null, "A smaller quota deletes nothing."), limitFields(spaces[0].limits)], "Save",
-    ({ elements }) => forEach(spaces, ({ name }) => call("PUT", path("auth", "namespaces", name, "limits"), readLimits(elements)))());
+    [h("p", null, nameList(spaces), "A smaller quota deletes nothing."), limitFields(spaces[0].limits)], "Save",
+    (form, ...progress) => forEach(spaces, ({ name }) =>
+      call("PUT", path("auth", "namespaces", name, "limits"), readLimits(form.elements)))(form, ...progress));
   if (done) changed("The quota is saved");
 }

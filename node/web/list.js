@@ -6,6 +6,8 @@ import { button, h, loading, morph, plural, unseen } from "./dom.js";
 import { session } from "./session.js";
 
 const PAGE = 100; // A page has this many rows.
+const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+const MIN_UUID_PREFIX = 8;
 const order = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /**
@@ -38,7 +40,7 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
     const searched = columns.filter(([, , , kind]) => !kind?.isMeasured);
     const textOf = (item) => [key(item), ...searched.map(([, , value]) => value?.(item))].join(" ").toLowerCase();
     const [, , value] = sorting.column;
-    return all.filter((item) => words.every((word) => textOf(item).includes(word))).sort((one, other) =>
+    return all.filter((item) => words.every((word) => hasWord(textOf(item), word))).sort((one, other) =>
       sorting.sign * order(value(one) ?? "", value(other) ?? "") || order(name(one), name(other)));
   }
 
@@ -93,6 +95,12 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
   }
 }
 
+/** A short word such as "db" occurs in many UUIDs by chance, so only the beginning of a UUID counts. */
+function hasWord(text, word) {
+  const keepIfTyped = (uuid) => (word.includes(uuid.slice(0, MIN_UUID_PREFIX)) ? uuid : " ");
+  return text.replace(UUID, keepIfTyped).includes(word);
+}
+
 /** Returns what an empty list shows: a title, a sentence, and the first step. */
 export const firstStep = (title, text, step) => h("div", { class: "card empty" }, h("h2", null, title), h("p", null, text), step);
 
@@ -107,18 +115,31 @@ export function named(items, noun) {
   return items.length > 2 ? plural(items.length, noun) : items.map(fullName).join(" and ");
 }
 
+/** Returns a line with the names that named() only counts. */
+export const nameList = (items) => items.length > 2 && h("strong", { class: "line" }, items.map(fullName).join(", "));
+
+/** Returns a line that names the snapshots that a deletion includes. */
+export const snapshotLoss = (snapshots) => snapshots.length > 0 && h("span", { class: "line" }, "These snapshots are deleted: ",
+  snapshots.map(({ namespace, instance_name: instance, name }) => fullName({ namespace, name: `${instance}/${name}` })).join(", "));
+
 /**
- * Returns a function that does `change` to each of the `items`, and then throws an error that names the failures.
- * If it is called again, it repeats only these.
+ * Returns a `submit` for ask() that does `change` to each of the `items`, and then throws an error that names the failures.
+ * If it is called again, it repeats only these. After Cancel, it begins no further item, and its error says what was done.
  */
 export function forEach(items, change) {
-  let left = items;
-  return async () => {
+  const done = new Set();
+  return async (_form, signal, report) => {
     const failures = [];
-    for (const item of left) await change(item).catch((error) => failures.push({ item, error }));
-    left = failures.map(({ item }) => item);
-    const reasons = failures.slice(0, 3)
-      .map(({ item, error }) => (items.length > 1 ? `${fullName(item)}: ${error.message}` : error.message));
-    if (left.length > 0) throw new Error(`${items.length > 1 ? `${left.length} of ${items.length} failed. ` : ""}${reasons.join("; ")}`);
+    for (const item of items.filter((one) => !done.has(one))) {
+      if (signal?.aborted) break;
+      if (items.length > 1) report?.("Done", done.size, items.length, String);
+      await change(item).then(() => done.add(item),
+        ({ message }) => failures.push(items.length > 1 ? `${fullName(item)}: ${message}` : message));
+    }
+    const reasons = failures.slice(0, 3).join("; ");
+    if (signal?.aborted) {
+      throw new Error(`Cancelled after ${done.size} of ${items.length}. Done: ${[...done].map(fullName).join(", ") || "none"}. ${reasons}`);
+    }
+    if (failures.length > 0) throw new Error(`${items.length > 1 ? `${failures.length} of ${items.length} failed. ` : ""}${reasons}`);
   };
 }

@@ -8,7 +8,7 @@ import { ask, confirm } from "./dialog.js";
 import { field, h, link, plural } from "./dom.js";
 import { askNewLinks, invitePeople } from "./invite.js";
 import { askLimits, limitsOf } from "./limits.js";
-import { forEach, makeList, named } from "./list.js";
+import { forEach, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { session } from "./session.js";
 
 const PERIOD = 5000; // Each namespace with a quota takes a call.
@@ -88,10 +88,12 @@ async function removeOne({ name }) {
 
 async function remove(spaces, { changed }) {
   const names = named(spaces, "namespace");
-  const instances = (await get("/instances")).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
+  const contentOf = async (route) => (await get(route)).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
+  const [instances, snapshots] = await Promise.all(["/instances", "/named-snapshots"].map(contentOf));
   const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
-    `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. ` +
-      "It cannot be undone.",
+    [nameList(spaces),
+      `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. `,
+      "It cannot be undone.", snapshotLoss(snapshots)],
     forEach(spaces, removeOne));
   if (!done) return;
   changed(`Deleted ${names}`);

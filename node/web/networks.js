@@ -7,7 +7,7 @@ import { ask, confirm } from "./dialog.js";
 import { dnsRecordsOf } from "./dns.js";
 import { badge, copyable, facts, field, h, link, morph, table, tick } from "./dom.js";
 import { eventsOf } from "./events.js";
-import { firstStep, forEach, makeList, named, namespaceColumn } from "./list.js";
+import { firstStep, forEach, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
 import { session } from "./session.js";
 
@@ -144,7 +144,7 @@ async function remove(networks, { changed, say }) {
   if (networks.length === 0) return say("None of these can be deleted");
   const names = named(networks, "network");
   const waiting = [];
-  const done = await confirm("Delete", names, "A network in use is deleted with the last of its instances.",
+  const done = await confirm("Delete", names, [nameList(networks), "A network in use is deleted with the last of its instances."],
     forEach(networks, async ({ uuid }) => {
     const left = await call("DELETE", path("networks", uuid));
     if (left.state === "delete-wait") waiting.push(`Network ${left.name} waits for ${users(left)}`);

@@ -6,7 +6,7 @@ import { call, path } from "./api.js";
 import { action } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { field, h, link } from "./dom.js";
-import { forEach, named } from "./list.js";
+import { forEach, nameList, named } from "./list.js";
 import { askNewPassword } from "./password.js";
 import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
@@ -41,7 +41,7 @@ async function perform(chosen, instances, { act, changed, say }) {
   if (chosen.question) return await chosen.question(fitting) && changed(`${chosen.done} ${names}`);
   const run = forEach(fitting, (one) => send(chosen, one));
   if (!chosen.loss) return act(run, `${chosen.done} ${names}`);
-  return await confirm(chosen.text, names, chosen.loss, run) && changed(`${chosen.done} ${names}`);
+  return await confirm(chosen.text, names, [nameList(fitting), chosen.loss], run) && changed(`${chosen.done} ${names}`);
 }
 
 function buttonsFor(names, instance, tools, props) {

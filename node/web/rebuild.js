@@ -4,7 +4,7 @@
 import { call, dryRun, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { duration, h } from "./dom.js";
-import { forEach, named } from "./list.js";
+import { forEach, nameList, named } from "./list.js";
 import { session } from "./session.js";
 
 let isAsking = false; // A second click during the dry run must not open a second question.
@@ -59,9 +59,10 @@ export async function askToReplace(question, instances) {
   };
   const run = instances.length === 1 ? () => replace(instances[0]) : forEach(instances, replace);
   const problems = [...shown, ...refusals].map((text) => h("p", { class: "problem" }, text));
-  return await ask(title, [content, !question.isHarmless && fateOf(verb, trials), problems], button, ({ elements }) => {
-    body = bodyOf(elements);
-    return run();
+  const fields = [nameList(instances), content, !question.isHarmless && fateOf(verb, trials), problems];
+  return await ask(title, fields, button, (form, ...progress) => {
+    body = bodyOf(form.elements);
+    return run(form, ...progress);
   }, !question.isHarmless) && made;
 }
 

@@ -53,6 +53,41 @@ class Forms(InBrowser, NodeTest):
         answer = self.client.bare("GET", "/", headers={"Accept": "text/html"})
         self.assertEqual((200, True), (answer.status, "instance-execute" in answer.text))
 
+    def test_cancel_stops_before_the_next_row(self) -> None:
+        names = ["doomed1", "doomed2", "doomed3"]
+        for name in names:
+            self.admin.call("POST", "/auth/namespaces", {"namespace": name})
+            self.addCleanup(self.admin.request, "DELETE", f"/auth/namespaces/{name}")
+        self.log_in("system", SYSTEM_KEY)
+        self.view("namespaces")
+        self.browser.wait_text("doomed3")
+        self.browser.fill("filter", "doomed")
+        self.browser.click("Select all", "input")
+        self.browser.click("Delete", ".chosen button")
+        self.browser.wait_text(", ".join(names))
+        self.browser.js("""{ const send = fetch, held = new Promise((resolve) => { window.release = resolve; });
+          window.fetch = (...request) => held.then(() => send(...request)); }""")
+        self.browser.click("Delete", "dialog button")
+        self.browser.wait_text("Done: 0 of 3")
+        self.browser.click("Cancel")
+        self.browser.wait("!document.querySelector('dialog')")
+        self.browser.js("release()")
+        self.browser.wait_text("Cancelled after 1 of 3. Done: doomed1.")
+        left = [one["name"] for one in self.admin.call("GET", "/auth/namespaces") if one["name"] in names]
+        self.assertCountEqual(names[1:], left)
+
+    def test_the_filter_needs_eight_digits_of_a_uuid_and_a_question_names_snapshots(self) -> None:
+        uuid = self.client.wait(self.client.create("box")["uuid"], "created")["uuid"]
+        self.client.take_named_snapshot(uuid, "last")
+        self.log_in("system", SYSTEM_KEY)
+        self.view("instances")
+        for word, found in ((uuid[:7], []), (uuid[:8], ["box"]), (uuid[-12:], []), (uuid, ["box"])):
+            self.browser.fill("filter", word)
+            self.browser.wait_texts("tbody th", found)
+        self.view("namespaces", self.client.namespace)
+        self.browser.pick("Delete")
+        self.browser.wait_text(f"These snapshots are deleted: {self.client.namespace}/box/last")
+
     def test_a_refresh_leaves_the_answer_of_a_copy_button(self) -> None:
         self.log_in("system", SYSTEM_KEY)
         self.browser.js("""import("/ui/dom.js").then(async ({ copyButton, h, morph }) => {
