@@ -58,7 +58,6 @@ struct InstanceSpec : InstanceSettings {
   std::string password_hash = {};  ///< for the login user, as in /etc/shadow; empty: none
   std::vector<InterfaceSpec> interfaces = {};  ///< not stored: see Instance::interfaces
   std::vector<InstancePortCreate> ports = {};  ///< not stored: see InterfaceSpec::published
-  std::int64_t delete_after_s = 0;             ///< not stored: see Instance::delete_at
 
   std::string ImageNameOf(std::size_t disk) const {
     return disk < image_names.size() ? image_names[disk] : "";
@@ -138,12 +137,9 @@ struct Instance {
   std::int64_t version = 0;
   bool leased = false;  ///< it ends when nobody renews its lease
   Membership member = {};
-  std::string idempotency_key = {}, body_digest = {};  ///< only for InstanceStore::Create()
   std::int64_t disk_gb = 0;  ///< of all disks, with the sizes of images as far as they are known
   /// The node that has yet to stop the guest of its predecessor. Until then it is not built.
   NodeId waits_for_node = {};
-  /// Only for InstanceStore::Create(): the predecessor's disks take so much room on its node.
-  std::int64_t old_disks_gb = 0;
   /// The transaction that creates it chooses these. It prefers those that are set already.
   HeldDevices devices = {};
   std::int64_t memory_surcharge_mb = 0;  ///< see Hardware::SurchargeFor()

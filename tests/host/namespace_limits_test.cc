@@ -133,7 +133,7 @@ TEST_CASE("InstanceStore: an instance is deleted when its time is over, unless i
           "[host]") {
   TestStore store;
   Instance wanted = store.Wanted();
-  wanted.spec.delete_after_s = 100;
+  wanted.spec.lifetime_s = 100;
   const auto made = store.Record(wanted);
   REQUIRE(made);
   CHECK(made->delete_at > 0);

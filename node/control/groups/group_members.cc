@@ -21,7 +21,7 @@ using nlohmann::json;
 json HiddenPartsOf(const Instance& parsed, const json& request) {
   json floats = json::array();
   for (const InterfaceSpec& nic : parsed.spec.interfaces) floats.push_back(nic.floating);
-  return json::array({floats, parsed.spec.delete_after_s, request.value(kRevision, json())});
+  return json::array({floats, LifetimeOf(parsed), request.value(kRevision, json())});
 }
 
 std::vector<Artifact> ImagesFetchedBefore(Context& context, const Instance& member) {

@@ -171,8 +171,7 @@ Result<bool> BecomesUndo(Context& context, const Instance& old, const Instance& 
 }
 
 /// Adds to `wanted` what each successor gets from `old`.
-Result<void> Inherit(Context& context, const Instance& old, const ChangeView& change,
-                     bool becomes_undo, Instance& wanted) {
+Result<void> Inherit(Context& context, const Instance& old, bool becomes_undo, Instance& wanted) {
   if (!ContinuesGuest(wanted) && wanted.spec.has_config_drive())
     wanted.spec.password_hash = old.spec.password_hash;
   TRY(CheckNodesUnderstand(context.store.nodes, wanted));
@@ -187,10 +186,6 @@ Result<void> Inherit(Context& context, const Instance& old, const ChangeView& ch
     wanted.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
   }
   KeepOpenPorts(old, wanted);
-  if (!HasNewLifetime(change.differences)) {
-    wanted.spec.delete_after_s = 0;
-    wanted.delete_at = old.delete_at;
-  }
   return {};
 }
 
@@ -204,14 +199,14 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
   }
   TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
   const bool becomes_undo = TRY(BecomesUndo(context, old, wanted));
-  TRY(Inherit(context, old, change, becomes_undo, wanted));
+  TRY(Inherit(context, old, becomes_undo, wanted));
   const bool all_know_undo = TRY(context.store.nodes.OlderThan(store::kRestoreSchema)).empty();
   const bool all_nodes_know =
       all_know_undo || TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
   wanted.spec.keeps_old_disks = all_nodes_know && becomes_undo;
   const bool waits = all_nodes_know && MayRun(old) && !LeavesGuestBehind(context, old, wanted);
   const Placement placement = TRY(PlaceSuccessor(context, old, wanted, all_nodes_know));
-
+  const store::Handover handover{waits, !HasNewLifetime(change.differences)};
   bool lacks_snapshot = false;
   const auto record = [&](Context& within) -> Result<Instance> {
     TRY(within.store.instances.Lock(old));
@@ -219,7 +214,7 @@ Result<Instance> Replace(Context& context, const Request& request, const Instanc
     const auto snapshots = TRY(within.store.snapshots.List(old, /*with_named=*/true));
     if (!snapshots.empty())
       lacks_snapshot = TRY(store::KeepDisksFor(within.store.database, snapshots.back().blob));
-    TRY(within.store.instances.Replace(old, wanted, placement, waits));
+    TRY(within.store.instances.Replace(old, wanted, placement, handover));
     const bool offers_undo = all_know_undo && wanted.spec.keeps_old_disks;
     change.undo_s = offers_undo ? TRY(within.store.undos.Offer(old, wanted.uuid)) : 0;
     TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
@@ -267,8 +262,7 @@ Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance&
   }
   TRY(Expose(context, is.uuid, wanted.spec.interfaces));
   TRY(ChangeMetadata(store, store::kInstanceMetadata, is.uuid.value, is.metadata, wanted.metadata));
-  if (HasNewLifetime(differences))
-    TRY(store.instances.DeleteAfter(is.uuid, wanted.spec.delete_after_s));
+  if (HasNewLifetime(differences)) TRY(store.instances.DeleteAfter(is.uuid, LifetimeOf(wanted)));
   TRY(store.instances.RecordRequest(is.uuid, wanted));
   context.wake(is.node);
   WakeHolder(context);
@@ -303,7 +297,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
   if (change.verdict != ChangeVerdict::kReplace)
     WarnOfKeptNames(request, instance.spec, wanted.spec);
   if (change.verdict == ChangeVerdict::kInPlace) {
-    const std::int64_t lifetime = wanted.spec.delete_after_s;
+    const std::int64_t lifetime = LifetimeOf(wanted);
     change.loses_disks =
         HasNewLifetime(change.differences) && lifetime > 0 && lifetime < kShortestNoticeS;
     if (change.loses_disks && !TRY(ReadField<bool>(request.body, "replace"))) {

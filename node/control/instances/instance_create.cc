@@ -48,12 +48,13 @@ Result<std::vector<DeviceHolder>> HoldersBesides(Context& context, const Instanc
 }
 
 /// Most instances need only the transaction of InstanceStore::Create().
-Result<Instance> Record(Context& context, const Instance& wanted, const Placement& placement) {
+Result<Instance> Record(Context& context, const Instance& wanted, const Placement& placement,
+                        const Repeatable& repeatable) {
   if (std::ranges::none_of(wanted.spec.interfaces, HasPorts))
-    return context.store.instances.Create(wanted, placement);
+    return context.store.instances.Create(wanted, placement, {}, repeatable);
   return Together<Instance>(context, store::Finish::kCommit,
                             [&](Context& within) -> Result<Instance> {
-                              TRY(within.store.instances.Create(wanted, placement));
+                              TRY(within.store.instances.Create(wanted, placement, {}, repeatable));
                               TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
                               return within.store.instances.Find(wanted.uuid);
                             });
@@ -121,22 +122,20 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
   WarnOfIgnored(context.architecture, parsed.spec, request.warnings);
-  parsed.idempotency_key = repeatable.key;
-  parsed.body_digest = repeatable.body;
   PlacedInstance placed;
   if (TRY(ReadField<bool>(request.body, "password")))
     placed.password = TRY(GivePassword(parsed.spec));
   TRY(WarnOfMissingDisks(context, request, parsed.spec));
-  TRY(WithDefaultNetwork(context, request.caller, parsed.spec,
-                         [&](Context& within) -> Result<void> {
-                           Instance wanted = parsed;
-                           TRY(LookUp(within, request.caller, wanted));
-                           TRY(CheckNodesUnderstand(within.store.nodes, wanted));
-                           placed.placement = TRY(RankNew(within, wanted));
-                           placed.instance = TRY(Record(within, wanted, placed.placement));
-                           WakeFor(within, placed.instance);
-                           return {};
-                         }));
+  TRY(WithDefaultNetwork(
+      context, request.caller, parsed.spec, [&](Context& within) -> Result<void> {
+        Instance wanted = parsed;
+        TRY(LookUp(within, request.caller, wanted));
+        TRY(CheckNodesUnderstand(within.store.nodes, wanted));
+        placed.placement = TRY(RankNew(within, wanted));
+        placed.instance = TRY(Record(within, wanted, placed.placement, repeatable));
+        WakeFor(within, placed.instance);
+        return {};
+      }));
   WarnOfFewCpus(context, request, placed.instance);
   return placed;
 }

@@ -34,11 +34,7 @@ void WakeFor(const Context& context, const Instance& instance);
 /// Returns kNotReady if the instance has no domain that could be read or changed.
 Result<void> CheckIsCreated(const Instance& instance);
 
-/// These digests identify a call that may be repeated: see InstanceStore::FindRepeated().
-struct Repeatable {
-  std::string key = {};
-  std::string body = {};
-};
+using store::Repeatable;
 
 struct PlacedInstance {
   Instance instance;

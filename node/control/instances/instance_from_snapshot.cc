@@ -218,7 +218,7 @@ Result<Instance> DescribeClone(Context& context, const Request& request,
   LeaveLabFile(wanted);
   spec.lineage = spec.guest_id = {};
   spec.user_data.reset();  // cloud-init would run it again.
-  spec.lifetime_s = spec.delete_after_s = asked.delete_after_s;
+  spec.lifetime_s = asked.delete_after_s;
   if (asked.ssh_key) TRY(AddSshKeys(*asked.ssh_key, spec));
   if (!spec.has_config_drive()) {
     request.warnings.push_back(fmt::format(

@@ -163,7 +163,6 @@ Result<Instance> ParseInstanceRequest(const json& body, const Caller& caller) {
   spec.disks = request.disks;
   spec.devices = TRY(ReadDeviceModels(request.devices));
   if (request.placed_on) spec.placed_on = NodeId(*request.placed_on);
-  spec.delete_after_s = request.delete_after_s;
   spec.lifetime_s = request.delete_after_s;
   spec.ports = request.ports;
   instance.leased = request.lease;

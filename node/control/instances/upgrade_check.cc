@@ -40,7 +40,7 @@ Result<void> CheckAllKnow(const store::NodeStore& nodes, int step, const std::st
 }  // namespace
 
 Result<void> CheckNodesUnderstand(const store::NodeStore& nodes, const Instance& wanted) {
-  if (wanted.spec.delete_after_s > 0 || std::ranges::any_of(wanted.spec.interfaces, HasPorts))
+  if (LifetimeOf(wanted) > 0 || std::ranges::any_of(wanted.spec.interfaces, HasPorts))
     TRY(nodes.CheckAllKnow(store::kSharingSchema));
   if (wanted.leased || wanted.spec.spare_disk_gb > 0) TRY(nodes.CheckAllKnow(store::kLeaseSchema));
   // An older node gives no instance the agent, and every instance Hyper-V's enlightenments.

@@ -43,7 +43,7 @@ tl::unexpected<Error> NoFreePort(const NodeId& node, const PortRange& ports) {
               ports.last);
 }
 
-Result<void> InsertInstance(Session& session, const Instance& made) {
+Result<void> InsertInstance(Session& session, const Instance& made, const Repeatable& repeatable) {
   TRY(session.Execute(
       "INSERT INTO instances (uuid, name, namespace, node, state, error_message, power_state,"
       " cpus, memory_mb, disk_gb, spec, metadata, request_id, delete_at, group_uuid, made_from,"
@@ -57,10 +57,10 @@ Result<void> InsertInstance(Session& session, const Instance& made) {
       made.waits_for_node, ToString(made.devices), made.memory_surcharge_mb, made.undo.instance,
       made.undo.node, made.undo.until, made.disks_from, made.login.user, made.login.host_keys,
       made.login.from_agent, made.power_wanted));
-  if (made.idempotency_key.empty()) return {};
+  if (repeatable.key.empty()) return {};
   TRY(session.Execute(
       "INSERT INTO idempotency_keys (key_digest, body_digest, instance_uuid) VALUES (?, ?, ?)",
-      made.idempotency_key, made.body_digest, made.uuid));
+      repeatable.key, repeatable.body, made.uuid));
   return {};
 }
 
@@ -82,6 +82,19 @@ Limits NeedsToCheck(const Instance& made, const Instance* predecessor) {
   return needs;
 }
 
+/// Returns the space that the old disks keep on the node of `made`. In an undo, both sets of disks
+/// are there already.
+std::int64_t KeptDisksGb(const Instance& made, const Instance* predecessor) {
+  if (predecessor == nullptr || predecessor->node != made.node) return 0;
+  return made.spec.keeps_old_disks && made.disks_from.empty() ? DiskTotalGb(*predecessor) : 0;
+}
+
+Result<double> NewDeadline(Session& session, const InstanceSpec& spec) {
+  const std::int64_t lifetime = spec.lifetime_s.value_or(0);
+  if (lifetime == 0) return 0.0;
+  return TRY(session.Query("SELECT UNIX_TIMESTAMP(NOW(6)) + ?", lifetime)).at(0).Real(0);
+}
+
 Result<void> InsertDisks(Session& session, Instance& made) {
   int position = 0;
   for (InstanceDisk& disk : made.disks) {
@@ -100,7 +113,12 @@ Result<void> InsertDisks(Session& session, Instance& made) {
 }  // namespace
 
 Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& placement,
-                                       const First& first, const Instance* predecessor) {
+                                       const First& first, const Repeatable& repeatable) {
+  return CreateOnAny(wanted, placement, {.first = first, .repeatable = repeatable});
+}
+
+Result<Instance> InstanceStore::CreateOnAny(const Instance& wanted, const Placement& placement,
+                                            const Creation& creation) {
   json passed_over = json::array();
   std::string refusals;
   Reason reason = Reason::kNoRoom;
@@ -114,7 +132,7 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
     placed.extra["node"] = choice.node.value;
     placed.extra["passed_over"] = passed_over;
     bool refused = false;
-    auto made = CreateOn(instance, first, predecessor, placed, refused);
+    auto made = CreateOn(instance, creation, placed, refused);
     if (!refused || wanted.spec.placed_on) return made;
     if (made.error().reason == Reason::kDeviceBusy) reason = Reason::kDeviceBusy;
     const std::string& why = made.error().message;
@@ -127,28 +145,24 @@ Result<Instance> InstanceStore::Create(const Instance& wanted, const Placement& 
       Because(reason, sf::Fail(Code::kNoCapacity, "no node has room any more: {}", refusals)));
 }
 
-Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& first,
-                                         const Instance* predecessor, const Event& placed,
-                                         bool& refused) {
+Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const Creation& creation,
+                                         const Event& placed, bool& refused) {
   auto created = database_.Transaction<Instance>([&](Session& session) -> Result<Instance> {
     Instance made = wanted;
     refused = false;
     const Limits limits = TRY(LockNamespace(session, made.spec.name_space));
-    if (first) TRY(first(session, made));
-    TRY(CheckLimits(session, made.spec.name_space, limits, NeedsToCheck(made, predecessor)));
+    if (creation.first) TRY(creation.first(session, made));
+    TRY(CheckLimits(session, made.spec.name_space, limits,
+                    NeedsToCheck(made, creation.predecessor)));
     refused = true;  // until the resources of the node are claimed
     TRY(ClaimDevices(session, made, /*locks=*/!database_.rehearses()));
-    TRY(ClaimCapacity(session, made));
-    if (made.spec.delete_after_s > 0) {
-      made.delete_at =
-          TRY(session.Query("SELECT UNIX_TIMESTAMP(NOW(6)) + ?", made.spec.delete_after_s))
-              .at(0)
-              .Real(0);
-    }
+    TRY(ClaimCapacity(session, made, KeptDisksGb(made, creation.predecessor)));
+    made.delete_at = creation.keeps_deadline ? creation.predecessor->delete_at
+                                             : TRY(NewDeadline(session, made.spec));
     refused = false;
     TRY(CheckDeviceLimit(session, made, limits));
     refused = true;
-    TRY(InsertInstance(session, made));
+    TRY(InsertInstance(session, made, creation.repeatable));
     TRY(ClaimPorts(session, made));
     refused = false;
     TRY(InsertDisks(session, made));
@@ -164,7 +178,8 @@ Result<Instance> InstanceStore::CreateOn(const Instance& wanted, const First& fi
   return created;
 }
 
-Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& wanted) const {
+Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& wanted,
+                                          std::int64_t kept_gb) const {
   const bool grows = wanted.spec.cpus == 0;  // The instance has its place already.
   // The node's row is the lock of its capacity and its ports. A dry run may take seconds, in which
   // it must not hold up the node's heartbeat.
@@ -190,8 +205,7 @@ Result<void> InstanceStore::ClaimCapacity(Session& session, const Instance& want
       {"cpus", wanted.spec.cpus, used[0].Integer(0), node[0].Integer(0)},
       {"MB of memory", wanted.spec.memory_mb + wanted.memory_surcharge_mb + overhead,
        used[0].Integer(1), node[0].Integer(1)},
-      {"GB of disk", DiskTotalGb(wanted) + wanted.old_disks_gb, used[0].Integer(2),
-       node[0].Integer(2)},
+      {"GB of disk", DiskTotalGb(wanted) + kept_gb, used[0].Integer(2), node[0].Integer(2)},
   };
   for (const Room& room : rooms) {
     if (room.wanted > 0 && room.used + room.wanted > room.limit) {
@@ -235,26 +249,22 @@ Result<int> InstanceStore::NextFreePort(Session& session, const NodeId& node, in
 }
 
 Result<Instance> InstanceStore::Replace(const Instance& old, const Instance& wanted,
-                                        const Placement& placement, bool waits) {
-  return Create(
+                                        const Placement& placement, Handover handover) {
+  const auto end_old = [&](Session& session, Instance& made) -> Result<void> {
+    if (made.spec.keeps_old_disks) TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
+    if (handover.waits || (made.node == old.node && made.spec.keeps_old_disks))
+      made.waits_for_node = old.node;
+    TRY(PassInterfaces(session, old.uuid, made));
+    TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
+    TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
+    // Without a tombstone, the old disks are never deleted, but at most set aside. After an
+    // unfinished undo, the disks that their owner wanted back may have either UUID.
+    if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);
+    return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
+  };
+  return CreateOnAny(
       wanted, placement,
-      [&](Session& session, Instance& made) -> Result<void> {
-        if (made.spec.keeps_old_disks)
-          TRY(RoomFor(session, old.spec.name_space, Leftover::kLostDisks));
-        const bool stays = made.node == old.node;
-        if (waits || (stays && made.spec.keeps_old_disks)) made.waits_for_node = old.node;
-        // In an undo, both sets of disks are there already.
-        if (stays && made.spec.keeps_old_disks && made.disks_from.empty())
-          made.old_disks_gb = DiskTotalGb(old);
-        TRY(PassInterfaces(session, old.uuid, made));
-        TRY(BeginDeletion(session, events_, old.uuid, "instance rebuilt as " + made.uuid.value));
-        TRY(EndInstance(session, events_, old.uuid, "instance deleted"));
-        // Without a tombstone, the old disks are never deleted, but at most set aside. After an
-        // unfinished undo, the disks that their owner wanted back may have either UUID.
-        if (old.is_unfinished_undo()) return RemoveTombstone(session, old.disks_from.value);
-        return made.spec.keeps_old_disks ? Result<void>() : AddTombstone(session, old.uuid.value);
-      },
-      &old);
+      {.first = end_old, .predecessor = &old, .keeps_deadline = handover.keeps_deadline});
 }
 
 Result<void> InstanceStore::Revive(const Instance& instance) {

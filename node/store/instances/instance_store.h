@@ -50,6 +50,18 @@ struct InstanceFilter {
   std::vector<InstanceId> among = {};  ///< only these; empty: all
 };
 
+/// These digests identify a call that may be repeated: see InstanceStore::FindRepeated().
+struct Repeatable {
+  std::string key = {};
+  std::string body = {};
+};
+
+/// How a successor follows its predecessor.
+struct Handover {
+  bool waits = false;           ///< It is not built before the old node has stopped the old guest.
+  bool keeps_deadline = false;  ///< Otherwise, its own lifetime begins now.
+};
+
 /// The instances in MySQL. Only these rows durably record which instances should exist, and on
 /// which node.
 ///
@@ -68,11 +80,10 @@ class InstanceStore {
   /// `first` begins the transaction, and may give the instance interfaces that exist already.
   using First = std::function<Result<void>(Session&, Instance& made)>;
   Result<Instance> Create(const Instance& wanted, const Placement& placement,
-                          const First& first = {}, const Instance* predecessor = nullptr);
-  /// The same, but `old` ends, and `wanted` gets those of its interfaces that fit. With `waits`,
-  /// it is not built before the node of `old` has stopped that guest.
+                          const First& first = {}, const Repeatable& repeatable = {});
+  /// The same, but `old` ends, and `wanted` gets those of its interfaces that fit.
   Result<Instance> Replace(const Instance& old, const Instance& wanted, const Placement& placement,
-                           bool waits);
+                           Handover handover);
   /// Lets the successor with this id be built.
   Result<void> RecordPredecessorStopped(const InstanceId& id);
   /// Within Store::Together(), keeps others from changing it. kNotReady if they have done so.
@@ -151,10 +162,21 @@ class InstanceStore {
   Result<std::int64_t> Reap(double age_s, int limit);
 
  private:
+  struct Creation {
+    First first = {};
+    Repeatable repeatable = {};
+    const Instance* predecessor = nullptr;
+    bool keeps_deadline = false;
+  };
+
+  Result<Instance> CreateOnAny(const Instance& wanted, const Placement& placement,
+                               const Creation& creation);
   /// `refused`: only this node cannot take it, so another may.
-  Result<Instance> CreateOn(const Instance& wanted, const First& first, const Instance* predecessor,
-                            const Event& placed, bool& refused);
-  Result<void> ClaimCapacity(Session& session, const Instance& wanted) const;
+  Result<Instance> CreateOn(const Instance& wanted, const Creation& creation, const Event& placed,
+                            bool& refused);
+  /// The node also needs space for `kept_gb` of a predecessor's disks.
+  Result<void> ClaimCapacity(Session& session, const Instance& wanted,
+                             std::int64_t kept_gb = 0) const;
   /// Gives the instance ports for its console and its screen.
   Result<void> ClaimPorts(Session& session, Instance& instance) const;
   /// The first free port of `node` from `from` on, and then from the beginning of the range.
