@@ -38,6 +38,7 @@ sf_library(sf_control
   nodes/nodes.cc
   networks/lans.cc
   instances/earlier_guest.cc
-  instances/instance_from_snapshot.cc)
+  instances/instance_from_snapshot.cc
+  instances/ranking.cc)
 target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

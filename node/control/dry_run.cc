@@ -15,6 +15,7 @@
 #include "node/control/instances/instance_change.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/instances/ranking.h"
 #include "node/control/instances/successor.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"

@@ -8,6 +8,7 @@
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/instances/ranking.h"
 #include "node/control/instances/successor.h"
 #include "node/types/instance.h"
 

@@ -16,6 +16,7 @@
 #include "node/control/images/image_names.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
+#include "node/control/instances/ranking.h"
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"

@@ -19,6 +19,7 @@
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
+#include "node/control/instances/ranking.h"
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"

@@ -2,8 +2,6 @@
 #include "node/control/instances/instance_create.h"
 
 #include <algorithm>
-#include <chrono>
-#include <map>
 
 #include "node/base/fields.h"
 #include "node/base/uuid.h"
@@ -12,12 +10,10 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/password.h"
-#include "node/control/instances/scheduler.h"
+#include "node/control/instances/ranking.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
-#include "node/store/access/namespace_limits.h"
-#include "node/store/instances/device_claims.h"
 #include "node/types/codec.h"
 #include "node/types/error.h"
 #include "node/types/side_channels.h"
@@ -33,20 +29,6 @@ Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   return CheckMayChooseMacs(context, caller, wanted.spec);
 }
 
-/// Returns the instances that have devices, if `wanted` needs one. A namespace that may have no
-/// devices is refused here, so that no client waits for a busy device in vain.
-Result<std::vector<DeviceHolder>> HoldersBesides(Context& context, const Instance& wanted,
-                                                 const Instance* leaving) {
-  if (wanted.spec.devices.empty()) return std::vector<DeviceHolder>();
-  const NamespaceId& owner = wanted.spec.name_space;
-  TRY(store::CheckMayHaveDevices(owner, TRY(context.store.namespaces.Find(owner)).limits, 1));
-  auto holders = TRY(context.store.instances.DeviceHolders());
-  std::erase_if(holders, [leaving](const DeviceHolder& holder) {
-    return leaving != nullptr && holder.instance == leaving->uuid;
-  });
-  return holders;
-}
-
 /// Most instances need only the transaction of InstanceStore::Create().
 Result<Instance> Record(Context& context, const Instance& wanted, const Placement& placement,
                         const Repeatable& repeatable) {
@@ -58,64 +40,6 @@ Result<Instance> Record(Context& context, const Instance& wanted, const Placemen
                               TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
                               return within.store.instances.Find(wanted.uuid);
                             });
-}
-
-Result<Placement> RankAmong(std::vector<NodeRecord> nodes, const store::Picture& rows,
-                            Context& context, const Instance& wanted, const Instance* leaving) {
-  const auto cluster = context.cluster();
-  for (NodeRecord& node : nodes) {
-    CorrectState(node, *cluster);
-    if (leaving != nullptr && leaving->node == node.name)
-      node.limit += RoomOf(*leaving, node.overhead_mb);
-  }
-  std::vector<Neighbour> neighbours;
-  if (wanted.metadata.contains("affinity")) {
-    neighbours = TRY(context.store.instances.Tagged(wanted.spec.name_space));
-    if (leaving != nullptr)
-      std::erase_if(neighbours,
-                    [leaving](const Neighbour& one) { return one.uuid == leaving->uuid; });
-  }
-  std::map<NodeId, std::int64_t> members;
-  if (!wanted.member.group.empty()) {
-    for (const auto* member : rows.List(store::InstanceFilter{.group = wanted.member.group})) {
-      if (IsThere(*member)) ++members[member->node];
-    }
-  }
-  auto holders = TRY(HoldersBesides(context, wanted, leaving));
-  auto bridges = TRY(BridgesFor(context, wanted.spec));
-  return Place(wanted,
-               {nodes, *cluster, neighbours, members, std::move(holders), std::move(bridges)});
-}
-
-/// Cached rows may choose a node, because the database checks that choice again.
-std::optional<Placement> TryToRank(const store::Picture& rows, Context& context,
-                                   const Instance& wanted, const Instance* leaving) {
-  auto placement = RankAmong(rows.nodes, rows, context, wanted, leaving);
-  if (!placement) return std::nullopt;
-  return *std::move(placement);
-}
-
-/// Nothing checks a refusal again, and a node may just have started, been undrained, or gained
-/// room.
-Result<Placement> RankOrRefuse(const store::FreshRows& rows, Context& context,
-                               const Instance& wanted, const Instance* leaving) {
-  return RankAmong(rows->nodes, *rows, context, wanted, leaving);
-}
-
-/// No client may wait for a node with a request that its quota would then refuse.
-Result<Placement> RankNew(Context& context, const Instance& wanted) {
-  auto placement = Rank(context, wanted);
-  if (placement || !IsTemporary(placement.error().shortage)) return placement;
-  const NamespaceId& owner = wanted.spec.name_space;
-  Limits needs = store::NeedsOf(wanted);
-  needs["devices"] = std::ssize(wanted.spec.devices);
-  const std::string excess =
-      store::FindExcess(TRY(context.store.namespaces.Find(owner)).limits, needs);
-  if (excess.empty()) return placement;
-  placement.error().shortage = Shortage::kPermanent;
-  placement.error().message +=
-      fmt::format("; the request also exceeds the limit of namespace {} for {}", owner, excess);
-  return placement;
 }
 
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
@@ -160,32 +84,6 @@ Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
   Instance wanted = TRY(ParseInstanceRequest(body, caller));
   TRY(LookUp(context, caller, wanted));
   return wanted;
-}
-
-Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving) {
-  // The cache does not have the changes of an open transaction, and must not be read within one.
-  if (context.store.database.is_nested()) {
-    auto nodes = TRY(context.store.nodes.List());
-    return RankAmong(std::move(nodes), *context.rows.Last(), context, wanted, leaving);
-  }
-  const auto cached = TRY(context.rows.Known(store::Heartbeats::kNeeded));
-  if (auto placement = TryToRank(*cached, context, wanted, leaving)) return *std::move(placement);
-  return RankOrRefuse(TRY(context.rows.Fresh(store::Heartbeats::kNeeded)), context, wanted,
-                      leaving);
-}
-
-void WarnOfFewCpus(const Context& context, const Request& request, const Instance& instance) {
-  const auto rows = context.rows.Last();
-  const NodeRecord* largest = nullptr;
-  for (const NodeRecord& node : rows->nodes) {
-    if (!instance.node.empty() && node.name != instance.node) continue;
-    if (!node.hardware.HasFewerCpusThan(instance.spec.cpus)) return;
-    if (largest == nullptr || node.hardware.cpus > largest->hardware.cpus) largest = &node;
-  }
-  if (largest == nullptr) return;
-  request.warnings.push_back(
-      fmt::format("the guest has {} CPUs, but node {} has only {}, so it may be slow: use fewer",
-                  instance.spec.cpus, largest->name, largest->hardware.cpus));
 }
 
 // Addresses and ports are released first, so that another interface can take them.

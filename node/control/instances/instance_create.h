@@ -18,12 +18,6 @@ Result<void> ChooseDefaults(const Context& context, Instance& wanted);
 Result<Instance> DescribeInstance(Context& context, const nlohmann::json& body,
                                   const Caller& caller);
 
-/// Chooses the nodes for `wanted`, as if `leaving` were gone.
-Result<Placement> Rank(Context& context, const Instance& wanted, const Instance* leaving = nullptr);
-
-/// Warns if the guest has more CPUs than its node. If it has no node yet, the largest one counts.
-void WarnOfFewCpus(const Context& context, const Request& request, const Instance& instance);
-
 /// Gives the interfaces of the instance `id` the floating addresses and the ports of `wanted`.
 Result<void> Expose(Context& context, const InstanceId& id,
                     const std::vector<InterfaceSpec>& wanted);

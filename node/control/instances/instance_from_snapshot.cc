@@ -15,6 +15,7 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/password.h"
+#include "node/control/instances/ranking.h"
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/lans.h"
@@ -26,19 +27,6 @@
 
 namespace sf::control {
 namespace {
-
-using Warnings = std::vector<std::string>;
-
-/// Turns a refusal into a warning that `what` is lost. A fault of the database stays an error.
-template <class T>
-Result<bool> WarnIfRefused(const Result<T>& result, const std::string& what, Warnings& warnings) {
-  if (result) return true;
-  const Error& error = result.error();
-  if (error.code == Code::kUnavailable || error.code == Code::kInternal)
-    return tl::unexpected(error);
-  warnings.push_back(fmt::format("{} is not restored: {}", what, error.message));
-  return false;
-}
 
 /// Returns the guest of `then` without a predecessor, and not yet reachable from outside.
 Result<Instance> AsNewInstance(const Context& context, const Instance& then,
@@ -99,32 +87,6 @@ Result<void> DropDeletedNetworks(Context& context, Instance& wanted, Warnings& w
                     spec.name, nic.network, HowToAddInterface(wanted, nic)));
   }
   return {};
-}
-
-/// Keeps each former requirement that a node can still meet: devices, `former_node` and affinity.
-Result<Placement> RankWithWhatFits(Context& context, Instance& wanted,
-                                   const std::optional<NodeId>& former_node, Warnings& warnings) {
-  const Instance full = wanted;
-  wanted.spec.devices.clear();
-  if (wanted.metadata.contains("affinity")) wanted.metadata.erase("affinity");
-  Placement placement = TRY(Rank(context, wanted));
-  const auto require = [&](const char* what, const auto& add) -> Result<void> {
-    Instance stricter = wanted;
-    add(stricter);
-    auto ranked = Rank(context, stricter);
-    if (!TRY(WarnIfRefused(ranked, what, warnings))) return {};
-    wanted = std::move(stricter);
-    placement = *std::move(ranked);
-    return {};
-  };
-  if (!full.spec.devices.empty())
-    TRY(require("its use of PCI devices",
-                [&](Instance& one) { one.spec.devices = full.spec.devices; }));
-  if (former_node && !wanted.spec.placed_on)
-    TRY(require("its binding to a node", [&](Instance& one) { one.spec.placed_on = former_node; }));
-  if (full.metadata.contains("affinity"))
-    TRY(require("its affinity", [&](Instance& one) { one.metadata = full.metadata; }));
-  return placement;
 }
 
 /// Clears the address that `error` has refused. Returns false if it is about something else.
