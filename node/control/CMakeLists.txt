@@ -39,6 +39,9 @@ sf_library(sf_control
   networks/lans.cc
   instances/earlier_guest.cc
   instances/instance_from_snapshot.cc
-  instances/ranking.cc)
+  instances/ranking.cc
+  instances/former_addresses.cc
+  instances/new_instance.cc
+  instances/replacement.cc)
 target_link_libraries(sf_control PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_images
   PRIVATE PkgConfig::CRYPT PkgConfig::SODIUM)

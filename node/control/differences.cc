@@ -173,6 +173,10 @@ bool NeedsReplacement(const std::vector<Difference>& differences) {
   return !std::ranges::all_of(differences, &Difference::in_place);
 }
 
+bool HasNewLifetime(const std::vector<Difference>& differences) {
+  return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
+}
+
 void NoteDifference(std::vector<Difference>& differences, Difference difference) {
   if (difference.from != difference.to) differences.push_back(std::move(difference));
 }

@@ -26,6 +26,7 @@ std::vector<Difference> Compare(const Instance& is, const Instance& wanted, Imag
 
 /// Returns whether any of the fields cannot be changed in place.
 bool NeedsReplacement(const std::vector<Difference>& differences);
+bool HasNewLifetime(const std::vector<Difference>& differences);
 
 /// Adds a difference if `from` is not `to`.
 void NoteDifference(std::vector<Difference>& differences, Difference difference);

@@ -15,7 +15,7 @@
 #include "node/control/instances/instance_change.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
-#include "node/control/instances/ranking.h"
+#include "node/control/instances/new_instance.h"
 #include "node/control/instances/successor.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
@@ -94,9 +94,10 @@ Result<void> TryNewMembers(Context& context, const Request& request, const Group
       const auto usable = Successor::Admit(context, member);
       if (!usable) return InMember(request.body, usable.error());
     }
-    const auto placement = Rank(context, member);
-    const auto made = placement ? context.store.instances.Create(member, *placement)
-                                : Result<Instance>(tl::unexpected(placement.error()));
+    NewInstance placeholder{member, FromImages(), NewGuest()};
+    placeholder.group = ForGroup();
+    std::vector<std::string> warnings;  // The request for the group has them already.
+    const auto made = MakeInstance(context, placeholder, warnings);
     if (!made) return InField("keep", tl::unexpected(made.error()));
   }
   return {};

@@ -32,8 +32,19 @@ struct RestoredFiles {
   BlobId tpm = {};
 };
 
+/// How an instance came about. control::MakeInstance() derives this anew for each instance.
+struct InstanceHistory {
+  InstanceId replaces = {};  ///< its predecessor
+  InstanceId lineage = {};   ///< see LineageOf()
+  InstanceId guest_id = {};  ///< see GuestIdOf()
+  std::optional<RestoredFiles> restored = {};
+  /// Whether the predecessor's disks stay until this instance has started.
+  bool keeps_old_disks = false;
+  bool created_stopped = false;  ///< see Instance::has_never_run()
+};
+
 /// The owner's request, as checked.
-struct InstanceSpec : InstanceSettings {
+struct InstanceSpec : InstanceSettings, InstanceHistory {
   std::string name;
   NamespaceId name_space;
   std::vector<DiskSpec> disks;
@@ -43,14 +54,7 @@ struct InstanceSpec : InstanceSettings {
   std::optional<NodeId> placed_on;  ///< only if the owner required it
   /// `delete_after` as requested. Older releases did not store it.
   std::optional<std::int64_t> lifetime_s = {};
-  InstanceId replaces = {};  ///< its predecessor
-  InstanceId lineage = {};   ///< see LineageOf()
-  InstanceId guest_id = {};  ///< see GuestIdOf()
-  std::optional<RestoredFiles> restored = {};
-  /// Whether the predecessor's disks stay until this instance has started.
-  bool keeps_old_disks = false;
-  bool created_stopped = false;  ///< see Instance::has_never_run()
-  bool new_devices = true;       ///< false if an older release made it: see DomainSpec
+  bool new_devices = true;  ///< false if an older release made it: see DomainSpec
   // These were chosen when it was made, by `agent` and `hyperv` or by their defaults.
   bool has_agent = false;
   bool has_hyperv = false;

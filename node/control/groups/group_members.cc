@@ -8,7 +8,7 @@
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
-#include "node/control/instances/ranking.h"
+#include "node/control/instances/new_instance.h"
 #include "node/control/instances/successor.h"
 #include "node/types/instance.h"
 
@@ -66,11 +66,10 @@ Result<Instance> DescribeMember(Context& context, const Group& group, std::int64
 Result<void> MakeMember(Context& context, const Group& group, std::int64_t number,
                         const Tenure& tenure) {
   const Instance wanted = TRY(DescribeMember(context, group, number));
-  const Placement placement = TRY(Rank(context, wanted));
-  const auto succeed = [&](store::Session& session, Instance& made) {
-    return context.store.groups.Succeed(session, made, tenure);
-  };
-  WakeFor(context, TRY(context.store.instances.Create(wanted, placement, succeed)));
+  NewInstance member{wanted, FromImages(), NewGuest()};
+  member.group = ForGroup{tenure};
+  std::vector<std::string> warnings;  // The request for the group has returned them.
+  TRY(MakeInstance(context, member, warnings));
   return {};
 }
 

@@ -93,7 +93,7 @@ Result<void> AdmitMember(Context& context, const Request& request,
   if (!described) return InMember(request.body, described.error());
   const store::NodeStore& nodes = context.store.nodes;
   WarnOfIgnored(context.architecture, described->spec, request.warnings);
-  WarnOfFewCpus(context, request, *described);
+  WarnOfFewCpus(context, *described, request.warnings);
   TRY(CheckNodesUnderstand(nodes, *described));
   for (std::size_t i = 0; i < described->disks.size(); ++i) {
     if (described->disks[i].url.starts_with("http") &&

@@ -45,8 +45,9 @@ Result<DiskSource> SourceOfCd(Context& context, const Request& request, Instance
   return DiskSource();
 }
 
-Result<void> UseFilesOf(Context& context, const Request& request, const NamedSnapshot& snapshot,
-                        Instance& wanted) {
+Result<RestoredFiles> FilesOfSnapshot(Context& context, const Request& request,
+                                      const NamedSnapshot& snapshot, const Identity& identity,
+                                      Instance& wanted) {
   if (snapshot.state == "initial")
     return Fail(Code::kNotReady, "snapshot {} is under way", snapshot.name);
   if (snapshot.state != "created") {
@@ -60,7 +61,7 @@ Result<void> UseFilesOf(Context& context, const Request& request, const NamedSna
   }
   if (snapshot.parts.contains(kNvramDevice))
     files.nvram = TRY(SourceOfPart(context, snapshot, kNvramDevice)).blob;
-  const bool is_clone = wanted.spec.guest_id.empty();
+  const bool is_clone = std::holds_alternative<NewGuest>(identity);
   if (!is_clone && snapshot.parts.contains(kTpmDevice)) {
     files.tpm = TRY(SourceOfPart(context, snapshot, kTpmDevice)).blob;
   } else if (wanted.spec.windows) {
@@ -69,9 +70,7 @@ Result<void> UseFilesOf(Context& context, const Request& request, const NamedSna
         is_clone ? "it is a clone"
                  : fmt::format("it was running when snapshot {} was taken", snapshot.name)));
   }
-  wanted.spec.restored = std::move(files);
-  wanted.spec.created_stopped = !wanted.power_wanted;
-  return {};
+  return files;
 }
 
 /// A snapshot has at least one disk that is no CD.
@@ -94,12 +93,7 @@ Result<void> GrowFirstDisk(const NamedSnapshot& snapshot, std::int64_t size_gb, 
 Instance AsEarlierGuest(const Context& context, const Instance& now, const Instance& then) {
   Instance wanted;
   wanted.spec = then.spec;
-  wanted.spec.guest_id = GuestIdOf(then);
-  wanted.spec.restored.reset();
-  wanted.spec.created_stopped = false;
   wanted.spec.has_agent = then.spec.has_agent && context.gives_agent;
-  // A guest prints its host keys only at its first boot.
-  wanted.login = then.login;
   wanted.disks = then.disks;
   for (InstanceDisk& disk : wanted.disks) disk.artifact = {};  // Its node would fetch that.
 
@@ -111,15 +105,17 @@ Instance AsEarlierGuest(const Context& context, const Instance& now, const Insta
   return wanted;
 }
 
-Result<void> UseSnapshot(Context& context, const Request& request, const NamedSnapshot& snapshot,
-                         const RestoreOverrides& overrides, Instance& wanted) {
-  TRY(UseFilesOf(context, request, snapshot, wanted));
+Result<FromSnapshot> UseSnapshot(Context& context, const Request& request,
+                                 const NamedSnapshot& snapshot, const Identity& identity,
+                                 const RestoreOverrides& overrides, Instance& wanted) {
+  RestoredFiles files = TRY(FilesOfSnapshot(context, request, snapshot, identity, wanted));
   if (overrides.disk_size_gb) TRY(GrowFirstDisk(snapshot, *overrides.disk_size_gb, wanted));
   InstanceSpec& spec = wanted.spec;
   spec.cpus = overrides.cpus.value_or(spec.cpus);
   spec.memory_mb = overrides.memory_mb.value_or(spec.memory_mb);
   if (overrides.placed_on) spec.placed_on = NodeId(*overrides.placed_on);
-  return NameDisks(wanted);
+  TRY(NameDisks(wanted));
+  return FromSnapshot{snapshot, std::move(files)};
 }
 
 }  // namespace sf::control

@@ -2,17 +2,20 @@
 #pragma once
 
 #include "node/control/context.h"
+#include "node/control/instances/new_instance.h"
 #include "node/model/snapshot.h"
 #include "node/types/restore.h"
 
 // Restores, clones and undos describe their instance with these functions.
 namespace sf::control {
 
-/// Returns a successor of `now` that is the guest of `then`.
+/// Returns the spec of `then`, with the name of `now` and all that can change in place.
 Instance AsEarlierGuest(const Context& context, const Instance& now, const Instance& then);
 
-/// Lets `wanted` start from the files of `snapshot`. Only the same guest gets the TPM.
-Result<void> UseSnapshot(Context& context, const Request& request, const NamedSnapshot& snapshot,
-                         const RestoreOverrides& overrides, Instance& wanted);
+/// Finds the files of `snapshot`, and fits `wanted` to them and to `overrides`. Only the same guest
+/// gets the TPM.
+Result<FromSnapshot> UseSnapshot(Context& context, const Request& request,
+                                 const NamedSnapshot& snapshot, const Identity& identity,
+                                 const RestoreOverrides& overrides, Instance& wanted);
 
 }  // namespace sf::control

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,23 +10,17 @@
 #include <fmt/chrono.h>
 
 #include "node/base/json_text.h"
-#include "node/base/test_point.h"
-#include "node/base/uuid.h"
 #include "node/control/differences.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_create.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
-#include "node/control/instances/ranking.h"
-#include "node/control/instances/successor.h"
+#include "node/control/instances/new_instance.h"
 #include "node/control/instances/upgrade_check.h"
 #include "node/control/metadata.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
-#include "node/store/access/leftovers.h"
-#include "node/store/schema.h"
-#include "node/store/tombstones.h"
 #include "node/types/codec.h"
 
 namespace sf::control {
@@ -49,10 +42,6 @@ Result<void> CheckIsNoAnswer(const json& body) {
       return WrongField(shown, "is a field of answers; in a request, its name is {}", asked);
   }
   return {};
-}
-
-bool HasNewLifetime(const std::vector<Difference>& differences) {
-  return std::ranges::count(differences, "delete_after", &Difference::field) > 0;
 }
 
 /// Returns the seconds from the creation of the first instance that had this deadline until then,
@@ -99,157 +88,13 @@ void WarnOfKeptNames(const Request& request, const InstanceSpec& is, const Insta
   }
 }
 
-/// Names the ports that are open now wherever `wanted` names none, so that a restriction also
-/// survives a move to another network. An interface that did not float before gets the restriction
-/// of the one whose position it takes.
-void KeepOpenPorts(const Instance& old, Instance& wanted) {
-  const auto matches = MatchInterfaces(old.interfaces, wanted.spec.interfaces);
-  for (std::size_t i = 0; i < matches.size(); ++i) {
-    InterfaceSpec& nic = wanted.spec.interfaces[i];
-    const bool has_floated = matches[i] != nullptr && !matches[i]->floating.empty();
-    const Interface* const before =
-        !has_floated && i < old.interfaces.size() ? &old.interfaces[i] : matches[i];
-    if (nic.floating && !nic.open_ports && before != nullptr && !before->open_ports.empty())
-      nic.open_ports = before->open_ports;
-  }
-}
-
-/// A restore and an undo go on with a guest that exists already.
-bool ContinuesGuest(const Instance& wanted) { return !wanted.spec.guest_id.empty(); }
-
-/// These two are the ways to get the data of a lost node running again, so they do not wait for it.
-bool LeavesGuestBehind(const Context& context, const Instance& old, const Instance& wanted) {
-  return ContinuesGuest(wanted) && old.lost_from && MayRun(old) &&
-         !Answers(*context.cluster(), old.node);
-}
-
-/// The successor stays on its node if there is room, unless the old instance has failed there. That
-/// of a running guest may leave only if the node can report when the guest has stopped.
-Result<Placement> PlaceSuccessor(Context& context, const Instance& old, Instance wanted,
-                                 bool all_nodes_know) {
-  if (!wanted.disks_from.empty()) wanted.spec.placed_on = old.undo.node;
-  const bool may_leave =
-      !MayRun(old) || LeavesGuestBehind(context, old, wanted) ||
-      (all_nodes_know && !old.lost_from && Answers(*context.cluster(), old.node));
-  const std::string remedy =
-      old.lost_from ? "" : "; switch the instance off to rebuild it on another node";
-  const bool is_bound = wanted.spec.placed_on.has_value();
-  if (!may_leave && wanted.spec.placed_on.value_or(old.node) != old.node) {
-    return InField("placed_on",
-                   Fail(Code::kConflict, "node {} cannot tell when the old guest has stopped{}",
-                        old.node, remedy));
-  }
-  if (!may_leave) wanted.spec.placed_on = old.node;
-
-  auto placement = Rank(context, wanted, &old);
-  if (!placement) {
-    Error& error = placement.error();
-    if (error.code == Code::kNotFound) error.code = Code::kConflict;
-    if (!may_leave && !is_bound) error.message += remedy;
-    return placement;
-  }
-  auto& ranked = placement->ranked;
-  const auto is_elsewhere = [&old](const Placement::Choice& choice) {
-    return choice.node != old.node;
-  };
-  // On another node, it would get another device.
-  const bool keeps_devices = !old.devices.list.empty() && !wanted.spec.devices.empty();
-  if (keeps_devices && !std::ranges::all_of(ranked, is_elsewhere))
-    std::erase_if(ranked, is_elsewhere);
-  if (MayRun(old) || old.state != InstanceState::kError) {
-    std::stable_partition(ranked.begin(), ranked.end(), std::not_fn(is_elsewhere));
-  }
-  return placement;
-}
-
-/// Whether the disks of `old` become the undo of `wanted`. Otherwise, `old` passes its own undo on:
-/// an unused copy of a snapshot must not displace the last disks that a guest has written to.
-Result<bool> BecomesUndo(Context& context, const Instance& old, const Instance& wanted) {
-  if (!old.was_built()) return false;
-  if (!old.has_never_run() || old.undo.instance.empty() || !wanted.disks_from.empty()) return true;
-  // A row from a backup does not know of a later start.
-  return store::MayLackChanges(context.store.database, old.uuid.value);
-}
-
-/// Adds to `wanted` what each successor gets from `old`.
-Result<void> Inherit(Context& context, const Instance& old, bool becomes_undo, Instance& wanted) {
-  if (!ContinuesGuest(wanted) && wanted.spec.has_config_drive())
-    wanted.spec.password_hash = old.spec.password_hash;
-  TRY(CheckNodesUnderstand(context.store.nodes, wanted));
-  if (!ContinuesGuest(wanted)) TRY(ChooseDefaults(context, wanted));
-  wanted.uuid = InstanceId(MakeUuid());
-  wanted.spec.replaces = old.uuid;
-  wanted.spec.lineage = LineageOf(old);
-  if (wanted.disks_from.empty()) {
-    wanted.devices = old.devices;
-    if (!becomes_undo) wanted.undo = old.undo;
-  } else if (old.is_unfinished_undo()) {
-    wanted.undo = {.instance = old.disks_from, .node = old.node, .until = old.undo.until};
-  }
-  KeepOpenPorts(old, wanted);
-  return {};
-}
-
-/// Returns the successor as it was recorded.
-Result<Instance> Replace(Context& context, const Request& request, const Instance& old,
-                         const Successor& successor, ChangeView& change) {
-  Instance wanted = successor.instance();
-  if (!old.waits_for_node.empty()) {
-    return Fail(Code::kNotReady, "instance {} still waits for node {} to stop its predecessor",
-                old.spec.name, old.waits_for_node);
-  }
-  TRY(context.store.nodes.CheckAllKnow(store::kLeaseSchema));
-  const bool becomes_undo = TRY(BecomesUndo(context, old, wanted));
-  TRY(Inherit(context, old, becomes_undo, wanted));
-  const bool all_know_undo = TRY(context.store.nodes.OlderThan(store::kRestoreSchema)).empty();
-  const bool all_nodes_know =
-      all_know_undo || TRY(context.store.nodes.OlderThan(store::kChangeSchema)).empty();
-  wanted.spec.keeps_old_disks = all_nodes_know && becomes_undo;
-  const bool waits = all_nodes_know && MayRun(old) && !LeavesGuestBehind(context, old, wanted);
-  const Placement placement = TRY(PlaceSuccessor(context, old, wanted, all_nodes_know));
-  const store::Handover handover{waits, !HasNewLifetime(change.differences)};
-  bool lacks_snapshot = false;
-  const auto record = [&](Context& within) -> Result<Instance> {
-    TRY(within.store.instances.Lock(old));
-    // It may have failed so quickly that its owner still relies on it.
-    const auto snapshots = TRY(within.store.snapshots.List(old, /*with_named=*/true));
-    if (!snapshots.empty())
-      lacks_snapshot = TRY(store::KeepDisksFor(within.store.database, snapshots.back().blob));
-    TRY(within.store.instances.Replace(old, wanted, placement, handover));
-    const bool offers_undo = all_know_undo && wanted.spec.keeps_old_disks;
-    change.undo_s = offers_undo ? TRY(within.store.undos.Offer(old, wanted.uuid)) : 0;
-    TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
-    return within.store.instances.Find(wanted.uuid);
-  };
-  auto made = Together<Instance>(context, store::Finish::kCommit, record);
-  if (!made && wanted.spec.keeps_old_disks && made.error().code == Code::kNoCapacity &&
-      made.error().reason != Reason::kQuotaExceeded) {
-    wanted.spec.keeps_old_disks = false;
-    made = Together<Instance>(context, store::Finish::kCommit, record);
-  }
-  if (!made) return made;
-  TestPoint("replace", "record");
-  WarnOfFewCpus(context, request, *made);
-  if (becomes_undo) change.keeps_old_disks = wanted.spec.keeps_old_disks;
-  if (lacks_snapshot) {
-    request.warnings.push_back(fmt::format("the last snapshot of {} has failed; the old disks {}",
-                                           old.spec.name, store::kGoToLostFound));
-  } else if (change.keeps_old_disks == false) {
-    request.warnings.push_back(fmt::format(
-        "the old disks of {} are deleted before the new instance starts, because {}", old.spec.name,
-        all_nodes_know ? "there is no room for both" : "some nodes have an older release"));
-  }
-  if (old.is_unfinished_undo()) {
-    request.warnings.push_back(
-        fmt::format("the last undo of {} has not finished; the disks that it was to bring back {}",
-                    old.spec.name,
-                    wanted.disks_from.empty() ? store::kGoToLostFound : "stay for another undo"));
-  }
-  if (!context.store.database.rehearses()) change.uuid = made->uuid.value;
-  WakeFor(context, old);
-  context.wake(made->node);
-  WakeHolder(context);
-  return made;
+Result<Instance> ReplaceWithFreshDisks(Context& context, const Request& request,
+                                       const Predecessor& predecessor, Instance wanted) {
+  if (wanted.spec.has_config_drive())
+    wanted.spec.password_hash = predecessor.instance.spec.password_hash;
+  TRY(ChooseDefaults(context, wanted));
+  const NewInstance rebuild{wanted, FromImages(), NewGuest(), predecessor};
+  return TRY(MakeInstance(context, rebuild, request.warnings)).instance;
 }
 
 Result<void> ChangeInPlace(Context& context, const Instance& is, const Instance& wanted,
@@ -318,8 +163,7 @@ Result<ChangeView> ChangeTo(Context& context, const Request& request, const Inst
     TRY(CheckMayReplace(change, request.body));
     WarnOfIgnored(context.architecture, wanted.spec, request.warnings);
     if (!has_other_disks) TRY(ResolveBases(context, request, wanted, {instance}));
-    const Successor successor = TRY(Successor::Admit(context, std::move(wanted)));
-    TRY(Replace(context, request, instance, successor, change));
+    TRY(ReplaceWithFreshDisks(context, request, {instance, change}, std::move(wanted)));
   }
   return change;
 }
@@ -400,7 +244,10 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
     }
     return tl::unexpected(found.error());
   }
-  return RebuildAs(context, request, instance, TRY(Successor::Admit(context, std::move(wanted))));
+  ChangeView change = AsReplacement(instance, wanted);
+  Instance successor =
+      TRY(ReplaceWithFreshDisks(context, request, {instance, change}, std::move(wanted)));
+  return RebuiltInstance{std::move(successor), std::move(change)};
 }
 
 Result<void> CheckMayBeRebuilt(const Instance& instance) {
@@ -408,22 +255,11 @@ Result<void> CheckMayBeRebuilt(const Instance& instance) {
   return instance.state == InstanceState::kError ? Result<void>() : CheckIsCreated(instance);
 }
 
-Result<RebuiltInstance> RebuildAs(Context& context, const Request& request,
-                                  const Instance& instance, const Successor& successor) {
-  const Instance& wanted = successor.instance();
-  RebuiltInstance rebuilt;
-  rebuilt.change = {.verdict = ChangeVerdict::kReplace,
-                    .uuid = instance.uuid.value,
-                    .differences = Compare(AsRequested(instance), wanted, ImageNames::kFollowed),
-                    .loses_disks = true};
-  rebuilt.successor = TRY(Replace(context, request, instance, successor, rebuilt.change));
-  if (LeavesGuestBehind(context, instance, wanted)) {
-    request.warnings.push_back(
-        fmt::format("node {} is lost, and stops the old guest only when it is back; if that guest "
-                    "still runs, both have the same addresses",
-                    instance.node));
-  }
-  return rebuilt;
+ChangeView AsReplacement(const Instance& instance, const Instance& wanted) {
+  return {.verdict = ChangeVerdict::kReplace,
+          .uuid = instance.uuid.value,
+          .differences = Compare(AsRequested(instance), wanted, ImageNames::kFollowed),
+          .loses_disks = true};
 }
 
 }  // namespace sf::control

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "node/control/context.h"
-#include "node/control/instances/successor.h"
 #include "node/model/instance.h"
 #include "node/types/change.h"
 
@@ -29,8 +28,7 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
 /// Returns kConflict for the member of a group, and kNotReady while an instance starts or ends.
 Result<void> CheckMayBeRebuilt(const Instance& instance);
 
-/// Replaces `instance` by `successor`, whose spec has the interfaces that it shall get.
-Result<RebuiltInstance> RebuildAs(Context& context, const Request& request,
-                                  const Instance& instance, const Successor& successor);
+/// Describes the replacement of `instance` by `wanted`, even if nothing differs.
+ChangeView AsReplacement(const Instance& instance, const Instance& wanted);
 
 }  // namespace sf::control

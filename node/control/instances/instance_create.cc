@@ -4,14 +4,11 @@
 #include <algorithm>
 
 #include "node/base/fields.h"
-#include "node/base/uuid.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/password.h"
-#include "node/control/instances/ranking.h"
-#include "node/control/instances/upgrade_check.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
 #include "node/types/codec.h"
@@ -24,43 +21,30 @@ namespace {
 Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
   TRY(ChooseDefaults(context, wanted));
-  wanted.uuid = InstanceId(MakeUuid());
   TRY(FindNetworks(context, wanted.spec));
   return CheckMayChooseMacs(context, caller, wanted.spec);
-}
-
-/// Most instances need only the transaction of InstanceStore::Create().
-Result<Instance> Record(Context& context, const Instance& wanted, const Placement& placement,
-                        const Repeatable& repeatable) {
-  if (std::ranges::none_of(wanted.spec.interfaces, HasPorts))
-    return context.store.instances.Create(wanted, placement, {}, repeatable);
-  return Together<Instance>(context, store::Finish::kCommit,
-                            [&](Context& within) -> Result<Instance> {
-                              TRY(within.store.instances.Create(wanted, placement, {}, repeatable));
-                              TRY(Expose(within, wanted.uuid, wanted.spec.interfaces));
-                              return within.store.instances.Find(wanted.uuid);
-                            });
 }
 
 Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request,
                                         const Repeatable& repeatable) {
   Instance parsed = TRY(ParseInstanceRequest(request.body, request.caller));
   WarnOfIgnored(context.architecture, parsed.spec, request.warnings);
-  PlacedInstance placed;
-  if (TRY(ReadField<bool>(request.body, "password")))
-    placed.password = TRY(GivePassword(parsed.spec));
+  std::string password;
+  if (TRY(ReadField<bool>(request.body, "password"))) password = TRY(GivePassword(parsed.spec));
   TRY(WarnOfMissingDisks(context, request, parsed.spec));
-  TRY(WithDefaultNetwork(
-      context, request.caller, parsed.spec, [&](Context& within) -> Result<void> {
-        Instance wanted = parsed;
-        TRY(LookUp(within, request.caller, wanted));
-        TRY(CheckNodesUnderstand(within.store.nodes, wanted));
-        placed.placement = TRY(RankNew(within, wanted));
-        placed.instance = TRY(Record(within, wanted, placed.placement, repeatable));
-        WakeFor(within, placed.instance);
-        return {};
-      }));
-  WarnOfFewCpus(context, request, placed.instance);
+  PlacedInstance placed;
+  const std::size_t earlier_warnings = request.warnings.size();
+  const auto make = [&](Context& within) -> Result<void> {
+    request.warnings.resize(earlier_warnings);  // A transaction may be repeated.
+    Instance wanted = parsed;
+    TRY(LookUp(within, request.caller, wanted));
+    NewInstance create{wanted, FromImages(), NewGuest()};
+    create.repeatable = repeatable;
+    placed = TRY(MakeInstance(within, create, request.warnings));
+    return {};
+  };
+  TRY(WithDefaultNetwork(context, request.caller, parsed.spec, make));
+  placed.password = std::move(password);
   return placed;
 }
 

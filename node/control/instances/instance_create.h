@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "node/control/context.h"
+#include "node/control/instances/new_instance.h"
 #include "node/model/instance.h"
-#include "node/model/placement.h"
 
 namespace sf::control {
 
@@ -29,12 +29,6 @@ void WakeFor(const Context& context, const Instance& instance);
 Result<void> CheckIsCreated(const Instance& instance);
 
 using store::Repeatable;
-
-struct PlacedInstance {
-  Instance instance;
-  Placement placement;
-  std::string password;  ///< It is set if the request asked for one. Nobody can read it again.
-};
 
 /// Stores the instance and its place, and returns. The reconciler of the chosen node creates it, so
 /// this thread never waits for an image to download or a domain to boot.

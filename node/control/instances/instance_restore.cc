@@ -11,28 +11,27 @@
 #include "node/control/instances/earlier_guest.h"
 #include "node/control/instances/instance_from_snapshot.h"
 #include "node/control/instances/named_snapshots.h"
-#include "node/control/instances/successor.h"
+#include "node/control/instances/new_instance.h"
 #include "node/store/features.h"
 #include "node/types/error.h"
 
 namespace sf::control {
 namespace {
 
-/// `message` becomes an event of the successor.
+/// Replaces `now` by the guest of `then`.
 Result<RebuiltInstance> ReturnTo(Context& context, const Request& request, const Instance& now,
-                                 const Instance& then, Instance wanted,
-                                 const std::string& message) {
-  const Successor successor = TRY(Successor::Admit(context, std::move(wanted)));
-  RebuiltInstance rebuilt = TRY(RebuildAs(context, request, now, successor));
+                                 const Instance& then, const Instance& wanted,
+                                 const Origin& origin) {
+  RebuiltInstance rebuilt;
+  rebuilt.change = AsReplacement(now, wanted);
+  const NewInstance successor{wanted, origin, SameGuest{then}, Predecessor{now, rebuilt.change}};
+  rebuilt.successor = TRY(MakeInstance(context, successor, request.warnings)).instance;
   for (const Interface& nic : then.interfaces) {
     if (std::ranges::count(rebuilt.successor.interfaces, nic.mac, &Interface::mac) > 0) continue;
     request.warnings.push_back(
         fmt::format("{} no longer has its interface {}, so its guest may need new network settings",
                     now.spec.name, nic.mac));
   }
-  // The replacement is stored, so the call must not fail any more.
-  (void)context.store.events.Add(
-      {.object_type = "instance", .object = rebuilt.successor.uuid.value, .message = message});
   return rebuilt;
 }
 
@@ -79,9 +78,9 @@ Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& reques
   wanted.spec.memory_mb = instance.spec.memory_mb;
   wanted.spec.devices = instance.spec.devices;
   wanted.spec.placed_on = instance.spec.placed_on;
-  TRY(UseSnapshot(context, request, snapshot, overrides, wanted));
-  auto restored = ReturnTo(context, request, instance, snapshot.instance, std::move(wanted),
-                           "instance restored from snapshot " + snapshot.name);
+  const FromSnapshot origin =
+      TRY(UseSnapshot(context, request, snapshot, SameGuest{snapshot.instance}, overrides, wanted));
+  auto restored = ReturnTo(context, request, instance, snapshot.instance, wanted, origin);
   if (!restored && restored.error().code == Code::kNotReady)
     TRY(CheckIsNotBeingReplaced(TRY(context.store.instances.Find(instance.uuid))));
   if (!restored && restored.error().field == "placed_on" && !overrides.placed_on)
@@ -136,18 +135,15 @@ Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
                 instance.spec.name, undo.node);
   }
   const Instance then = TRY(context.store.undos.FindReplaced(undo.instance));
-  Instance wanted = AsEarlierGuest(context, instance, then);
-  wanted.disks_from = then.uuid;
-  wanted.disk_gb = then.disk_gb;
-  wanted.devices = then.devices;
-  const std::string message = "rebuild undone: the instance gets the disks of " + then.uuid.value;
+  const Instance wanted = AsEarlierGuest(context, instance, then);
+  const FromEarlierDisks origin{then};
   Instance with_old_interfaces = wanted;
   TRY(UseInterfacesOf(context, then, with_old_interfaces));
-  auto undone = ReturnTo(context, request, instance, then, std::move(with_old_interfaces), message);
+  auto undone = ReturnTo(context, request, instance, then, with_old_interfaces, origin);
   if (undone || undone.error().reason != Reason::kAddressInUse) return undone;
   request.warnings.push_back(fmt::format("{}, so {} keeps its present interfaces",
                                          undone.error().message, instance.spec.name));
-  return ReturnTo(context, request, instance, then, std::move(wanted), message);
+  return ReturnTo(context, request, instance, then, wanted, origin);
 }
 
 }  // namespace sf::control

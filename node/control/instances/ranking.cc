@@ -118,12 +118,13 @@ Result<Placement> RankWithWhatFits(Context& context, Instance& wanted,
                 [&](Instance& one) { one.spec.devices = full.spec.devices; }));
   if (former_node && !wanted.spec.placed_on)
     TRY(require("its binding to a node", [&](Instance& one) { one.spec.placed_on = former_node; }));
+  if (wanted.spec.devices.empty()) wanted.devices = {};
   if (full.metadata.contains("affinity"))
     TRY(require("its affinity", [&](Instance& one) { one.metadata = full.metadata; }));
   return placement;
 }
 
-void WarnOfFewCpus(const Context& context, const Request& request, const Instance& instance) {
+void WarnOfFewCpus(const Context& context, const Instance& instance, Warnings& warnings) {
   const auto rows = context.rows.Last();
   const NodeRecord* largest = nullptr;
   for (const NodeRecord& node : rows->nodes) {
@@ -132,7 +133,7 @@ void WarnOfFewCpus(const Context& context, const Request& request, const Instanc
     if (largest == nullptr || node.hardware.cpus > largest->hardware.cpus) largest = &node;
   }
   if (largest == nullptr) return;
-  request.warnings.push_back(
+  warnings.push_back(
       fmt::format("the guest has {} CPUs, but node {} has only {}, so it may be slow: use fewer",
                   instance.spec.cpus, largest->name, largest->hardware.cpus));
 }

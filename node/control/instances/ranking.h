@@ -24,6 +24,6 @@ Result<Placement> RankWithWhatFits(Context& context, Instance& wanted,
                                    const std::optional<NodeId>& former_node, Warnings& warnings);
 
 /// Warns if the guest has more CPUs than its node. If it has no node yet, the largest one counts.
-void WarnOfFewCpus(const Context& context, const Request& request, const Instance& instance);
+void WarnOfFewCpus(const Context& context, const Instance& instance, Warnings& warnings);
 
 }  // namespace sf::control

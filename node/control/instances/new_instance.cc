@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instances/new_instance.h"
+
+#include <algorithm>
+
+#include "node/base/uuid.h"
+#include "node/control/instances/former_addresses.h"
+#include "node/control/instances/instance_create.h"
+#include "node/control/instances/ranking.h"
+#include "node/control/instances/replacement.h"
+#include "node/control/instances/successor.h"
+#include "node/control/instances/upgrade_check.h"
+
+namespace sf::control {
+namespace {
+
+/// Translates the request into the fields from which a node later reads it.
+Instance RowFor(const NewInstance& request) {
+  Instance row;
+  row.uuid = InstanceId(MakeUuid());
+  row.spec = request.wanted.spec;
+  row.disks = request.wanted.disks;
+  row.disk_gb = request.wanted.disk_gb;
+  row.metadata = request.wanted.metadata;
+  row.leased = request.wanted.leased;
+  row.member = request.wanted.member;
+  row.power_wanted = request.wanted.power_wanted;
+
+  InstanceSpec& spec = row.spec;
+  static_cast<InstanceHistory&>(spec) = {.created_stopped = !row.power_wanted};
+  if (const auto* guest = std::get_if<SameGuest>(&request.identity)) {
+    spec.guest_id = GuestIdOf(guest->then);
+    spec.lineage = LineageOf(guest->then);
+    row.login = guest->then.login;  // A guest prints its host keys only at its first boot.
+    row.devices = guest->then.devices;
+  }
+  if (request.predecessor) {
+    const Instance& old = request.predecessor->instance;
+    spec.replaces = old.uuid;
+    spec.lineage = LineageOf(old);
+    row.devices = old.devices;
+  }
+  if (const auto* origin = std::get_if<FromSnapshot>(&request.origin))
+    spec.restored = origin->files;
+  if (const auto* origin = std::get_if<FromEarlierDisks>(&request.origin)) {
+    row.disks_from = origin->owner.uuid;
+    row.disk_gb = origin->owner.disk_gb;
+    row.devices = origin->owner.devices;
+  }
+  return row;
+}
+
+Result<Placement> RankWithoutPredecessor(Context& context, const NewInstance& request,
+                                         Instance& row, Warnings& warnings) {
+  if (request.group) return Rank(context, row);
+  if (std::holds_alternative<FromImages>(request.origin)) return RankNew(context, row);
+  const auto* const guest = std::get_if<SameGuest>(&request.identity);
+  return RankWithWhatFits(context, row,
+                          guest != nullptr ? guest->then.spec.placed_on : std::nullopt, warnings);
+}
+
+Result<Instance> RecordWithoutPredecessor(Context& context, const NewInstance& request,
+                                          const Instance& row, const Placement& placement,
+                                          Warnings& warnings) {
+  if (const auto* guest = std::get_if<SameGuest>(&request.identity))
+    return RecordWithFormerAddresses(context, row, guest->then, placement, warnings);
+  if (request.group && request.group->tenure) {
+    const Tenure& tenure = *request.group->tenure;
+    const auto succeed = [&](store::Session& session, Instance& made) {
+      return context.store.groups.Succeed(session, made, tenure);
+    };
+    return context.store.instances.Create(row, placement, succeed);
+  }
+  const auto create = [&](Context& within) {
+    return within.store.instances.Create(row, placement, {}, request.repeatable);
+  };
+  // Most instances need only the transaction of InstanceStore::Create().
+  if (std::ranges::none_of(row.spec.interfaces, HasPorts)) return create(context);
+  const auto create_with_ports = [&](Context& within) -> Result<Instance> {
+    TRY(create(within));
+    TRY(Expose(within, row.uuid, row.spec.interfaces));
+    return within.store.instances.Find(row.uuid);
+  };
+  return Together<Instance>(context, store::Finish::kCommit, create_with_ports);
+}
+
+Result<void> AddOriginEvent(Context& context, const NewInstance& request, const InstanceId& id) {
+  std::string message;
+  if (const auto* origin = std::get_if<FromEarlierDisks>(&request.origin))
+    message = "rebuild undone: the instance gets the disks of " + origin->owner.uuid.value;
+  if (const auto* origin = std::get_if<FromSnapshot>(&request.origin)) {
+    const NamedSnapshot& snapshot = origin->snapshot;
+    message = std::holds_alternative<SameGuest>(request.identity)
+                  ? "instance restored from snapshot " + snapshot.name
+                  : fmt::format("instance cloned from snapshot {} of {}", snapshot.name,
+                                snapshot.instance.spec.name);
+  }
+  if (message.empty()) return {};
+  auto added =
+      context.store.events.Add({.object_type = "instance", .object = id.value, .message = message});
+  // Once the instance is committed, the request must not fail any more.
+  return context.store.database.is_nested() ? added : Result<void>();
+}
+
+}  // namespace
+
+Result<PlacedInstance> MakeInstance(Context& context, const NewInstance& request,
+                                    Warnings& warnings) {
+  Instance row = RowFor(request);
+  std::optional<Replacement> replacement;
+  // A plain create ends nothing, and leaves its images to its node.
+  if (request.predecessor || !std::holds_alternative<FromImages>(request.origin)) {
+    const Successor successor = TRY(Successor::Admit(context, row));
+    row = successor.instance();
+    if (request.predecessor)
+      replacement.emplace(
+          TRY(Replacement::Plan(context, request, *request.predecessor, successor)));
+  }
+  // The request of a group was checked when it was stored.
+  if (!request.group) TRY(CheckNodesUnderstand(context.store.nodes, row));
+
+  PlacedInstance placed;
+  if (replacement) {
+    placed.placement = TRY(replacement->RankNodes(context));
+    placed.instance = TRY(replacement->Record(context, placed.placement));
+  } else {
+    placed.placement = TRY(RankWithoutPredecessor(context, request, row, warnings));
+    placed.instance =
+        TRY(RecordWithoutPredecessor(context, request, row, placed.placement, warnings));
+    WakeFor(context, placed.instance);
+  }
+  TRY(AddOriginEvent(context, request, row.uuid));
+  WarnOfFewCpus(context, placed.instance, warnings);
+  if (replacement) replacement->WarnOfOldInstance(warnings);
+  return placed;
+}
+
+}  // namespace sf::control
