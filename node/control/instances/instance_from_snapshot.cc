@@ -27,8 +27,8 @@ namespace sf::control {
 namespace {
 
 /// Returns the guest of `then` without a predecessor, and not yet reachable from outside.
-Result<Instance> AsNewInstance(const Context& context, const Instance& then,
-                               const std::string& name) {
+Result<Instance> AsReturningGuest(const Context& context, const Instance& then,
+                                  const std::string& name) {
   TRY(CheckInstanceName(name, "name"));
   Instance wanted = AsEarlierGuest(context, then, then);
   wanted.leased = false;
@@ -118,19 +118,43 @@ Result<void> AddSshKeys(const std::string& keys, InstanceSpec& spec) {
   return {};
 }
 
+/// A clone gets only what is listed here. User data is left out, because cloud-init would run it
+/// again.
+Instance CopyForClone(const Instance& source) {
+  Instance clone;
+  const auto copy = [&](auto... field) { ((clone.spec.*field = source.spec.*field), ...); };
+  using Spec = InstanceSpec;
+  copy(&Spec::name_space, &Spec::cpus, &Spec::memory_mb, &Spec::devices, &Spec::video);
+  copy(&Spec::disks, &Spec::image_names, &Spec::spare_disk_gb);
+  copy(&Spec::architecture, &Spec::new_devices, &Spec::windows, &Spec::hyperv, &Spec::has_hyperv);
+  copy(&Spec::uefi, &Spec::secure_boot, &Spec::nvram_template);
+  copy(&Spec::config_drive, &Spec::side_channels, &Spec::agent, &Spec::has_agent);
+  copy(&Spec::ssh_key, &Spec::password_hash);
+  for (const InterfaceSpec& from : source.spec.interfaces) {
+    InterfaceSpec& nic = clone.spec.interfaces.emplace_back();
+    nic.network_name = from.network_name;
+    nic.network = from.network;
+    nic.with_address = from.with_address;
+    nic.model = from.model;
+  }
+  clone.disks = source.disks;
+  clone.metadata = source.metadata;
+  LeaveLabFile(clone);
+  return clone;
+}
+
 Result<Instance> DescribeClone(Context& context, const Request& request,
                                const NamedSnapshot& snapshot, const SnapshotClone& asked) {
-  Instance wanted = TRY(AsNewInstance(context, snapshot.instance, asked.name));
+  TRY(CheckInstanceName(asked.name, "name"));
+  Instance wanted = CopyForClone(AsEarlierGuest(context, snapshot.instance, snapshot.instance));
   InstanceSpec& spec = wanted.spec;
-  LeaveLabFile(wanted);
-  spec.user_data.reset();  // cloud-init would run it again.
+  spec.name = asked.name;
   spec.lifetime_s = asked.delete_after_s;
   if (asked.ssh_key) TRY(AddSshKeys(*asked.ssh_key, spec));
   if (!spec.has_config_drive()) {
     request.warnings.push_back(fmt::format(
         "{} keeps the host name and keys of its source, because configdrive is none", spec.name));
   }
-  for (InterfaceSpec& nic : spec.interfaces) nic.address = nic.mac = "";
   if (IsGiven(request.body, "network")) spec.interfaces.clear();
   TRY(DropDeletedNetworks(context, wanted, request.warnings));
   for (InterfaceCreate nic : asked.interfaces) {
@@ -162,7 +186,7 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
   if (snapshot.is_from_older_release())
     warnings.emplace_back("its metadata is not restored: an older release has taken the snapshot");
   return CommitWithWarnings(context, warnings, [&](Context& within) -> Result<Instance> {
-    Instance wanted = TRY(AsNewInstance(within, then, asked.name.value_or(then.spec.name)));
+    Instance wanted = TRY(AsReturningGuest(within, then, asked.name.value_or(then.spec.name)));
     wanted.power_wanted = !asked.stopped;
     if (wanted.spec.name != then.spec.name) LeaveLabFile(wanted);
     WarnOfLabFile(wanted, warnings);
