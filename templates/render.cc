@@ -129,25 +129,33 @@ Result<std::string> ReadOperatorsText(const std::filesystem::path& path) {
 
 }  // namespace
 
+struct Templates::Text {
+  std::string origin;  ///< for messages: the operator's file, or that it is built in
+  mustache::mustache parsed;
+};
+
 Result<Templates> Templates::Load(const std::filesystem::path& folder) try {
   if (!folder.empty() && !std::filesystem::is_directory(folder)) {
     return Fail(Code::kInvalid, "template path {} is not a directory", folder.string());
   }
   Templates templates;
+  const auto add = [&templates](std::string_view name, const std::string& origin,
+                                const std::string& text) -> Result<void> {
+    auto parsed = TRY(Parse(origin, text));
+    templates.texts_[std::string(name)] =
+        std::make_shared<const Text>(Text{origin, std::move(parsed)});
+    return {};
+  };
   for (const auto& texts : {BuiltinTexts(), FixedTexts()}) {
-    for (const BuiltinText& builtin : texts) {
-      Text text{fmt::format("{} (built in)", builtin.name), std::string(builtin.text)};
-      templates.texts_.emplace(builtin.name, std::move(text));
-    }
+    for (const BuiltinText& builtin : texts)
+      TRY(add(builtin.name, fmt::format("{} (built in)", builtin.name), std::string(builtin.text)));
   }
   for (const BuiltinText& builtin : BuiltinTexts()) {
     const auto own = folder / builtin.name;
     if (folder.empty() || !std::filesystem::exists(own)) continue;
-    Text& text = templates.texts_.find(builtin.name)->second;
-    text.text = TRY(ReadOperatorsText(own));
-    text.origin = own.string();
+    const std::string text = TRY(ReadOperatorsText(own));
+    TRY(add(builtin.name, own.string(), text));
   }
-  for (const auto& [name, text] : templates.texts_) TRY(Parse(text.origin, text.text));
   return templates;
 } catch (const std::exception& exception) {
   return Fail(Code::kInvalid, "templates could not be read: {}", exception.what());
@@ -157,14 +165,13 @@ Result<std::string> Templates::Render(std::string_view name, const nlohmann::jso
     try {
   const auto found = texts_.find(name);
   if (found == texts_.end()) return Fail(Code::kInternal, "there is no template {}", name);
-  const auto& [origin, text] = found->second;
+  const std::string& origin = found->second->origin;
   const Kind kind = TRY(KindOf(name));
   const auto data = ToData(values, "", kind);
   if (!data) return Fail(data.error().code, "template {}: {}", origin, data.error().message);
 
-  // Parsed each time, which takes a fraction of a millisecond. Rendering changes the library's
-  // object, so sharing one between threads would need a lock.
-  mustache::mustache parsed = TRY(Parse(origin, text));
+  // Rendering changes the library's object, so each call has a copy.
+  mustache::mustache parsed = found->second->parsed;
   parsed.set_custom_escape(kind.escape);
   StrictContext context(&*data);
   std::ostringstream out;

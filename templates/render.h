@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
@@ -31,12 +32,9 @@ class Templates {
   Result<std::string> Render(std::string_view name, const nlohmann::json& values) const;
 
  private:
-  struct Text {
-    std::string origin;  ///< for messages: the operator's file, or that it is built in
-    std::string text;
-  };
+  struct Text;
 
-  std::map<std::string, Text, std::less<>> texts_;
+  std::map<std::string, std::shared_ptr<const Text>, std::less<>> texts_;
 };
 
 }  // namespace sf
