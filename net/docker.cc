@@ -190,17 +190,36 @@ Result<bool> Docker::EnsureImage(const std::string& name, const std::string& tar
   return true;
 }
 
-Result<std::vector<std::string>> Docker::RemoveImages() {
+Result<std::map<std::string, std::string>> Docker::ListImages() {
   const auto listed =
       TRY(Call("list of images", {.url = "/images/json?filters=" + OfCluster(cluster_id_)}));
-  std::vector<std::string> names;
+  std::map<std::string, std::string> names;
   for (const json& image : json::parse(listed.body, nullptr, false)) {
-    auto name = Member<std::string>(image, "/RepoTags/0", "<none>");
-    if (name.starts_with("<none>")) name = Member<std::string>(image, "/Id", "");
-    TRY(Call("image " + name, {.method = "DELETE", .url = "/images/" + name}));
-    names.push_back(std::move(name));
+    const auto id = Member<std::string>(image, "/Id", "");
+    const auto name = Member<std::string>(image, "/RepoTags/0", "<none>");
+    names[id] = name.starts_with("<none>") ? id : name;
   }
   return names;
+}
+
+Result<std::vector<std::string>> Docker::RemoveImages() {
+  std::vector<std::string> names;
+  for (const auto& [id, name] : TRY(ListImages())) {
+    TRY(Call("image " + name, {.method = "DELETE", .url = "/images/" + name}));
+    names.push_back(name);
+  }
+  return names;
+}
+
+Result<void> Docker::RemoveUnusedImages(const std::string& kept) {
+  auto images = TRY(ListImages());
+  const auto current = TRY(Call("image " + kept, {.url = fmt::format("/images/{}/json", kept)}));
+  images.erase(Member<std::string>(json::parse(current.body, nullptr, false), "/Id", ""));
+  for (const auto& [id, name] : images) {
+    const auto removed = Call("image " + name, {.method = "DELETE", .url = "/images/" + name});
+    if (!removed && removed.error().code != Code::kConflict) return tl::unexpected(removed.error());
+  }
+  return {};
 }
 
 Result<Docker::Found> Docker::Find(const std::string& name) {

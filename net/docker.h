@@ -52,6 +52,8 @@ class Docker {
   /// Removes the images that this cluster made, with any release, and returns their names.
   /// kConflict if a container uses one.
   Result<std::vector<std::string>> RemoveImages();
+  /// Removes those of them that no container uses, except `kept`.
+  Result<void> RemoveUnusedImages(const std::string& kept);
 
   /// Runs the container. It is left alone if it runs as specified, and created again otherwise.
   Result<Container> Ensure(const ContainerSpec& spec);
@@ -67,6 +69,8 @@ class Docker {
     Container container;
     std::string digest;  ///< of the request that created it
   };
+  /// The names of this cluster's images, by their ids. An image without a name has its id.
+  Result<std::map<std::string, std::string>> ListImages();
   /// kConflict if the container is not ours.
   Result<Found> Find(const std::string& name);
   Result<Container> Create(const ContainerSpec& spec, const std::string& body);

@@ -50,6 +50,13 @@ fs::path FileOf(const fs::path& folder, const NetworkId& network, std::string_vi
   return folder / fmt::format("{}.{}", network.value, kind);
 }
 
+/// Changes when the file is replaced. It is empty if there is none.
+std::string StampOf(const fs::path& path) {
+  struct stat file = {};
+  if (::stat(path.c_str(), &file) != 0) return {};
+  return fmt::format("{} {}.{:09}", file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
+}
+
 /// Adds the network to the message of an error.
 template <class T>
 Result<T> Named(const NetworkId& network, Result<T> result) {
@@ -61,48 +68,61 @@ Result<T> Named(const NetworkId& network, Result<T> result) {
 
 Result<void> ServicesFolder::Write(WantedServices services,
                                    const std::vector<WantedNetwork>& networks,
-                                   const Templates& templates, const Shield& shield) {
+                                   const Templates& templates, const Shield& shield,
+                                   const std::optional<std::set<NetworkId>>& changed) {
+  // A daemon before this one, or a failed call, may have written only some of the files.
+  const auto last = std::exchange(written_, std::nullopt);
   const auto before = ReadFile(path_ / kServices);
   const auto old = before ? ParseWantedServices(*before) : WantedServices{};
   if (old && old->cluster_id == services.cluster_id && old->term > services.term) {
     return Fail(Code::kConflict, "{}: the term {} came before {}", path_.string(), services.term,
                 old->term);
   }
-  std::set<std::string> kept;
   const std::string egress_rules =
       TRY(EgressRules(services.cluster_id, services.egress, shield, templates)) +
       TRY(PublishRules(services.cluster_id, services.egress, networks, templates));
-  // A daemon before this one may have died after it had written only some of the files.
-  bool changed = !std::exchange(written_, true);
-  changed |= TRY(WriteIfOther(path_ / kEgress, egress_rules));
+  const bool compares_all = !changed || !last || !before || last->egress != services.egress;
+  bool wrote = TRY(WriteIfOther(path_ / kEgress, egress_rules)) || !last;
   for (const WantedNetwork& network : networks) {
-    const NetworkId& uuid = network.uuid;
-    services.networks.push_back(uuid);
-    kept.insert(uuid.value);
-    const std::string conf = TRY(DnsmasqConf(network, FileOf(inside_, uuid, "hosts"),
-                                             FileOf(inside_, uuid, "names"), templates));
-    const DnsmasqUser user(network.vni);
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "hosts"), DnsmasqHosts(network), user));
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "names"), DnsmasqNames(network), user));
-    changed |=
-        TRY(WriteIfOther(FileOf(path_, uuid, kLocalNames), DnsmasqLocalNames(network), user));
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "conf"), conf, user));
-    if (network.floating_gateway) {
-      const std::string rules = TRY(GatewayRules(network, templates, services.egress));
-      changed |= TRY(WriteIfOther(FileOf(path_, uuid, "nft"), rules));
-    }
-    changed |= TRY(WriteIfOther(FileOf(path_, uuid, "json"), ToJson(network)));
+    services.networks.push_back(network.uuid);
+    if (compares_all || changed->contains(network.uuid))
+      wrote |= TRY(WriteNetwork(network, services.egress, templates, /*renews_stamp=*/!last));
   }
   // Written last, and whenever another file has changed, because sf-services watches this one.
   const std::string text = ToJson(services);
-  if (changed) TRY(WriteFile(path_ / kServices, text));
-  TRY(WriteIfOther(path_ / kServices, text));
+  if (wrote || before != text) TRY(WriteFile(path_ / kServices, text));
+  if (compares_all || last->networks != services.networks) RemoveNetworksExcept(services.networks);
+  written_ = std::move(services);
+  return {};
+}
+
+Result<bool> ServicesFolder::WriteNetwork(const WantedNetwork& network, const WantedEgress& egress,
+                                          const Templates& templates, bool renews_stamp) const {
+  const NetworkId& uuid = network.uuid;
+  const std::string conf = TRY(DnsmasqConf(network, FileOf(inside_, uuid, "hosts"),
+                                           FileOf(inside_, uuid, "names"), templates));
+  const DnsmasqUser user(network.vni);
+  bool wrote = TRY(WriteIfOther(FileOf(path_, uuid, "hosts"), DnsmasqHosts(network), user));
+  wrote |= TRY(WriteIfOther(FileOf(path_, uuid, "names"), DnsmasqNames(network), user));
+  wrote |= TRY(WriteIfOther(FileOf(path_, uuid, kLocalNames), DnsmasqLocalNames(network), user));
+  wrote |= TRY(WriteIfOther(FileOf(path_, uuid, "conf"), conf, user));
+  if (network.floating_gateway) {
+    const std::string rules = TRY(GatewayRules(network, templates, egress));
+    wrote |= TRY(WriteIfOther(FileOf(path_, uuid, "nft"), rules));
+  }
+  // This file gives the network its stamp, so it comes last.
+  if (!wrote && !renews_stamp) return WriteIfOther(FileOf(path_, uuid, "json"), ToJson(network));
+  TRY(WriteFile(FileOf(path_, uuid, "json"), ToJson(network)));
+  return true;
+}
+
+void ServicesFolder::RemoveNetworksExcept(const std::vector<NetworkId>& networks) const {
+  const std::set<NetworkId> kept(networks.begin(), networks.end());
   std::error_code failure;
   for (const auto& entry : fs::directory_iterator(path_, failure)) {
-    const std::string uuid = entry.path().stem().string();
-    if (IsUuid(uuid) && !kept.contains(uuid)) fs::remove(entry.path(), failure);
+    const NetworkId uuid(entry.path().stem().string());
+    if (!kept.contains(uuid) && IsUuid(uuid.value)) fs::remove(entry.path(), failure);
   }
-  return {};
 }
 
 Result<void> ServicesFolder::WriteHeartbeat(const Heartbeat& heartbeat) {
@@ -113,12 +133,13 @@ Result<ServicesStatus> ServicesFolder::ReadStatus() const {
   return ParseServicesStatus(TRY(ReadFile(path_ / kStatus)));
 }
 
-Result<ServicesFolder::Contents> ServicesFolder::Read() const {
+Result<ServicesFolder::Contents> ServicesFolder::Read(
+    const std::map<NetworkId, Network>& known) const {
   Contents contents;
   contents.services = TRY(ParseWantedServices(TRY(ReadFile(path_ / kServices))));
   contents.egress_rules = TRY(ReadFile(path_ / kEgress));
   for (const NetworkId& uuid : contents.services.networks) {
-    if (auto network = Named(uuid, ReadNetwork(uuid))) {
+    if (auto network = Named(uuid, ReadNetwork(uuid, known))) {
       contents.networks[uuid] = *std::move(network);
     } else {
       contents.errors[uuid] = std::move(network).error();
@@ -127,8 +148,12 @@ Result<ServicesFolder::Contents> ServicesFolder::Read() const {
   return contents;
 }
 
-Result<ServicesFolder::Network> ServicesFolder::ReadNetwork(const NetworkId& uuid) const {
+Result<ServicesFolder::Network> ServicesFolder::ReadNetwork(
+    const NetworkId& uuid, const std::map<NetworkId, Network>& known) const {
   Network network;
+  network.stamp = StampOf(FileOf(path_, uuid, "json"));
+  const auto old = known.find(uuid);
+  if (old != known.end() && old->second.stamp == network.stamp) return old->second;
   network.wanted = TRY(ParseWantedNetwork(TRY(ReadFile(FileOf(path_, uuid, "json")))));
   network.conf = TRY(ReadFile(FileOf(path_, uuid, "conf")));
   network.hosts = TRY(ReadFile(FileOf(path_, uuid, "hosts")));
@@ -140,11 +165,7 @@ Result<ServicesFolder::Network> ServicesFolder::ReadNetwork(const NetworkId& uui
   return network;
 }
 
-std::string ServicesFolder::Stamp() const {
-  struct stat file = {};
-  if (::stat((path_ / kServices).c_str(), &file) != 0) return {};
-  return fmt::format("{} {}.{:09}", file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
-}
+std::string ServicesFolder::Stamp() const { return StampOf(path_ / kServices); }
 
 Result<Heartbeat> ServicesFolder::ReadHeartbeat(BootTime now) const {
   return ParseHeartbeat(TRY(ReadFile(path_ / kHeartbeat)), now);

@@ -3,6 +3,8 @@
 
 #include <filesystem>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "net/nat_rules.h"
@@ -30,8 +32,10 @@ class ServicesFolder {
 
   /// Writes `services` and its `networks`. Unchanged files are not touched, and files of networks
   /// that are no longer wanted are removed. kConflict: the folder has a higher term.
+  /// With `changed`, it trusts the files that it has written for all other networks.
   Result<void> Write(WantedServices services, const std::vector<WantedNetwork>& networks,
-                     const Templates& templates, const Shield& shield = {});
+                     const Templates& templates, const Shield& shield = {},
+                     const std::optional<std::set<NetworkId>>& changed = {});
   Result<void> WriteHeartbeat(const Heartbeat& heartbeat);
   Result<ServicesStatus> ReadStatus() const;  ///< kNotFound: none was written yet
 
@@ -42,7 +46,8 @@ class ServicesFolder {
     std::string hosts;
     std::string names;
     std::string local_names;
-    std::string rules;  ///< empty without NAT
+    std::string rules;       ///< empty without NAT
+    std::string stamp = {};  ///< Changes whenever one of its files does.
     auto operator<=>(const Network&) const = default;
   };
   struct Contents {
@@ -51,7 +56,8 @@ class ServicesFolder {
     std::map<NetworkId, Network> networks;
     std::map<NetworkId, Error> errors;  ///< networks with invalid files
   };
-  Result<Contents> Read() const;
+  /// Takes a network from `known` if its files have not changed since.
+  Result<Contents> Read(const std::map<NetworkId, Network>& known = {}) const;
   /// Changes whenever Write() changes anything. Empty if nothing was written yet.
   std::string Stamp() const;
   Result<Heartbeat> ReadHeartbeat(BootTime now) const;
@@ -62,11 +68,16 @@ class ServicesFolder {
   std::filesystem::path LocalNamesFile(const NetworkId& network) const;
 
  private:
-  Result<Network> ReadNetwork(const NetworkId& uuid) const;
+  /// Returns whether its stamp has changed, which `renews_stamp` forces.
+  Result<bool> WriteNetwork(const WantedNetwork& network, const WantedEgress& egress,
+                            const Templates& templates, bool renews_stamp) const;
+  void RemoveNetworksExcept(const std::vector<NetworkId>& networks) const;
+  Result<Network> ReadNetwork(const NetworkId& uuid,
+                              const std::map<NetworkId, Network>& known) const;
 
   std::filesystem::path path_;
   std::filesystem::path inside_;
-  bool written_ = false;  ///< by this object
+  std::optional<WantedServices> written_;  ///< by the last Write(), if that succeeded
 };
 
 /// The current CLOCK_BOOTTIME.

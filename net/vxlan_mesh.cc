@@ -6,11 +6,15 @@
 
 namespace sf::net {
 
-Result<Kernel> VxlanMesh::Read() const {
-  Netlink netlink = TRY(Netlink::Open());
+Result<Kernel> VxlanMesh::ReadLinks() const {
   Kernel kernel;
-  kernel.links = TRY(netlink.Links());
-  kernel.entries = TRY(netlink.FdbEntries());
+  kernel.links = TRY(TRY(Netlink::Open()).Links());
+  return kernel;
+}
+
+Result<Kernel> VxlanMesh::Read() const {
+  Kernel kernel = TRY(ReadLinks());
+  kernel.entries = TRY(TRY(Netlink::Open()).FdbEntries());
   return kernel;
 }
 

@@ -26,6 +26,8 @@ class VxlanMesh {
     std::map<NetworkId, Error> errors;  ///< networks that are not as wanted
   };
   Result<Kernel> Read() const;
+  /// Without the forwarding entries, which take most of the time. Not for Keep().
+  Result<Kernel> ReadLinks() const;
   /// Read `kernel` before `wanted`, so that a mesh that is created meanwhile is not removed.
   Result<Outcome> Keep(const WantedMeshes& wanted, const Kernel& kernel) const;
 

@@ -273,6 +273,7 @@ bool ServedNetwork::CanChange(const WantedNetwork& network) const {
 }
 
 void ServedNetwork::Update(const ServicesFolder::Network& network) {
+  if (network.stamp == network_.stamp) return;
   const ServicesFolder::Network old = std::exchange(network_, network);
   const bool same_hosts = old.hosts == network.hosts && old.names == network.names &&
                           old.local_names == network.local_names;

@@ -89,7 +89,7 @@ void Services::TellTerm(BootTime now) {
 void Services::Reload() {
   const std::string stamp = folder_.Stamp();
   if (stamp == stamp_) return;
-  auto read = folder_.Read();
+  auto read = folder_.Read(wanted_.networks);
   if (!read) return log::Warn("the wanted networks could not be read: {}", read.error().message);
   stamp_ = stamp;
   if (read->services.term < term_) {

@@ -44,7 +44,7 @@ bool IsUnfinishedAs(const json& object) {
 }
 
 template <class Id, class Record>
-bool IsUnfinished(const std::map<Id, Record>& records, const std::string& uuid) {
+bool IsUnfinished(const CopyOnWriteMap<Id, Record>& records, const std::string& uuid) {
   const auto found = records.find(Id(uuid));
   return found != records.end() && IsUnfinished(found->second->state);
 }

@@ -32,6 +32,7 @@
 #include "node/daemon/storage_lock.h"
 #include "node/options/config_file.h"
 #include "node/reconcile/networks/network_services.h"
+#include "node/store/cache/picture_file.h"
 #include "node/store/images/blob_copy_store.h"
 #include "node/types/error.h"
 #include "templates/render.h"
@@ -113,7 +114,8 @@ bool IsOnlyNode(const store::Store& store, const NodeId& self) {
 /// The database has no record of damaged replicas, so this looks at the files.
 Result<void> CheckNothingToSalvage(const Config& config, const store::Store& store) {
   for (const auto& file : images::DamagedFiles(config.storage_path)) {
-    for (const StoredBlob& stored : TRY(store.blobs.List({.sha256 = file.stem().string()}))) {
+    for (const StoredBlob& stored :
+         TRY(store.blobs.List({.sha256 = file.stem().string()}))) {
       if (!stored.blob.is_missing || stored.references == 0) continue;
       return InField("force",
                      Fail(Code::kConflict,
@@ -199,7 +201,7 @@ Result<std::vector<std::string>> ClearHost(const Config& config) {
   }
   TRY(RemoveAll(settings.folder));
   TRY(RemoveAll(settings.old_folder));
-  TRY(reconcile::ClearEgress(settings));
+  TRY(reconcile::ClearEgress(settings, store::RecallPicture(config.storage_path)));
   TRY(LeaveMeshes(config, secrets->cluster_id, done));
   return done;
 }

@@ -27,7 +27,7 @@
 #include "node/daemon/database_guard.h"
 #include "node/daemon/settings.h"
 #include "node/process/child_process.h"
-#include "node/store/cache/picture_text.h"
+#include "node/store/cache/picture_file.h"
 
 namespace sf {
 namespace {

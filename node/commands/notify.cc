@@ -15,7 +15,7 @@
 #include "node/daemon/settings.h"
 #include "node/notify/channels.h"
 #include "node/notify/sender_state.h"
-#include "node/store/cache/picture_text.h"
+#include "node/store/cache/picture_file.h"
 #include "node/store/store.h"
 
 namespace sf {

@@ -32,7 +32,6 @@
 #include "node/options/config.h"
 #include "node/options/host_facts.h"
 #include "node/protocols/local_api.h"
-#include "node/store/cache/picture_text.h"
 
 namespace sf {
 namespace {
@@ -155,14 +154,6 @@ Result<void> Daemon::RegisterLate() {
   return {};
 }
 
-Result<void> Daemon::RememberRows() {
-  const auto picture = core_.rows.Last();
-  if (picture->changes == remembered_) return {};
-  TRY(store::RememberPicture(core_.config.storage_path, *picture));
-  remembered_ = picture->changes;
-  return {};
-}
-
 // Joins the cluster through the operator's seeds, and through the nodes that the database knows or
 // knew. The most likely ones come first.
 Result<void> Daemon::JoinCluster() {
@@ -253,7 +244,7 @@ Result<void> Daemon::Run() {
   // A restore may follow, so the disks must know of a take that the cached rows do not show yet.
   if (const auto rows = core_.rows.Fresh())
     log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
-  log::IfFailed("saving the rows", RememberRows());
+  log::IfFailed("saving the rows", saved_rows_.SaveCompacted(*core_.rows.Last()));
   if (!fatal_.empty()) return Fail(Code::kConflict, "{}", fatal_);
   if (const auto done = core_.store->nodes.SetState(core_.self, "stopped"); !done) {
     log::Warn("the database could not be told that this node stops error={}", done.error().message);
@@ -289,7 +280,8 @@ void Daemon::LeaveCluster(Ending ending) {
 
 void Daemon::WakeJobs() {
   jobs_.OnRowsChanged();
-  if (core_.cluster->role().Serving()) networks_.services.Wake();
+  networks_.meshes.FollowRows();
+  if (core_.cluster->role().Serving()) networks_.services.FollowRows();
 }
 
 void Daemon::TellServices() {

@@ -40,7 +40,6 @@ class Daemon {
   Result<void> AwaitRegistration();
   Result<void> Register();
   Result<void> RegisterLate();  // It runs on a worker.
-  Result<void> RememberRows();  // It runs on a worker.
   Result<void> JoinCluster();
   void Schedule();
   void AddJobs();
@@ -104,8 +103,7 @@ class Daemon {
   /// It is true once the database knows this node.
   std::atomic<bool> registered_ = !core_.first.remembered;
   std::atomic<std::uint64_t> serving_term_ = 0;  ///< It is 0 unless this is the network node.
-  /// Identifies the cached rows that are on the disk. Only the job that writes them uses it.
-  std::uint64_t remembered_ = 0;
+  store::PictureFile saved_rows_{core_.config.storage_path};  ///< Only its job uses it.
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
   /// Only BringBooksUpToDate() uses it.
   std::chrono::steady_clock::time_point books_due_ = started_;

@@ -91,8 +91,13 @@ Result<void> Daemon::Heartbeat() {
     return done;
   }
   networks_.voice.OnHeartbeat(sent, *rows);
-  for (const NodeId& host : reconcile::DeleteExpired(core_.store->instances, *rows,
-                                                     leases_.Expired((*rows)->leases, sent))) {
+  // Leases are not cached, because their renewals are far more frequent than all other changes.
+  const bool has_leases =
+      std::ranges::any_of((*rows)->instances, [](const auto& row) { return row.second->leased; });
+  reconcile::LeaseWatch::Leases leases;
+  if (has_leases) leases = TRY(core_.store->instances.Leases());
+  for (const NodeId& host :
+       reconcile::DeleteExpired(core_.store->instances, *rows, leases_.Expired(leases, sent))) {
     WakeNode(host);
   }
   return {};

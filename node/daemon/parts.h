@@ -26,7 +26,7 @@
 #include "node/reconcile/networks/mesh_keeper.h"
 #include "node/reconcile/networks/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
-#include "node/store/cache/picture_text.h"
+#include "node/store/cache/picture_file.h"
 
 namespace sf {
 

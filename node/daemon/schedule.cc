@@ -51,8 +51,7 @@ void Daemon::AddKeepers() {
             TickAndStop(guests_.build_check));
   jobs_.Add(guests_.agents.job(), {.name = "agents", .follows_rows = true},
             OnlyStop(guests_.agents));
-  jobs_.Add(networks_.meshes.job(), {.name = "meshes", .follows_rows = true},
-            TickAndStop(networks_.meshes));
+  jobs_.Add(networks_.meshes.job(), {.name = "meshes"}, TickAndStop(networks_.meshes));
   jobs_.Add(networks_.connections.job(), {.name = "connections"},
             {.tick = [this] { networks_.connections.Tick(); }});
   jobs_.Add(networks_.public_ports.job(), {.name = "public ports"},
@@ -100,7 +99,8 @@ void Daemon::AddDatabaseJobs() {
                 if (TRY(files_.fetcher.RecoverFetches())) WakeNode(core_.self);
                 return {};
               });
-  jobs_.Every(10s, {.name = "saving the rows"}, [this] { return RememberRows(); });
+  jobs_.Every(10s, {.name = "saving the rows"},
+              [this] { return saved_rows_.Save(*core_.rows.Last()); });
   jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = &health::kBackupMissing},
               [this] { return BackUpDaily(); });
 }

@@ -17,7 +17,7 @@
 #include "node/cluster/own_backups.h"
 #include "node/daemon/settings.h"
 #include "node/protocols/tcp_port.h"
-#include "node/store/cache/picture_text.h"
+#include "node/store/cache/picture_file.h"
 
 namespace sf {
 

@@ -11,6 +11,7 @@ sf_library(sf_store
   access/namespace_store.cc
   cache/current_picture.cc
   cache/picture.cc
+  cache/picture_file.cc
   cache/picture_reader.cc
   cache/picture_text.cc
   database_move.cc

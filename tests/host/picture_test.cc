@@ -53,7 +53,7 @@ TEST_CASE("PictureReader: each change of a row is in the next picture", "[host]"
   const NetworkId network = store.MakeNatNetwork();
   CHECK(reader.Read().networks.at(network)->name == "front");
   const InstanceId id = store.MakeIn({network});
-  const Instance made = *reader.Read().instances.at(id);
+  const Instance made = *reader.Read(/*with_nodes=*/false).instances.at(id);
   CHECK(made.state == InstanceState::kInitial);
   REQUIRE(made.interfaces.size() == 1);
   CHECK(made.disks.size() == 1);
@@ -82,7 +82,7 @@ TEST_CASE("PictureReader: each change of a row is in the next picture", "[host]"
   CHECK(reader.Read().networks.at(network)->state == NetworkState::kDeleteWait);
 
   store.Delete(id);
-  CHECK_FALSE(reader.Read().instances.contains(id));
+  CHECK_FALSE(reader.Read(/*with_nodes=*/false).instances.contains(id));
   CHECK(reader.picture.nodes.at(0).used.cpus == 0);
   CHECK_FALSE(reader.picture.networks.contains(network));
   const Picture before = reader.picture;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 
 #include "net/lan_bridges.h"
 #include "net/mesh.h"
@@ -74,6 +75,22 @@ bool HasUnwanted(const std::vector<net::GuestNic>& nics, const net::GuestNics::P
          !std::ranges::includes(wanted, present.taps, {}, {}, name);
 }
 
+/// A member of a group finishes its connections until delete_at.
+bool NeedsNics(const Instance& instance, const store::Picture& rows) {
+  return instance.state != InstanceState::kDeleteWait || instance.delete_at > rows.as_of;
+}
+
+/// All that the NICs of an instance on `node` depend on, apart from their networks.
+auto NicFactsOf(const store::Picture& rows, const InstanceId& id, const NodeId& node) {
+  std::vector<std::tuple<InterfaceId, std::int64_t, GroupId>> facts;
+  for (const Instance* const instance : rows.List(store::InstanceFilter{.uuid = id})) {
+    if (instance->node != node || !NeedsNics(*instance, rows)) continue;
+    for (const Interface& interface : instance->interfaces)
+      facts.emplace_back(interface.uuid, interface.version, instance->member.group);
+  }
+  return facts;
+}
+
 /// Members fall silent so long before the grace period ends: the clocks of two nodes may differ,
 /// and the kernel needs time to load the rules.
 constexpr auto kSafety = 5s;
@@ -96,6 +113,12 @@ MeshKeeper::MeshKeeper(Options options)
       on_pass_(std::move(options.on_pass)),
       job_(options.loop, options.workers, "meshes", kMeshTicks,
            [this] { return [this, pass = Keep()] { OnKept(pass); }; }),
+      nics_job_(options.loop, options.workers, "meshes", kMeshTicks,
+                [this] {
+                  return [this, kept = KeepOnlyNics()] {
+                    if (!kept) job_.Begin();
+                  };
+                }),
       filters_job_(options.loop, options.workers, "filters", kMeshTicks, [this] {
         return [this, restored = RestoreFilters()] {
           if (!restored) job_.Begin();
@@ -113,6 +136,20 @@ MeshKeeper::MeshKeeper(Options options)
   options.metrics.Gauge("shakenfist_mesh_encryption_problem",
                         "1 if WireGuard does not lead to all living nodes.",
                         [this] { return !encrypted_.Read()->problem.empty(); });
+}
+
+void MeshKeeper::FollowRows() {
+  const auto rows = rows_.Last();
+  const auto before = std::exchange(followed_, rows);
+  if (!before || before->global_changes != rows->global_changes ||
+      !rows->networks.ChangedSince(before->networks).empty())
+    return job_.Begin();
+  for (const InstanceId& id : rows->instances.ChangedSince(before->instances)) {
+    if (NicFactsOf(*before, id, self_) == NicFactsOf(*rows, id, self_)) continue;
+    nics_job_.Begin();
+    break;
+  }
+  on_pass_();
 }
 
 void MeshKeeper::Tick() {
@@ -148,6 +185,15 @@ Result<void> MeshKeeper::RestoreFilters() {
   if (count > 0)
     log::Warn("the filters of guests were removed, and are loaded again nics={}", count);
   return guarded;
+}
+
+// The links are read before the rows, for the reason given at RowsFor().
+Result<void> MeshKeeper::KeepOnlyNics() {
+  const auto present = TRY(nics_.Read());
+  const net::Kernel kernel = TRY(mesh_.ReadLinks());
+  const auto wanted = TRY(Nics(*TRY(rows_.Fresh()), kernel));
+  ReportLanProblem(FindLanProblem(wanted, kernel));
+  return nics_.Keep(wanted, present);
 }
 
 Result<MeshKeeper::Pass> MeshKeeper::Keep() {
@@ -250,9 +296,7 @@ Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,
   const int mtu = TRY(net::MeshMtu(mesh_.settings(), kernel));
   std::vector<net::GuestNic> nics;
   for (const Instance* const instance : rows.List({.node = self_})) {
-    // A member of a group finishes its connections until delete_at.
-    if (instance->state == InstanceState::kDeleteWait && instance->delete_at <= rows.as_of)
-      continue;
+    if (!NeedsNics(*instance, rows)) continue;
     for (const Interface& interface : instance->interfaces) {
       const auto network = rows.networks.find(interface.network);
       // libvirt has refused it, or its network is newer than the list.

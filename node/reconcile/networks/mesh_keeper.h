@@ -35,7 +35,7 @@ namespace sf::reconcile {
 /// While the database is away, no mesh is removed. Filters that somebody flushes are loaded again
 /// at once, from the last rows.
 ///
-/// Thread: loop, but for Wake() and Join(). Invariant: one pass at a time.
+/// Thread: loop, but for WakeForPeers() and Join(). Invariant: one pass at a time.
 class MeshKeeper {
  public:
   struct Options {
@@ -53,8 +53,8 @@ class MeshKeeper {
 
   explicit MeshKeeper(Options options);
 
-  /// Networks or NICs may have changed. Thread: any.
-  void Wake() { job_.Wake(); }
+  /// The cached rows have changed. Does only the work that these changes call for on this host.
+  void FollowRows();
   PeriodicJob& job() { return job_; }
   /// Nodes have joined or left. Thread: any.
   void WakeForPeers() {
@@ -66,6 +66,7 @@ class MeshKeeper {
   void Tick();
   void Stop() {
     job_.Stop();
+    nics_job_.Stop();
     filters_job_.Stop();
     watch_.reset();
     prober_.Stop();
@@ -102,6 +103,7 @@ class MeshKeeper {
   };
 
   Result<Pass> Keep();            // worker
+  Result<void> KeepOnlyNics();    // worker
   Result<void> RestoreFilters();  // worker
   void WatchFilters();
   void ReportLanProblem(const std::string& problem);  // worker
@@ -135,7 +137,9 @@ class MeshKeeper {
   const std::function<void()> on_pass_;
 
   PeriodicJob job_;
-  PeriodicJob filters_job_;  ///< not part of a pass, which may wait for the database
+  PeriodicJob nics_job_;                  ///< never runs beside job_
+  store::CurrentPicture::Rows followed_;  ///< at the last FollowRows()
+  PeriodicJob filters_job_;               ///< not part of a pass, which may wait for the database
   const Result<net::FilterNotices> notices_ = net::FilterNotices::Open();
   std::optional<EventLoop::Watch> watch_;
   std::atomic<bool> peers_changed_ = true;  ///< since the last pass

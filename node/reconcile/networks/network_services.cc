@@ -20,7 +20,6 @@
 #include "net/wireguard.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
-#include "node/reconcile/networks/wanted_networks.h"
 #include "node/types/codec.h"
 #include "node/types/event.h"
 
@@ -78,6 +77,12 @@ void AdmitIpv6(const std::vector<NodeRecord>& nodes, WantedNetworks& wanted, net
   }
 }
 
+/// The row counts, because another node may have widened the netblock.
+Netblock FloatingNetblock(const ServicesSettings& settings, const store::Picture& rows) {
+  const auto row = rows.networks.find(kFloatingNetwork);
+  return row == rows.networks.end() ? settings.floating_network : row->second->netblock;
+}
+
 /// Passes if there is no network, too.
 Result<void> CheckAnyNetworkWorks(const net::ServicesStatus& status) {
   if (!status.serving) return Fail(Code::kUnavailable, "sf-services does not serve");
@@ -125,6 +130,7 @@ NetworkServices::NetworkServices(Options options)
 }
 
 void NetworkServices::Wake() {
+  compares_all_ = true;
   job_.Wake();
   if (!has_image_) container_job_.Wake();
 }
@@ -136,7 +142,13 @@ void NetworkServices::Tick(const Duty& duty) {
   if (duty.serving && changed) Prolong();
   if (!duty.serving && !duty.unsure && changed) (void)SendHeartbeat(kAtOnce);
   if (job_.stopped()) return;
-  changed ? job_.Begin() : job_.Tick();
+  // The job's own period would never end in a busy cluster.
+  if (++ticks_ % kServicesTicks == 0 || changed) {
+    compares_all_ = true;
+    job_.Begin();
+  } else {
+    job_.Tick();
+  }
   if (changed) container_job_.Begin();
 }
 
@@ -191,13 +203,19 @@ void NetworkServices::WatchRefusedNames() {
 
 PeriodicJob::Finish NetworkServices::Pass() {
   const Duty duty = *duty_.Read();
+  if (compares_all_.exchange(false)) served_rows_.reset();
+  const bool is_partial = served_rows_ != nullptr;
   const auto written = duty.serving ? Serve(duty.term) : Result<void>();
+  if (is_partial) return [this, written] { OnPassed(job_, error_, written); };
   const net::ServicesStatus status = NoteStatus(duty.serving);
   const auto works = duty.serving ? CheckAnyNetworkWorks(status) : Result<void>();
   return [this, written, works, errors = status.errors.size()] {
     any_network_works_ = works;
     network_errors_ = errors;
-    if (!works) job_.BeginIn(1);
+    if (!works) {
+      compares_all_ = true;
+      job_.BeginIn(1);
+    }
     OnPassed(job_, error_, written);
   };
 }
@@ -207,8 +225,13 @@ Result<void> NetworkServices::KeepContainer() {
   loop_.Post([this, capable = prepared.has_value()] { on_capable_(capable); });
   if (!prepared) return tl::unexpected(prepared.error());
   const Duty duty = *duty_.Read();
-  if (duty.serving) return RunContainer();
-  return duty.unsure ? Result<void>() : StopServing();
+  if (!duty.serving && duty.unsure) return {};
+  TRY(duty.serving ? RunContainer() : StopServing());
+  // Until now, the container of an earlier release may have used its image.
+  if (std::exchange(may_have_old_images_, false))
+    log::IfFailed("removing old images of sf-services",
+                  docker_.RemoveUnusedImages(settings_.image));
+  return {};
 }
 
 void NetworkServices::OnPassed(PeriodicJob& job, LastError& last, const Result<void>& passed) {
@@ -258,16 +281,27 @@ Result<void> NetworkServices::Prepare() {
 }
 
 Result<void> NetworkServices::Serve(std::uint64_t term) {
-  const auto wanted = Wanted();
-  if (!wanted && wanted.error().code == Code::kUnavailable) return {};
-  if (!wanted) return tl::unexpected(wanted.error());
+  const auto rows = RowsToServe();
+  auto written = rows ? WriteRows(*rows, term) : tl::unexpected(rows.error());
+  served_rows_ = written ? *rows : nullptr;
+  if (!written && written.error().code == Code::kUnavailable) return {};
+  return written;
+}
+
+Result<void> NetworkServices::WriteRows(const store::CurrentPicture::Rows& rows,
+                                        std::uint64_t term) {
+  const Changed changed = served_rows_ ? ChangedNetworks(*served_rows_, *rows) : std::nullopt;
+  if (changed && changed->empty()) return {};
+  TRY(UpdateDescriptions(*rows, changed));
+  const Wish wanted = TRY(Wanted(*rows));
   const bool is_first = folder_.Stamp().empty();
   if (is_first) TRY(MakeFolder(settings_.folder, Readable::kByAll));
   net::WantedServices services{.cluster_id = settings_.mesh.cluster_id,
                                .term = term,
                                .term_key = *term_key_.Read(),
-                               .egress = wanted->egress};
-  auto written = folder_.Write(std::move(services), wanted->networks, templates_, wanted->shield);
+                               .egress = wanted.egress};
+  auto written =
+      folder_.Write(std::move(services), wanted.networks, templates_, wanted.shield, changed);
   // The terms of a cluster that was recovered on an empty disk are lower than before.
   if (!written && written.error().code == Code::kConflict) TRY(RemoveAll(settings_.folder));
   if (written && is_first) container_job_.Wake();
@@ -375,24 +409,34 @@ std::optional<IpAddress> NetworkServices::PublishAddressBeside(
   return std::nullopt;
 }
 
-Result<NetworkServices::Wish> NetworkServices::Wanted() {
-  net::Netlink netlink = TRY(net::Netlink::Open());
-  const int mtu = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.Read())));
-  const auto rows = TRY(RowsToServe());
-  Netblock floating = settings_.floating_network;
-  if (const auto row = rows->networks.find(kFloatingNetwork); row != rows->networks.end()) {
-    floating = row->second->netblock;
+Result<void> NetworkServices::UpdateDescriptions(const store::Picture& rows,
+                                                 const Changed& changed) {
+  std::vector<Network> networks;
+  for (const auto& [id, network] : rows.networks) {
+    if (!changed || changed->contains(id)) networks.push_back(*network);
   }
+  if (!changed) mtu_ = TRY(net::MeshMtu(settings_.mesh, TRY(mesh_.ReadLinks())));
+  WantedNetworks part = Describe(networks, AvoidDeadNodes(rows.Guests(changed), *cluster_()),
+                                 settings_.dns_servers, mtu_);
+  if (changed) {
+    ReplaceNetworks(described_, *changed, std::move(part));
+  } else {
+    described_ = std::move(part);
+  }
+  return {};
+}
+
+Result<NetworkServices::Wish> NetworkServices::Wanted(const store::Picture& rows) {
+  net::Netlink netlink = TRY(net::Netlink::Open());
   Wish wish;
-  wish.egress = TRY(net::DescribeEgress(netlink, settings_.egress_nic, floating));
-  wish.shield = ShieldOf(rows->nodes);
-  WantedNetworks wanted =
-      Describe(store::Records(rows->List(store::NetworkFilter{})),
-               AvoidDeadNodes(rows->Guests(), *cluster_()), settings_.dns_servers, mtu);
+  wish.egress =
+      TRY(net::DescribeEgress(netlink, settings_.egress_nic, FloatingNetblock(settings_, rows)));
+  wish.shield = ShieldOf(rows.nodes);
+  WantedNetworks wanted = described_;
   wish.egress.publish_address = PublishAddressBeside(wish.shield, wanted.faults);
   // Only now, because the reports include PUBLISH_ADDRESS, and must not disable it.
-  wish.shield.nodes.merge(ReportedIpv4Addresses(rows->nodes));
-  const std::set<IpAddress> public_addresses = PublicAddressesOf(rows->nodes);
+  wish.shield.nodes.merge(ReportedIpv4Addresses(rows.nodes));
+  const std::set<IpAddress> public_addresses = PublicAddressesOf(rows.nodes);
   std::size_t published = 0;
   std::set<std::uint16_t> taken;
   const bool encrypted = net::WireGuard(settings_.mesh).Remembered() >= net::Encryption::kSending;
@@ -413,7 +457,7 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
                       port.port, network.uuid));
     }
   }
-  AdmitIpv6(rows->nodes, wanted, wish.shield);
+  AdmitIpv6(rows.nodes, wanted, wish.shield);
   ports_published_ = published;
   restricts_ = std::ranges::any_of(wanted.networks, &net::WantedNetwork::restricted);
   for (const std::string& fault : wanted.faults) {
@@ -432,14 +476,14 @@ Result<NetworkServices::Wish> NetworkServices::Wanted() {
 Result<void> NetworkServices::StopServing() {
   TRY(docker_.Remove(ContainerOfOurs().name));
   RemoveOldFolder();
-  return ClearEgress(settings_);
+  return ClearEgress(settings_, *rows_.Last());
 }
 
-Result<void> ClearEgress(const ServicesSettings& settings) {
+Result<void> ClearEgress(const ServicesSettings& settings, const store::Picture& rows) {
   net::Netlink netlink = TRY(net::Netlink::Open());
   return net::Egress(netlink).Clear(settings.mesh.cluster_id,
                                     {.nic = settings.egress_nic,
-                                     .floating = settings.floating_network,
+                                     .floating = FloatingNetblock(settings, rows),
                                      .publish_address = settings.publish_address});
 }
 

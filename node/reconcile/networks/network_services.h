@@ -23,6 +23,7 @@
 #include "node/base/worker_pool.h"
 #include "node/cluster/cluster_view.h"
 #include "node/reconcile/networks/services_heartbeat.h"
+#include "node/reconcile/networks/wanted_networks.h"
 #include "node/store/cache/current_picture.h"
 #include "node/store/event_store.h"
 #include "templates/render.h"
@@ -48,7 +49,7 @@ struct ServicesSettings {
 };
 
 /// Removes all that answers for floating addresses on this host. Thread: any (blocks).
-Result<void> ClearEgress(const ServicesSettings& settings);
+Result<void> ClearEgress(const ServicesSettings& settings, const store::Picture& rows);
 
 /// Whether this node should serve the networks, according to its election.
 struct Duty {
@@ -58,7 +59,7 @@ struct Duty {
 };
 
 /// Runs DHCP, DNS and the gateway of every network on this host, while that is its duty: one
-/// container, which gets all rows at each pass, and heartbeats. Without heartbeats it
+/// container, which gets the rows, and heartbeats. Without heartbeats it
 /// stops by itself. Other nodes keep the image ready, so that they can take over quickly.
 ///
 /// One job writes the rows, and another calls Docker. So changes arrive even while Docker hangs.
@@ -104,8 +105,10 @@ class NetworkServices {
     Wake();
   }
 
-  /// Networks or their guests may have changed. Thread: any.
+  /// Compares all networks with their files, as it also does every 10 s. Thread: any.
   void Wake();
+  /// Compares only the networks whose rows or guests have changed.
+  void FollowRows() { job_.Begin(); }
   PeriodicJob& job() { return job_; }
   PeriodicJob& container_job() { return container_job_; }  ///< The caller ticks it.
   /// Call every second and after each change, with the present duty.
@@ -146,7 +149,10 @@ class NetworkServices {
     std::vector<net::WantedNetwork> networks;
   };
   Result<store::CurrentPicture::Rows> RowsToServe();
-  Result<Wish> Wanted();
+  Result<void> WriteRows(const store::CurrentPicture::Rows& rows, std::uint64_t term);
+  using Changed = std::optional<std::set<NetworkId>>;  ///< nothing: all
+  Result<void> UpdateDescriptions(const store::Picture& rows, const Changed& changed);
+  Result<Wish> Wanted(const store::Picture& rows);
   /// Nothing if it is the address of a node, whose ports stay its own.
   std::optional<IpAddress> PublishAddressBeside(const net::Shield& shield,
                                                 std::set<std::string>& faults) const;
@@ -163,8 +169,9 @@ class NetworkServices {
   const OnCapable on_capable_;
   Published<net::TermKey> term_key_;
   net::VxlanMesh mesh_;
-  net::Docker docker_;  // of container_job_, as the next
+  net::Docker docker_;  // of container_job_, as the next two
   std::string container_id_;
+  bool may_have_old_images_ = true;
   std::atomic<bool> has_image_ = false;  ///< it was there when last looked at
   std::atomic<bool> has_old_folder_;
   std::size_t refused_ = 0;              ///< how many names were refused; of WatchRefusedNames()
@@ -172,7 +179,10 @@ class NetworkServices {
   net::ServicesFolder folder_;
   std::map<std::string, std::set<IpAddress>> database_addresses_;  ///< last known; of job_
 
-  std::set<std::string> faults_;  ///< of rows, as of the last pass; likewise
+  WantedNetworks described_;                 ///< likewise
+  int mtu_ = 0;                              ///< of described_
+  store::CurrentPicture::Rows served_rows_;  ///< of described_ and of the files; null: unknown
+  std::set<std::string> faults_;             ///< of rows, as of the last pass; likewise
   std::map<NetworkId, net::ServicesStatus::Network> reported_;  ///< last; likewise
 
   // As of the last pass, for the metrics.
@@ -189,6 +199,8 @@ class NetworkServices {
   Result<void> any_network_works_;  ///< as of the last pass, as the next
   std::size_t network_errors_ = 0;
   int failed_heartbeats_ = 0;  ///< in a row
+  int ticks_ = 0;
+  std::atomic<bool> compares_all_ = true;  ///< in the next pass
   PeriodicJob job_;
   PeriodicJob container_job_;
   LastError error_;

@@ -122,4 +122,25 @@ WantedNetworks Describe(const std::vector<Network>& networks,
   return result;
 }
 
+std::optional<std::set<NetworkId>> ChangedNetworks(const store::Picture& before,
+                                                   const store::Picture& after) {
+  if (before.global_changes != after.global_changes) return std::nullopt;
+  const auto rows = after.networks.ChangedSince(before.networks);
+  std::set<NetworkId> changed(rows.begin(), rows.end());
+  for (const auto& instance : after.InstancesChangedSince(before)) {
+    for (const Interface& interface : instance->interfaces) changed.insert(interface.network);
+  }
+  return changed;
+}
+
+void ReplaceNetworks(WantedNetworks& all, const std::set<NetworkId>& changed, WantedNetworks part) {
+  std::erase_if(all.networks, [&](const auto& network) { return changed.contains(network.uuid); });
+  for (net::WantedNetwork& network : part.networks) {
+    const auto place =
+        std::ranges::lower_bound(all.networks, network.uuid, {}, &net::WantedNetwork::uuid);
+    all.networks.insert(place, std::move(network));
+  }
+  all.faults.merge(part.faults);
+}
+
 }  // namespace sf::reconcile

@@ -14,8 +14,8 @@ bool Fits(const std::optional<T>& wanted, const T& value) {
 }
 
 /// Calls `visit` with the record `uuid`, if it exists, or with all records if it is unset.
-template <class Map, class Visit>
-void ForEach(const Map& map, const std::optional<typename Map::key_type>& uuid, Visit visit) {
+template <class Map, class Id, class Visit>
+void ForEach(const Map& map, const std::optional<Id>& uuid, Visit visit) {
   if (!uuid) {
     for (const auto& [id, kept] : map) visit(*kept);
   } else if (const auto named = map.find(*uuid); named != map.end()) {
@@ -81,9 +81,13 @@ std::vector<Group> Picture::List(const GroupFilter& filter) const {
   return found;
 }
 
-std::vector<Guest> Picture::Guests() const {
+std::vector<Guest> Picture::Guests(const std::optional<std::set<NetworkId>>& among) const {
+  const auto is_listed = [&among](const NetworkId& network) {
+    return !among || among->contains(network);
+  };
   std::vector<Guest> guests;
   for (const auto& [id, instance] : instances) {
+    if (std::ranges::none_of(instance->interfaces, is_listed, &Interface::network)) continue;
     const auto group = std::ranges::find(groups, instance->member.group, &Group::uuid);
     bool has_shared = group == groups.end();
     for (const Interface& one : instance->interfaces) {
@@ -101,7 +105,18 @@ std::vector<Guest> Picture::Guests() const {
       guest.shared = group->published;
     }
   }
+  std::erase_if(guests, [&](const Guest& guest) { return !is_listed(guest.network); });
   return guests;
+}
+
+std::vector<Picture::Shared<Instance>> Picture::InstancesChangedSince(const Picture& before) const {
+  std::vector<Shared<Instance>> changed;
+  for (const InstanceId& id : instances.ChangedSince(before.instances)) {
+    for (const Picture* const rows : {&before, this}) {
+      if (rows->instances.contains(id)) changed.push_back(rows->instances.at(id));
+    }
+  }
+  return changed;
 }
 
 const NamespaceKey* Picture::FindKey(const NamespaceId& name_space, const std::string& name) const {

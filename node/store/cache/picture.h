@@ -5,11 +5,13 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "node/base/copy_on_write_map.h"
 #include "node/model/agent_operation.h"
 #include "node/model/group.h"
 #include "node/model/instance.h"
@@ -95,25 +97,29 @@ struct Picture {
   template <class T>
   using Shared = std::shared_ptr<const Kept<T>>;
 
-  std::map<InstanceId, Shared<Instance>> instances;
-  std::map<NetworkId, Shared<Network>> networks;
-  std::map<NamespaceId, std::vector<NamespaceKey>> keys;    ///< of every namespace
-  std::map<NamespaceId, std::set<NamespaceId>> trusted_by;  ///< only trusted namespaces
-  std::vector<NodeRecord> nodes;                            ///< by name
-  std::vector<Group> groups;                                ///< by namespace and name
-  Tasks tasks;                                              ///< of the node that reads
-  std::map<InstanceId, std::int64_t> leases;                ///< each renewal changes the number
+  CopyOnWriteMap<InstanceId, Shared<Instance>> instances;
+  CopyOnWriteMap<NetworkId, Shared<Network>> networks;
+  CopyOnWriteMap<NamespaceId, std::vector<NamespaceKey>> keys;  ///< of every namespace
+  std::map<NamespaceId, std::set<NamespaceId>> trusted_by;      ///< only trusted namespaces
+  std::vector<NodeRecord> nodes;                                ///< by name
+  std::vector<Group> groups;                                    ///< by namespace and name
+  Tasks tasks;                                                  ///< of the node that reads
   ClusterRows cluster;
   double as_of = 0;  ///< when they were read: seconds since the epoch, by the database's clock
   /// Increases with every change, except for heartbeats and the renewals of leases.
   std::uint64_t changes = 0;
+  /// Increases only with the changes of `nodes`, `groups` and `cluster`.
+  std::uint64_t global_changes = 0;
 
   // These list the same objects as the stores. The pointers are valid for as long as the picture.
   std::vector<const Kept<Instance>*> List(const InstanceFilter& filter) const;
   std::vector<const Kept<Network>*> List(const NetworkFilter& filter) const;
   std::vector<Interface> List(const InterfaceFilter& filter) const;
   std::vector<Group> List(const GroupFilter& filter) const;
-  std::vector<Guest> Guests() const;  ///< of all networks
+  /// The guests of the networks `among`, or of all networks.
+  std::vector<Guest> Guests(const std::optional<std::set<NetworkId>>& among = {}) const;
+  /// The old and the new records of the instances that differ from `before`.
+  std::vector<Shared<Instance>> InstancesChangedSince(const Picture& before) const;
   /// Null if there is none.
   const NamespaceKey* FindKey(const NamespaceId& name_space, const std::string& name) const;
 };

@@ -38,7 +38,6 @@ constexpr char kChanges[] =
     " 'backup_schedule', 'notifications')"
     " UNION ALL SELECT 'role', holder, CAST(term AS CHAR), '' FROM roles"
     " WHERE role = 'network-services'"
-    " UNION ALL SELECT 'lease', uuid, CAST(lease AS CHAR), '' FROM instances WHERE lease > 0"
     // Changes whenever a group does.
     " UNION ALL SELECT 'groups', CAST(COUNT(*) AS CHAR), CAST(SUM(version) AS CHAR),"
     " CAST(MAX(created_at) AS CHAR) FROM instance_groups"
@@ -134,6 +133,20 @@ void CountUse(Picture& picture) {
   }
 }
 
+/// Corrects these sums for one instance that has changed since `last`.
+void UpdateUse(const Picture& last, const InstanceId& id, Picture& picture) {
+  const auto add = [&](const Picture& rows, std::int64_t sign) {
+    const auto row = rows.instances.find(id);
+    if (row == rows.instances.end()) return;
+    const auto node = std::ranges::find(picture.nodes, row->second->node, &NodeRecord::name);
+    if (node == picture.nodes.end()) return;
+    const Capacity room = RoomOf(*row->second, node->overhead_mb);
+    node->used += Capacity{sign * room.cpus, sign * room.memory_mb, sign * room.disk_gb};
+  };
+  add(last, -1);
+  add(picture, +1);
+}
+
 }  // namespace
 
 Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
@@ -157,15 +170,18 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   if (!same_groups) picture.groups = TRY(store_.groups.List({}));
   const bool same_nodes = changes.nodes == nodes_;
   const bool with_nodes = with_heartbeats || whole || !same_nodes;
-  if (with_nodes) picture.nodes = TRY(SelectNodes(store_.database, /*with_use=*/false));
-  if (with_nodes || !objects.instances.empty()) CountUse(picture);
-  if (!objects.empty() || !same_nodes || !same_groups || changes.cluster != last.cluster ||
-      changes.tasks != last.tasks)
-    ++picture.changes;
+  if (with_nodes) {
+    picture.nodes = TRY(SelectNodes(store_.database, /*with_use=*/false));
+    CountUse(picture);
+  } else {
+    for (const std::string& uuid : objects.instances) UpdateUse(last, InstanceId(uuid), picture);
+  }
+  const bool is_global = !same_nodes || !same_groups || changes.cluster != last.cluster;
+  if (is_global) ++picture.global_changes;
+  if (is_global || !objects.empty() || changes.tasks != last.tasks) ++picture.changes;
 
   picture.cluster = std::move(changes.cluster);
   picture.tasks = std::move(changes.tasks);
-  picture.leases = std::move(changes.leases);
   picture.as_of = changes.epoch;
   if (whole) times_.clear();
   for (auto& [key, time] : changes.times) times_[key] = std::move(time);
@@ -193,10 +209,6 @@ Result<PictureReader::Changes> PictureReader::ReadChanges(bool whole) const {
     }
     if (kind == "nodes") {
       changes.nodes = row.Text(1);
-      continue;
-    }
-    if (kind == "lease") {
-      changes.leases[InstanceId(row.Text(1))] = row.Integer(2);
       continue;
     }
     if (TakeClusterRow(row, changes.cluster) || TakeTask(row, changes.tasks)) continue;

@@ -42,7 +42,6 @@ class PictureReader {
     Objects objects;                           ///< those with changed rows
     Objects present;                           ///< those that have rows
     ClusterRows cluster;
-    std::map<InstanceId, std::int64_t> leases;
     Tasks tasks;
     std::string groups;  ///< differs after each change of a group
     std::string nodes;   ///< differs after each change of a node that a job must follow

@@ -2,9 +2,8 @@
 #include "node/store/cache/picture_text.h"
 
 #include <nlohmann/json.hpp>
+#include <optional>
 
-#include "node/base/file.h"
-#include "node/base/log.h"
 #include "node/base/text.h"
 #include "node/store/records.h"
 
@@ -15,13 +14,11 @@ using nlohmann::json;
 namespace {
 
 constexpr std::string_view kFormat = "shakenfist-picture 4 ";
+constexpr std::size_t kHashBytes = 32;
 
-std::string Hash(std::string_view text) {
-  constexpr std::size_t kBytes = 32;
-  return HexDigest(text, kBytes);
-}
+json RecordToJson(const Instance& instance) { return Encoded(instance); }
 
-json ToJson(const Network& network) {
+json RecordToJson(const Network& network) {
   json text = Encoded(network);
   json& records = text["dns_records"] = json::object();
   for (const DnsRecord& record : network.dns_records)
@@ -39,9 +36,7 @@ Result<Network> ParseNetwork(const json& text) {
   return network;
 }
 
-Result<Picture> ParseBody(std::string_view body) {
-  const json text = json::parse(body);
-  Picture picture;
+Result<void> ParseSections(const json& text, Picture& picture) {
   picture.as_of = text.at("as_of");
   picture.cluster.mesh_encryption = text.value("mesh_encryption", "");
   picture.cluster.public_ports = text.value("public_ports", "");
@@ -64,6 +59,14 @@ Result<Picture> ParseBody(std::string_view body) {
     key.expires_at = lesser.at("expires_at");
     picture.keys[NamespaceId(lesser.at("namespace").get<std::string>())].push_back(std::move(key));
   }
+  return {};
+}
+
+Result<void> ApplyRecords(const json& text, Picture& picture) {
+  for (const json& uuid : text.value("removed_instances", json::array()))
+    picture.instances.erase(InstanceId(uuid.get<std::string>()));
+  for (const json& uuid : text.value("removed_networks", json::array()))
+    picture.networks.erase(NetworkId(uuid.get<std::string>()));
   for (const json& one : text.at("instances")) {
     const auto kept =
         std::make_shared<const Kept<Instance>>(TRY(Decoded<Instance>(one, "an instance")));
@@ -73,28 +76,48 @@ Result<Picture> ParseBody(std::string_view body) {
     const auto kept = std::make_shared<const Kept<Network>>(TRY(ParseNetwork(one)));
     picture.networks[kept->uuid] = kept;
   }
+  return {};
+}
+
+/// Removes a hash, `separator` and a line from `text`. Returns the line if it fits the hash.
+std::optional<std::string_view> TakeCheckedLine(std::string_view& text, char separator) {
+  constexpr std::size_t kDigits = 2 * kHashBytes;
+  const std::size_t end = text.find('\n', kDigits + 1);
+  const std::string_view entry = text.substr(0, end);
+  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
+  if (end == std::string_view::npos || entry[kDigits] != separator) return std::nullopt;
+  const std::string_view line = entry.substr(kDigits + 1);
+  if (!entry.starts_with(HexDigest(line, kHashBytes))) return std::nullopt;
+  return line;
+}
+
+std::string ToCheckedLine(const json& value, char separator) {
+  const std::string line = value.dump(-1, ' ', false, json::error_handler_t::replace);
+  return HexDigest(line, kHashBytes) + separator + line + "\n";
+}
+
+Result<Picture> ParseLines(std::string_view text) {
+  const auto whole = TakeCheckedLine(text, '\n');
+  if (!whole) return Fail(Code::kCorrupt, "its hash does not fit");
+  json sections = json::parse(*whole);
+  Picture picture;
+  TRY(ApplyRecords(sections, picture));
+  while (const auto line = TakeCheckedLine(text, ' ')) {
+    const json changes = json::parse(*line);
+    TRY(ApplyRecords(changes, picture));
+    sections.update(changes);
+  }
+  if (!text.empty()) return Fail(Code::kCorrupt, "the hash of a change does not fit");
+  TRY(ParseSections(sections, picture));
   return picture;
 }
 
-constexpr std::size_t kMaxBytes = 256 << 20;
-
-std::filesystem::path PathOf(const std::filesystem::path& folder) {
-  return folder / "picture.json";
-}
-
-Result<Picture> Recall(const std::filesystem::path& path) {
-  return ParsePicture(TRY(ReadWhole(path, kMaxBytes)));
-}
-
-}  // namespace
-
-std::string ToText(const Picture& picture) {
+/// Everything except instances and networks. A change replaces its whole section.
+json SectionsOf(const Picture& picture) {
   json keys = json::object();
   // Lesser keys are stored apart, because older releases know only full keys.
   json lesser_keys = json::array();
   json trusted_by = json::object();
-  json instances = json::array();
-  json networks = json::array();
   for (const auto& [name, of_it] : picture.keys) {
     keys[name.value] = json::array();
     for (const NamespaceKey& key : of_it) {
@@ -110,55 +133,62 @@ std::string ToText(const Picture& picture) {
   }
   for (const auto& [name, by] : picture.trusted_by)
     trusted_by[name.value] = Encoded(std::vector(by.begin(), by.end()));
-  for (const auto& [uuid, instance] : picture.instances)
-    instances.push_back(Encoded<Instance>(*instance));
-  for (const auto& [uuid, network] : picture.networks) networks.push_back(ToJson(*network));
-  const json all = {{"as_of", picture.as_of},
-                    {"mesh_encryption", picture.cluster.mesh_encryption},
-                    {"public_ports", picture.cluster.public_ports},
-                    {"saved_at", picture.cluster.saved_at},
-                    {"backup_schedule", picture.cluster.backup_schedule},
-                    {"notifications", picture.cluster.notifications},
-                    {"database_clients", picture.cluster.database_clients},
-                    {"nodes", Encoded(picture.nodes)},
-                    {"groups", Encoded(picture.groups)},
-                    {"keys", std::move(keys)},
-                    {"lesser_keys", std::move(lesser_keys)},
-                    {"trusted_by", std::move(trusted_by)},
-                    {"instances", std::move(instances)},
-                    {"networks", std::move(networks)}};
-  const std::string body = all.dump(-1, ' ', false, json::error_handler_t::replace);
-  return std::string(kFormat) + Hash(body) + "\n" + body + "\n";
+  return {{"as_of", picture.as_of},
+          {"mesh_encryption", picture.cluster.mesh_encryption},
+          {"public_ports", picture.cluster.public_ports},
+          {"saved_at", picture.cluster.saved_at},
+          {"backup_schedule", picture.cluster.backup_schedule},
+          {"notifications", picture.cluster.notifications},
+          {"database_clients", picture.cluster.database_clients},
+          {"nodes", Encoded(picture.nodes)},
+          {"groups", Encoded(picture.groups)},
+          {"keys", std::move(keys)},
+          {"lesser_keys", std::move(lesser_keys)},
+          {"trusted_by", std::move(trusted_by)}};
+}
+
+template <class Map>
+void AddChangedRecords(const Map& before, const Map& after, const std::string& kind, json& text) {
+  text[kind] = json::array();
+  for (const auto& id : after.ChangedSince(before)) {
+    if (after.contains(id)) {
+      text[kind].push_back(RecordToJson(*after.at(id)));
+    } else {
+      text["removed_" + kind].push_back(id.value);
+    }
+  }
+}
+
+json WithChangedRecords(json text, const Picture& before, const Picture& after) {
+  AddChangedRecords(before.instances, after.instances, "instances", text);
+  AddChangedRecords(before.networks, after.networks, "networks", text);
+  return text;
+}
+
+}  // namespace
+
+std::string ToText(const Picture& picture) {
+  return std::string(kFormat) +
+         ToCheckedLine(WithChangedRecords(SectionsOf(picture), {}, picture), '\n');
+}
+
+std::string ChangesToText(const Picture& before, const Picture& after) {
+  json sections = SectionsOf(after);
+  const json old = SectionsOf(before);
+  for (const auto& [name, section] : old.items()) {
+    if (sections.at(name) == section) sections.erase(name);
+  }
+  return ToCheckedLine(WithChangedRecords(std::move(sections), before, after), ' ');
 }
 
 Result<Picture> ParsePicture(std::string_view text) {
-  const std::size_t line = text.find('\n');
-  if (!text.starts_with(kFormat) || line == std::string_view::npos || !text.ends_with('\n')) {
+  if (!text.starts_with(kFormat))
     return Fail(Code::kCorrupt, "not a picture, or of another release");
-  }
-  const std::string_view body = text.substr(line + 1, text.size() - line - 2);
-  if (text.substr(kFormat.size(), line - kFormat.size()) != Hash(body)) {
-    return Fail(Code::kCorrupt, "its hash does not fit");
-  }
   try {
-    return ParseBody(body);
+    return ParseLines(text.substr(kFormat.size()));
   } catch (const json::exception& error) {
     return Fail(Code::kCorrupt, "{}", error.what());
   }
-}
-
-Result<void> RememberPicture(const std::filesystem::path& folder, const Picture& picture) {
-  return WriteWhole(PathOf(folder), ToText(picture), Readable::kByOwner, Durability::kLasting);
-}
-
-Picture RecallPicture(const std::filesystem::path& folder) {
-  auto picture = Recall(PathOf(folder));
-  if (picture) return *std::move(picture);
-  if (picture.error().code != Code::kNotFound) {
-    log::Warn("the last picture of the rows is ignored file={} error={}", PathOf(folder).string(),
-              picture.error().message);
-  }
-  return {};
 }
 
 }  // namespace sf::store

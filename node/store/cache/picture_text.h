@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <filesystem>
 #include <string>
 #include <string_view>
 
@@ -13,12 +12,10 @@ namespace sf::store {
 /// The format of a picture on disk: a line with the format's version and a hash, then JSON. It
 /// contains the hashes of keys, so others must not be able to read the file.
 std::string ToText(const Picture& picture);
-/// kCorrupt if it is damaged or has another format.
+/// One line with a hash and the differences. Appended to the text of `before`, it gives `after`.
+std::string ChangesToText(const Picture& before, const Picture& after);
+/// kCorrupt if it is damaged or has another format. Ignores a damaged last line of changes, which a
+/// crash can leave.
 Result<Picture> ParsePicture(std::string_view text);
-
-/// Saves the last picture of the rows on this node's disk (mode 0600). Thread: any that may block.
-Result<void> RememberPicture(const std::filesystem::path& folder, const Picture& picture);
-/// Reads it again. Returns an empty one if there is none, or if it is damaged, which is logged.
-Picture RecallPicture(const std::filesystem::path& folder);
 
 }  // namespace sf::store

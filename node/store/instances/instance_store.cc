@@ -277,6 +277,13 @@ Result<void> InstanceStore::RenewLease(const InstanceId& id) {
   return {};
 }
 
+Result<std::map<InstanceId, std::int64_t>> InstanceStore::Leases() const {
+  std::map<InstanceId, std::int64_t> leases;
+  for (const Row& row : TRY(database_.Query("SELECT uuid, lease FROM instances WHERE lease > 0")))
+    leases.emplace(InstanceId(row.Text(0)), row.Integer(1));
+  return leases;
+}
+
 Result<bool> InstanceStore::EndLease(const InstanceId& id, std::int64_t lease) {
   return database_.Transaction<bool>([&](Session& session) -> Result<bool> {
     const auto due = TRY(session.Query(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -20,8 +21,8 @@ namespace sf::store {
 /// lost ones, which may return with their node, and failed ones that had been built, because their
 /// disks are kept.
 inline constexpr std::string_view kTakesRoom =
-    "(i.state IN ('initial', 'creating', 'created', 'delete-wait') OR i.lost_from <> ''"
-    " OR (i.state = 'error' AND i.power_state <> 'initial'))";
+    "(i.state IN ('initial', 'creating', 'created', 'delete-wait')"
+    " OR (i.state = 'error' AND (i.lost_from <> '' OR i.power_state <> 'initial')))";
 /// SQL for their use of CPUs, memory and disk. Failed instances use only disk. `overhead` is SQL
 /// for the memory that each one needs besides its guest's.
 inline std::string RoomTaken(std::string_view overhead) {
@@ -129,6 +130,8 @@ class InstanceStore {
   /// Writes no event, and does not count as a change of the instance. kConflict if it has no lease,
   /// or is being deleted.
   Result<void> RenewLease(const InstanceId& id);
+  /// The number of each lease. Every renewal changes it.
+  Result<std::map<InstanceId, std::int64_t>> Leases() const;
   /// Like RequestDelete(), but only if the lease still has this number. Returns whether it had.
   Result<bool> EndLease(const InstanceId& id, std::int64_t lease);
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/reconcile/networks/wanted_networks.h"
+
+#include <random>
+
 #include "tests/catch.h"
 
 namespace {
@@ -109,6 +112,43 @@ TEST_CASE("AvoidDeadNodes: a member on a dead node is left out, unless it is the
   CHECK_FALSE(guests[0].ready);
   CHECK(guests[1].ready);
   CHECK(guests[2].ready);
+}
+
+TEST_CASE("Wanted networks: describing only the changed ones gives the same as describing all") {
+  using Changed = std::optional<std::set<NetworkId>>;
+  const auto describe = [](const store::Picture& rows, const Changed& among) {
+    auto networks = store::Records(rows.List(store::NetworkFilter{}));
+    std::erase_if(networks,
+                  [&](const Network& one) { return among && !among->contains(one.uuid); });
+    return Describe(networks, rows.Guests(among), {}, 1450);
+  };
+  std::minstd_rand random(1);
+  store::Picture rows;
+  reconcile::WantedNetworks kept;
+  for (int step = 0; step < 300; ++step) {
+    const store::Picture before = rows;
+    const Network network = Row(std::to_string(random() % 6).c_str(), 5);
+    const auto number = 10 + random() % 10;
+    Instance instance;
+    instance.uuid = InstanceId(std::to_string(number));
+    Interface& nic = instance.interfaces.emplace_back();
+    nic.network = network.uuid;
+    nic.mac = fmt::format("02:00:00:00:00:{}", number);
+    nic.ipv4 = fmt::format("10.1.0.{}", number);
+    switch (random() % 5) {
+      case 0:
+        rows.networks[network.uuid] = std::make_shared<const store::Kept<Network>>(network);
+        break;
+      case 1: rows.networks.erase(network.uuid); break;
+      case 2: rows.instances.erase(instance.uuid); break;
+      default:
+        rows.instances[instance.uuid] = std::make_shared<const store::Kept<Instance>>(instance);
+    }
+    const auto changed = reconcile::ChangedNetworks(before, rows).value();
+    REQUIRE(changed.size() <= 2);
+    reconcile::ReplaceNetworks(kept, changed, describe(rows, changed));
+    REQUIRE(kept.networks == describe(rows, std::nullopt).networks);
+  }
 }
 
 }  // namespace

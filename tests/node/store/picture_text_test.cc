@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/cache/picture_text.h"
 
+#include <random>
+
+#include "node/base/file.h"
+#include "node/store/cache/picture_file.h"
 #include "tests/catch.h"
+#include "tests/images/test_directory.h"
 
 namespace {
 
@@ -102,6 +107,49 @@ TEST_CASE("Picture: the text of a record is made once") {
   const Kept<Network> kept(network);
   CHECK(kept.Text(make) == "front1");
   CHECK(kept.Text(make) == "front1");
+}
+
+/// Adds, replaces or removes an instance, and sometimes changes a key.
+Picture ChangedAtRandom(const Picture& before, std::minstd_rand& random) {
+  Picture picture = before;
+  Instance instance = *Everything().instances.begin()->second;
+  instance.uuid = InstanceId(fmt::format("i{}", random() % 20));
+  instance.version = static_cast<std::int64_t>(++picture.changes);
+  picture.instances[instance.uuid] = std::make_shared<const Kept<Instance>>(instance);
+  picture.instances.erase(InstanceId(fmt::format("i{}", random() % 40)));
+  if (random() % 5 == 0)
+    picture.keys[NamespaceId("web")] = {{"k", "hash", std::to_string(random())}};
+  return picture;
+}
+
+TEST_CASE("Picture: a cut last change is ignored, but damage before it is refused") {
+  const Picture first = Everything();
+  Picture second = first;
+  second.networks.erase(NetworkId("n1"));
+  const std::string whole = ToText(first), change = ChangesToText(first, second);
+  CHECK(ToText(ParsePicture(whole + change).value()) == ToText(second));
+  for (std::size_t size = 0; size < change.size(); ++size)
+    REQUIRE(ParsePicture(whole + change.substr(0, size))->networks.size() == 1);
+  CHECK(ParsePicture(whole + "x" + change.substr(1) + change).error().code == Code::kCorrupt);
+}
+
+TEST_CASE("PictureFile: always has the last picture, and stays small") {
+  const test::TestDirectory folder;
+  const auto path = folder.path() / "picture.json";
+  std::minstd_rand random(1);
+  PictureFile file(folder.path());
+  Picture picture = Everything();
+  for (int step = 0; step < 40; ++step) {
+    if (step == 7) std::filesystem::resize_file(path, std::filesystem::file_size(path) - 3);
+    if (step == 9) std::filesystem::remove(path);
+    picture = ChangedAtRandom(picture, random);
+    REQUIRE(file.Save(picture));
+    const std::string text = ToText(picture);
+    REQUIRE(ToText(RecallPicture(folder.path())) == text);
+    REQUIRE(std::filesystem::file_size(path) < 3 * text.size());
+  }
+  REQUIRE(file.SaveCompacted(picture));
+  CHECK(ReadWhole(path) == ToText(picture));
 }
 
 }  // namespace
