@@ -63,7 +63,13 @@ Result<BlobFile> BlobFiles::Keep(const fs::path& part, std::optional<Digests> di
   std::error_code error;
   fs::last_write_time(part, fs::file_time_type::clock::now(), error);
   TRY(PublishFile(part, kept.path));
+  new_.insert(kept.digests.sha256);
   return kept;
+}
+
+std::set<std::string> BlobFiles::TakeNew() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(new_, {});
 }
 
 Result<BlobFile> BlobFiles::KeepBytes(std::string_view bytes) {

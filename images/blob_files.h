@@ -58,6 +58,8 @@ class BlobFiles {
   bool IsDamaged(const std::string& sha256) const;
   /// The size of every file, damaged or not, by sha256.
   Result<std::map<std::string, std::int64_t>> Files() const;
+  /// The sha256 of the files that were stored since the last call.
+  std::set<std::string> TakeNew();
 
   /// Removes a file that was last stored longer ago than `age`, if this frees its space and
   /// `permit` returns true. No file is listed or stored meanwhile, so `permit` can record it.
@@ -70,7 +72,8 @@ class BlobFiles {
  private:
   const std::filesystem::path root_;
   std::atomic<std::uint64_t> parts_ = 0;
-  mutable std::mutex mutex_;  // for names: a file that is stored again is not reaped meanwhile
+  mutable std::mutex mutex_;   // for names: a file that is stored again is not reaped meanwhile
+  std::set<std::string> new_;  // guarded by mutex_
 };
 
 /// Gives a file a second name, or copies it to another file system.

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <system_error>
 
 #include "images/digest.h"
@@ -36,14 +37,21 @@ Result<void> SetMark(const File& file, const fs::path& path, bool damaged) {
   return {};
 }
 
-std::vector<fs::path> BlobsAndImages(const fs::path& storage) {
+/// Sorted. A node may have many thousands, so `is_wanted` drops most before any other work.
+std::vector<fs::path> BlobsAndImages(const fs::path& storage,
+                                     const std::function<bool(const fs::path&)>& is_wanted) {
   std::vector<fs::path> files;
-  for (const fs::path& path : ListFolder(storage / "blobs")) {
-    if (IsSha256(path.filename().native())) files.push_back(path);
+  for (const bool blobs : {true, false}) {
+    std::error_code error;
+    for (fs::directory_iterator entry(storage / (blobs ? "blobs" : "images"), error), end;
+         !error && entry != end; entry.increment(error)) {
+      const fs::path& path = entry->path();
+      if (is_wanted(path) &&
+          (blobs ? IsSha256(path.filename().native()) : path.extension() == ".qcow2"))
+        files.push_back(path);
+    }
   }
-  for (const fs::path& path : ListFolder(storage / "images")) {
-    if (path.extension() == ".qcow2") files.push_back(path);
-  }
+  std::ranges::sort(files);
   return files;
 }
 
@@ -96,7 +104,7 @@ void AnnounceChange(const fs::path& path) {
 }
 
 std::vector<fs::path> FilesToVerify(const fs::path& storage) {
-  auto files = BlobsAndImages(storage);
+  auto files = BlobsAndImages(storage, [](const fs::path&) { return true; });
   std::erase_if(files, [&](const fs::path& path) {
     std::error_code no_blob;
     return path.has_extension() &&
@@ -106,9 +114,7 @@ std::vector<fs::path> FilesToVerify(const fs::path& storage) {
 }
 
 std::vector<fs::path> DamagedFiles(const fs::path& storage) {
-  auto files = BlobsAndImages(storage);
-  std::erase_if(files, std::not_fn(IsDamaged));
-  return files;
+  return BlobsAndImages(storage, IsDamaged);
 }
 
 std::uint64_t TotalBytes(const std::vector<fs::path>& files) {

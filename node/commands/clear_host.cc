@@ -115,7 +115,7 @@ bool IsOnlyNode(const store::Store& store, const NodeId& self) {
 Result<void> CheckNothingToSalvage(const Config& config, const store::Store& store) {
   for (const auto& file : images::DamagedFiles(config.storage_path)) {
     for (const StoredBlob& stored :
-         TRY(store.blobs.List({.sha256 = file.stem().string()}))) {
+         TRY(store.blobs.List({.sha256 = file.stem().string(), .with_users = true}))) {
       if (!stored.blob.is_missing || stored.references == 0) continue;
       return InField("force",
                      Fail(Code::kConflict,

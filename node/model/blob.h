@@ -45,7 +45,7 @@ struct BlobCopies {
   std::int64_t bytes = 0;
   std::set<NodeId> holders;
   std::set<NodeId> coming = {};  ///< nodes that are copying its file
-  bool is_used = true;           ///< false: its loss would concern nobody
+  std::string sha256 = {};       ///< empty for a cached image
 };
 
 /// A file in use that a node has, and that no other undrained node has and has verified.

@@ -137,8 +137,11 @@ Result<void> Disposal::Dispose(const DiskFate& fate) {
 // All links are made before the first file is removed, because one blob may be the base of another.
 Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/) {
   const auto files = TRY(blobs_.Files());
-  std::set<std::string> staying = TRY(store_.blobs.StoredDigests());
-  for (const auto& [sha256, bytes] : files) {
+  std::vector<std::string> digests;
+  digests.reserve(files.size());
+  for (const auto& [sha256, bytes] : files) digests.push_back(sha256);
+  std::set<std::string> staying = TRY(store_.blobs.StoredAmong(digests));
+  for (const std::string& sha256 : digests) {
     const auto age = AgeOf(storage_ / "blobs" / sha256);
     if (age < kRowGrace) staying.insert(sha256);
     if (staying.contains(sha256)) continue;
@@ -154,6 +157,7 @@ Result<void> Disposal::DisposeOfBlobs(const store::FreshRows& /*rows*/) {
   const std::uint64_t freed = TRY(blobs_.Reap(staying, kRowGrace));
   if (freed > 0) log::Info("stored blobs reaped bytes={}", freed);
   lost_found_.PruneNameplates();
+  lists_blobs_ = true;
   return {};
 }
 
@@ -204,10 +208,13 @@ Result<bool> Disposal::PutBackBlobs() {
   auto entries = lost_found_.List();
   std::erase_if(entries, [](const LostEntry& entry) { return entry.is_instance; });
   if (entries.empty()) return false;
-  const auto known = TRY(store_.blobs.StoredDigests());
+  std::vector<std::string> digests(entries.size());
+  std::ranges::transform(entries, digests.begin(), &LostEntry::object);
+  const auto known = TRY(store_.blobs.StoredAmong(digests));
   std::erase_if(entries, [&](const LostEntry& entry) { return !known.contains(entry.object); });
   for (const LostEntry& entry : entries) {
     TRY(lost_found_.PutBack(entry));
+    lists_blobs_ = true;
     Announce(entry, "put back from lost-found");
   }
   return !entries.empty();
@@ -238,23 +245,33 @@ Result<void> Disposal::FollowTakes(const store::Picture& rows) const {
   return {};
 }
 
-Result<void> Disposal::NoteNames(const store::Picture& rows) const {
+Result<void> Disposal::NoteNames(const store::Picture& rows) {
   for (const Instance* const instance : rows.List({.node = self_})) {
     if (instance->state == InstanceState::kCreated) TRY(NoteName(*instance));
   }
-  for (const auto& [sha256, bytes] : TRY(blobs_.Files())) {
-    if (lost_found_.FindNameplate(sha256)) continue;
-    images::Nameplate plate;
-    for (const auto& stored : TRY(store_.blobs.List({.sha256 = sha256}))) {
-      plate.name = TRY(store_.blobs.NameOf(stored.blob.uuid));
-      for (const Blob& base : TRY(store_.blobs.BasesOf(stored.blob.uuid))) {
-        plate.bases.push_back(base.sha256);
-      }
-    }
-    if (plate.name.empty() && AgeOf(storage_ / "blobs" / sha256) < kNameGrace) continue;
-    TRY(lost_found_.PutNameplate(sha256, plate));
+  unnamed_.merge(blobs_.TakeNew());
+  if (lists_blobs_) {
+    for (const auto& [sha256, bytes] : TRY(blobs_.Files())) unnamed_.insert(sha256);
+    lists_blobs_ = false;
   }
+  for (auto blob = unnamed_.begin(); blob != unnamed_.end();)
+    blob = TRY(NoteBlobName(*blob)) ? unnamed_.erase(blob) : std::next(blob);
   return {};
+}
+
+Result<bool> Disposal::NoteBlobName(const std::string& sha256) const {
+  const fs::path file = storage_ / "blobs" / sha256;
+  if (lost_found_.FindNameplate(sha256) || !Exists(file)) return true;
+  images::Nameplate plate;
+  for (const auto& stored : TRY(store_.blobs.List({.sha256 = sha256}))) {
+    plate.name = TRY(store_.blobs.NameOf(stored.blob.uuid));
+    for (const Blob& base : TRY(store_.blobs.BasesOf(stored.blob.uuid))) {
+      plate.bases.push_back(base.sha256);
+    }
+  }
+  if (plate.name.empty() && AgeOf(file) < kNameGrace) return false;
+  TRY(lost_found_.PutNameplate(sha256, plate));
+  return true;
 }
 
 void Disposal::Announce(const LostEntry& entry, const std::string& message) const {

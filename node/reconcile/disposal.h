@@ -98,8 +98,9 @@ class Disposal {
   /// Notes which members were taken, and repeats the takes that a restore has undone. If it fails,
   /// the node must not report on its members, because that would offer them to a second owner.
   Result<void> FollowTakes(const store::Picture& rows) const;
-  /// Notes the names of all built instances and stored blobs of this node.
-  Result<void> NoteNames(const store::Picture& rows) const;
+  /// Notes the names of all built instances and stored blobs of this node. This, DisposeOfBlobs()
+  /// and PutBackBlobs() must not run at the same time.
+  Result<void> NoteNames(const store::Picture& rows);
 
   /// Tells the database how much each namespace has in lost-found, if that has changed.
   Result<void> RecordLostDisks();
@@ -111,6 +112,8 @@ class Disposal {
 
  private:
   Result<DiskFate> DecideWithoutRow(const store::FreshRows& rows, const InstanceId& id) const;
+  /// Returns false if the blob may still get a name.
+  Result<bool> NoteBlobName(const std::string& sha256) const;
   void Announce(const images::LostEntry& entry, const std::string& message) const;
 
   const NodeId self_;
@@ -123,7 +126,9 @@ class Disposal {
   std::mutex undoing_;         ///< Several jobs may need room, and would delete the same entry.
   std::mutex recording_;       ///< It guards recorded_.
   std::optional<std::map<NamespaceId, std::uint64_t>> recorded_;
-  Count entries_ = 0;  ///< SetAside() updates this and bytes_.
+  std::set<std::string> unnamed_;  ///< blobs that may lack a nameplate
+  bool lists_blobs_ = true;        ///< whether the next NoteNames() looks at all blobs
+  Count entries_ = 0;              ///< SetAside() updates this and bytes_.
   Count bytes_ = 0;
 };
 

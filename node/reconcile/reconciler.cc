@@ -144,7 +144,7 @@ Result<Actual> Reconciler::Look() const {
   Disposal::Aside aside = disposal_.SetAside();
   actual.set_aside = std::move(aside.all);
   actual.for_undo = std::move(aside.for_undo);
-  actual.cached = TRY(fetcher_.Names());
+  actual.cached = fetcher_.Names();
   const std::lock_guard lock(verified_mutex_);
   actual.verified = verified_;
   return actual;

@@ -17,6 +17,7 @@ sf_library(sf_store
   database_move.cc
   dump.cc
   event_store.cc
+  key_ranges.cc
   groups/group_store.cc
   images/artifact_publish.cc
   images/artifact_store.cc

@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "node/base/periodic_job.h"
 #include "node/store/database_move.h"
 #include "node/store/schema.h"
 
@@ -115,15 +116,21 @@ Result<std::vector<Row>> ReadRows(Session& session, const Table& table, const Ro
   std::vector<Parameter> values;
   std::string after;
   if (last != nullptr) {
-    for (const std::size_t i : table.key) {
+    const auto add_value = [&](std::size_t i) {
       if (table.columns[i].kind == Kind::kInteger) {
         values.emplace_back(last->Integer(i));
       } else {
         values.emplace_back(last->Text(i));
       }
+    };
+    // MariaDB would answer (a, b) > (?, ?) by reading the table from its beginning.
+    after = "WHERE ";
+    for (const std::size_t i : table.key) {
+      after += fmt::format("{0} > ? OR {0} = ? AND (", Quoted(table.columns[i].name));
+      add_value(i);
+      add_value(i);
     }
-    after = fmt::format("WHERE ({}) > ({})", key,
-                        Joined(table.key, [](std::size_t) { return std::string("?"); }));
+    after += "FALSE" + std::string(table.key.size(), ')');
   }
   return session.QueryBound(
       fmt::format("SELECT {} FROM {} {} ORDER BY {} LIMIT {}", Joined(table.columns, shown),
@@ -148,6 +155,7 @@ Result<void> DumpTable(Session& session, const Table& table,
       }
       TRY(take(values));
     }
+    PeriodicJob::NoteProgress();
   } while (rows.size() == kRowsAtOnce);
   return {};
 }
@@ -303,6 +311,7 @@ Result<void> Dump(Database& database, const std::function<Result<void>(const Dum
   // Without the lock, a migration would wait for tables that are read here, and could fail half
   // way.
   return WithSchemaLocked<void>(database, [&](Session& session) -> Result<void> {
+    TRY(LiftStatementLimit(session));
     // The receiver of the parts may be slow.
     TRY(session.ExecuteScript(
         "SET SESSION wait_timeout = 3600 /*M!100300 , idle_transaction_timeout = 3600 */"));
@@ -319,6 +328,7 @@ Result<void> Dump(Database& database, const std::function<Result<void>(const Dum
 
 Result<void> Load(Database& database, int schema, bool drop_tables, const DumpSource& next) {
   return WithSchemaLocked<void>(database, [&](Session& session) -> Result<void> {
+    TRY(LiftStatementLimit(session));
     const auto tables = TRY(ReadTableNames(session));
     TRY(CheckUnused(session, tables));
     if (!tables.empty() && !drop_tables) {

@@ -4,15 +4,54 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <utility>
 
+#include "node/base/periodic_job.h"
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
 #include "node/base/uuid.h"
+#include "node/store/features.h"
+#include "node/store/nodes/node_store.h"
 #include "node/store/select.h"
 
 namespace sf::store {
 
 using nlohmann::json;
+
+namespace {
+
+constexpr std::size_t kMaxUncompressedBytes = 2048;
+constexpr std::int64_t kTrimBatch = 2000;
+
+json ScalarsOf(const json& object) {
+  json scalars = json::object();
+  for (const auto& [name, value] : object.items()) {
+    if (value.is_primitive()) scalars[name] = value;
+  }
+  return scalars;
+}
+
+/// Returns whether more events may have to go. It counts only up to `most`, because counting all
+/// can take longer than a statement may.
+Result<bool> TrimBatch(Database& database, const std::string& name_space, std::int64_t most) {
+  const auto newest =
+      TRY(database.Query("SELECT id FROM events FORCE INDEX (by_namespace) WHERE namespace = ?"
+                         " ORDER BY namespace_born DESC, id DESC LIMIT 1 OFFSET ?",
+                         name_space, most));
+  if (newest.empty()) return false;
+  const auto of_objects = TRY(database.Execute(
+      "DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_namespace)"
+      " WHERE namespace = ? AND id <= ? AND object_type <> 'namespace' LIMIT ?) old USING (id)",
+      name_space, newest[0].Integer(0), kTrimBatch));
+  const auto of_itself = TRY(database.Execute(
+      "DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_object)"
+      " WHERE object_type = 'namespace' AND object = ? ORDER BY id DESC LIMIT ? OFFSET ?) old"
+      " USING (id)",
+      name_space, kTrimBatch, most));
+  return std::max(of_objects, of_itself) == kTrimBatch;
+}
+
+}  // namespace
 
 Result<void> EventStore::Add(const Event& event) {
   return database_.OnOneConnection<void>(
@@ -42,27 +81,32 @@ Result<void> EventStore::Add(Session& session, const Event& event) {
   const json actor =
       by.part.empty() ? json{{"namespace", by.name_space}, {"key", by.key}, {"address", by.address}}
                       : json{{"part", by.part}};
+  // The reasons for a placement repeat each node many times.
+  std::string plain = text(extra);
+  Parameter to_compress = nullptr;
+  if (plain.size() > kMaxUncompressedBytes && TRY(NodesOlderThan(session, kCompactSchema)).empty())
+    to_compress = std::exchange(plain, text(ScalarsOf(extra)));
   TRY(session.Execute(
       fmt::format(
           "INSERT INTO events (object_type, object, timestamp, type, node, duration, message, "
-          "extra, actor, namespace,"
-          " namespace_born, name) SELECT ?, ?, UNIX_TIMESTAMP(NOW(6)), ?, ?, ?, ?, ?, ?, "
-          "COALESCE(n.name, ''), n.born,"
+          "extra, compressed_extra, actor, namespace,"
+          " namespace_born, name) SELECT ?, ?, UNIX_TIMESTAMP(NOW(6)), ?, ?, ?, ?, ?, "
+          "COMPRESS(?), ?, COALESCE(n.name, ''), n.born,"
           " COALESCE(LEFT(o.name, 255), '') FROM (SELECT 1) one LEFT JOIN (SELECT {}) o ON TRUE"
           " LEFT JOIN namespaces n ON n.name = o.namespace",
           kOwners.at(event.object_type)),
       event.object_type, event.object, event.type, self_,
       event.duration_s ? Parameter(*event.duration_s) : Parameter(nullptr), Storable(event.message),
-      text(extra), text(actor), event.object));
+      plain, to_compress, text(actor), event.object));
   return {};
 }
 
 // The key is named, because the optimiser would often scan all events by their id instead.
 Result<std::vector<Event>> EventStore::List(const EventFilter& filter) const {
   Where where;
-  const char* key = "PRIMARY";
+  const char* key = filter.type ? "by_type_alone" : "PRIMARY";
   if (filter.name_space) {
-    key = "by_namespace";
+    key = filter.type ? "by_namespace_type" : "by_namespace";
     where.And("namespace = ?", filter.name_space);
     const auto born = TRY(database_.Query(
         filter.also_deleted
@@ -104,18 +148,14 @@ Result<std::vector<Event>> EventStore::List(const EventFilter& filter) const {
 
 // Counting takes long, so it waits until some events have been added.
 Result<void> EventStore::Trim(std::int64_t most) {
-  constexpr std::int64_t kBatch = 2000, kMostBatches = 100;
+  constexpr std::int64_t kMostBatches = 100;
   const std::int64_t last = TRY(database_.Query("SELECT MAX(id) FROM events")).at(0).Integer(0);
   if (std::abs(last - trimmed_at_) <= most / 20) return {};
   std::int64_t batches = 0;
   for (const Row& row :
        TRY(database_.Query("SELECT DISTINCT namespace FROM events WHERE namespace <> ''"))) {
-    // Counting all events of a namespace can take longer than a statement may.
-    while (
-        TRY(database_.Execute(
-            "DELETE e FROM events e JOIN (SELECT id FROM events FORCE INDEX (by_namespace) WHERE"
-            " namespace = ? ORDER BY namespace_born DESC, id DESC LIMIT ? OFFSET ?) old USING (id)",
-            row.Text(0), kBatch, most)) == kBatch) {
+    PeriodicJob::NoteProgress();
+    while (TRY(TrimBatch(database_, row.Text(0), most))) {
       if (++batches == kMostBatches) return {};
     }
   }

@@ -37,7 +37,9 @@ class EventStore {
   /// Removes up to `limit` events older than `age_s` seconds.
   Result<std::int64_t> Prune(double age_s, int limit);
 
-  /// Removes the oldest events of each namespace that has more than `most`. One thread at a time.
+  /// Removes the oldest events of each namespace that has more than `most`. The events about the
+  /// namespace itself, such as those of its keys, are displaced only by `most` of their own kind.
+  /// One thread at a time.
   Result<void> Trim(std::int64_t most);
 
  private:

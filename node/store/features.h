@@ -47,5 +47,7 @@ inline constexpr int kVerifySchema = 40;
 inline constexpr int kLanSchema = 43;
 /// Nodes build a restored instance without starting it.
 inline constexpr int kStoppedRestoreSchema = 44;
+/// Nodes read compressed events, and expect no replicas of the files of agent operations.
+inline constexpr int kCompactSchema = 45;
 
 }  // namespace sf::store

@@ -8,6 +8,7 @@ namespace {
 
 // Limited, because the metadata is sent with every listing.
 constexpr std::size_t kMaxMetadataBytes = std::size_t{1} << 20;
+constexpr std::size_t kMaxDeletedMetadataBytes = 4096;
 
 using nlohmann::json;
 
@@ -40,14 +41,19 @@ Result<std::string> ChangedMetadata(const std::vector<Row>& rows, const Metadata
 
 Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std::string& object,
                             const std::string& key, const std::optional<json>& value) {
-  const std::string select =
-      fmt::format("SELECT metadata FROM {} WHERE {} = ? FOR UPDATE", where.table, where.key_column);
+  const std::string select = fmt::format("SELECT metadata, {} FROM {} WHERE {} = ? FOR UPDATE",
+                                         where.limits_deleted ? "state = 'deleted'" : "FALSE",
+                                         where.table, where.key_column);
   const std::string update =
       fmt::format("UPDATE {} SET metadata = ?, version = version + 1 WHERE {} = ?", where.table,
                   where.key_column);
   return store.database.Transaction<void>([&](Session& session) -> Result<void> {
     const auto rows = TRY(session.Query(select, object));
     const std::string text = TRY(ChangedMetadata(rows, where, object, key, value));
+    if (value && rows[0].Integer(1) != 0 && text.size() > kMaxDeletedMetadataBytes) {
+      return Fail(Code::kInvalid, "{} {} is deleted, so its metadata is limited to {} bytes",
+                  where.noun, object, kMaxDeletedMetadataBytes);
+    }
     TRY(session.Execute(update, text, object));
     if (where.noun == kBlobMetadata.noun) return {};  // It has no owner.
     return store.events.Add(session, {.object_type = std::string(where.noun),
@@ -75,6 +81,15 @@ Result<void> UpdateBlobMetadata(Store& store, const std::string& blob, const Nam
                              .type = "mutate",
                              .message = fmt::format("blob {}: {}", blob, Change(key, value))});
   });
+}
+
+Result<void> DropLargeMetadata(Session& session, const MetadataTable& where,
+                               const std::string& object) {
+  TRY(session.Execute(
+      fmt::format("UPDATE {} SET metadata = '{{}}' WHERE {} = ? AND LENGTH(metadata) > ?",
+                  where.table, where.key_column),
+      object, kMaxDeletedMetadataBytes));
+  return {};
 }
 
 }  // namespace sf::store

@@ -16,16 +16,18 @@ struct MetadataTable {
   std::string_view table;
   std::string_view key_column;
   std::string_view noun;  ///< for messages
+  /// Deleted rows stay for an hour and count for no quota, so they may keep only little metadata.
+  bool limits_deleted = false;
 };
 struct Store;
 
-inline constexpr MetadataTable kArtifactMetadata{"artifacts", "uuid", "artifact"};
+inline constexpr MetadataTable kArtifactMetadata{"artifacts", "uuid", "artifact", true};
 inline constexpr MetadataTable kBlobMetadata{"blobs", "uuid", "blob"};
 inline constexpr MetadataTable kGroupMetadata{"instance_groups", "uuid", "group"};
-inline constexpr MetadataTable kInstanceMetadata{"instances", "uuid", "instance"};
-inline constexpr MetadataTable kInterfaceMetadata{"interfaces", "uuid", "interface"};
+inline constexpr MetadataTable kInstanceMetadata{"instances", "uuid", "instance", true};
+inline constexpr MetadataTable kInterfaceMetadata{"interfaces", "uuid", "interface", true};
 inline constexpr MetadataTable kNamespaceMetadata{"namespaces", "name", "namespace"};
-inline constexpr MetadataTable kNetworkMetadata{"networks", "uuid", "network"};
+inline constexpr MetadataTable kNetworkMetadata{"networks", "uuid", "network", true};
 inline constexpr MetadataTable kNodeMetadata{"nodes", "name", "node"};
 
 /// Sets `key` in the metadata of the object whose key column is `object`, or removes it if `value`
@@ -37,5 +39,9 @@ Result<void> UpdateMetadata(Store& store, const MetadataTable& where, const std:
 Result<void> UpdateBlobMetadata(Store& store, const std::string& blob, const NamespaceId& holder,
                                 const nlohmann::json& initial, const std::string& key,
                                 const std::optional<nlohmann::json>& value);
+
+/// Call this for an object that was just deleted: see `limits_deleted`.
+Result<void> DropLargeMetadata(Session& session, const MetadataTable& where,
+                               const std::string& object);
 
 }  // namespace sf::store

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/reap.h"
 
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "node/base/periodic_job.h"
 #include "node/store/tombstones.h"
 
 namespace sf::store {
@@ -15,24 +20,44 @@ constexpr double kTombstoneAge = 90 * kDay;
 constexpr std::int64_t kEventsOfNamespace = 100'000;
 constexpr int kBatch = 500;
 
+struct BatchedStep {
+  std::string_view name;
+  std::function<Result<std::int64_t>(int limit)> run;  ///< Returns the number of rows.
+  int limit = kBatch;
+};
+
 }  // namespace
 
-Result<void> Reap(Store& store, int event_days) {
+Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
+  const auto deadline = std::chrono::steady_clock::now() + budget;
   Result<void> all;
   const auto note = [&all](std::string_view what, const auto& done) {
     if (all && !done) all = Fail(done.error().code, "{}: {}", what, done.error().message);
   };
   note("reaping snapshots", store.snapshots.Reap(kDeletedAge));
-  note("reaping agent operations", store.agent_operations.Reap(kBatch));
   note("ending undos", store.undos.WithdrawExpired());
-  note("reaping instances", store.instances.Reap(kDeletedAge, kBatch));
   note("reaping groups", store.groups.Reap());
-  note("reaping networks", store.networks.Reap(kDeletedAge, kBatch));
-  note("reaping artifacts", store.artifacts.Reap(kDeletedAge, kBatch));
-  note("reaping sources", store.image_sources.Reap(kBatch));
+  std::vector<BatchedStep> steps = {
+      {"reaping agent operations", [&](int limit) { return store.agent_operations.Reap(limit); }},
+      {"counting files of agent operations",
+       [&](int limit) { return store.agent_operations.CountOlderFiles(limit); }},
+      {"reaping instances", [&](int limit) { return store.instances.Reap(kDeletedAge, limit); }},
+      {"reaping networks", [&](int limit) { return store.networks.Reap(kDeletedAge, limit); }},
+      {"reaping artifacts", [&](int limit) { return store.artifacts.Reap(kDeletedAge, limit); }},
+      {"reaping sources", [&](int limit) { return store.image_sources.Reap(limit); }},
+      {"reaping tombstones",
+       [&](int limit) { return PruneTombstones(store.database, kTombstoneAge, limit); }},
+      {"reaping events", [&](int limit) { return store.events.Prune(event_days * kDay, limit); },
+       10 * kBatch}};
+  do {
+    for (BatchedStep& step : std::exchange(steps, {})) {
+      const auto count = step.run(step.limit);
+      note(step.name, count);
+      PeriodicJob::NoteProgress();
+      if (count && *count >= step.limit) steps.push_back(std::move(step));
+    }
+  } while (!steps.empty() && std::chrono::steady_clock::now() < deadline);
   note("reaping namespaces", store.namespaces.Reap(kDeletedNamespaceAge));
-  note("reaping tombstones", PruneTombstones(store.database, kTombstoneAge, kBatch));
-  note("reaping events", store.events.Prune(event_days * kDay, 10 * kBatch));
   note("trimming events", store.events.Trim(kEventsOfNamespace));
   return all;
 }

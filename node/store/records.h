@@ -252,11 +252,11 @@ inline constexpr const char* kBlobIsKept =
 /// Returns the SQL condition for Blob::is_missing of the row `b`.
 inline const char* BlobIsMissing() {
   static const std::string sql =
-      std::string(kBlobIsKept) +
-      " AND (NOT EXISTS (SELECT 1 FROM blob_locations k WHERE k.blob_uuid = b.uuid)"
+      "(NOT EXISTS (SELECT 1 FROM blob_locations k WHERE k.blob_uuid = b.uuid)"
       " OR EXISTS (SELECT 1 FROM blob_bases t"
       " LEFT JOIN blob_locations k ON k.blob_uuid = t.base_uuid"
-      " WHERE t.blob_uuid = b.uuid AND k.node IS NULL))";
+      " WHERE t.blob_uuid = b.uuid AND k.node IS NULL)) AND " +
+      std::string(kBlobIsKept);
   return sql.c_str();
 }
 
@@ -341,7 +341,7 @@ void ListFields(Event& event, auto field) {
   field("object", event.object);
   field("type", event.type);
   field("message", event.message);
-  field("extra", event.extra);
+  field("extra", event.extra, "COALESCE(UNCOMPRESS(e.compressed_extra), e.extra)");
   field("duration", event.duration_s);
   field("node", event.node);
   field("timestamp", event.timestamp);

@@ -193,11 +193,17 @@ Result<Migration> Migrate(Database& database, const std::function<Result<void>()
     Session::Connection own(Session::Connection::Of(session));
     TRY(own.Reopen(kLongestWait));
     Session patient(own);
+    TRY(LiftStatementLimit(patient));
     TRY(LockSchema(patient));
     auto done = MigrateLocked(patient);
     UnlockSchema(patient);
     return done;
   });
+}
+
+Result<void> LiftStatementLimit(Session& session) {
+  return session.ExecuteScript(
+      "SET SESSION /*M!100300 max_statement_time */ /*!80000 max_execution_time */ = 0");
 }
 
 Result<void> LockSchema(Session& session) {

@@ -35,6 +35,9 @@ struct Migration {
 /// if it is about to change existing tables.
 Result<Migration> Migrate(Database& database, const std::function<Result<void>()>& before = {});
 
+/// Lets the server run this connection's statements for any time.
+Result<void> LiftStatementLimit(Session& session);
+
 /// Takes the database lock for the schema. It belongs to the connection.
 Result<void> LockSchema(Session& session);
 void UnlockSchema(Session& session);

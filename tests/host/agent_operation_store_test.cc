@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/instances/agent_operation_store.h"
 
+#include "node/store/access/leftovers.h"
+#include "node/store/reap.h"
 #include "tests/catch.h"
 #include "tests/host/test_store.h"
 
@@ -157,7 +159,7 @@ TEST_CASE("AgentOperationStore: its namespace can see its blobs for as long as i
   CHECK(operations.Find(made.uuid).error().code == Code::kNotFound);
   CHECK(visible("web") == 0);
   REQUIRE(store.artifacts.Reap(3600, 100));
-  CHECK(store.blobs.StoredDigests()->empty());
+  CHECK(store.blobs.List({})->empty());
 }
 
 TEST_CASE("AgentOperationStore: an operation that has waited for a day fails", "[host]") {
@@ -168,6 +170,55 @@ TEST_CASE("AgentOperationStore: an operation that has waited for a day fails", "
   REQUIRE(store.agent_operations.Reap(100));
   CHECK(StateOf(store, old) == State::kError);
   CHECK(StateOf(store, young) == State::kQueued);
+}
+
+TEST_CASE("AgentOperationStore: its files need replicas only while an older node expects them",
+          "[host]") {
+  TestStore store;
+  const BlobId blob = store.blobs.Store(store.n1, BlobOf('a'))->uuid;
+  CHECK(store.blob_copies.UseOf(blob) == store::BlobUse::kNone);
+  CHECK(store.blob_copies.List()->empty());
+  REQUIRE(
+      store.agent_operations.Create(MakeReady(store), json::array({PutBlobCommand(blob, "/x")})));
+  CHECK(store.blob_copies.UseOf(blob) == store::BlobUse::kTransfer);
+  CHECK(store.blob_copies.List()->empty());
+  CHECK(store.blob_copies.List(store.n1)->size() == 1);
+  CHECK(store.blob_copies.StrandedOn(store.n1)->at(0).is_last_copy);
+  REQUIRE(store.database.Execute("UPDATE nodes SET knows_schema = 44"));
+  CHECK(store.blob_copies.UseOf(blob) == store::BlobUse::kLasting);
+  CHECK(store.blob_copies.List()->size() == 1);
+}
+
+TEST_CASE("AgentOperationStore: a file counts once for the quota, also one of an older release",
+          "[host]") {
+  TestStore store;
+  const Blob blob = store.blobs.Store(store.n1, BlobOf('a')).value();
+  const InstanceId id = MakeReady(store);
+  REQUIRE(store.namespaces.SetLimits(store.web, {{"disk", 1}}));
+  const auto room = [&] { return store.namespaces.RoomForAgentFiles(store.web, 0)->value_or(0); };
+  const std::int64_t all = room();
+  for (const char* path : {"/x", "/y"})
+    REQUIRE(store.agent_operations.Create(id, json::array({PutBlobCommand(blob.uuid, path)})));
+  CHECK(room() == all - blob.size);
+  CHECK(store::CheckRoomForAgentFile(store.database, store.web, room()));
+  CHECK(CodeOf(store::CheckRoomForAgentFile(store.database, store.web, room() + 1)) ==
+        Code::kNoCapacity);
+  REQUIRE(
+      store.database.Execute("UPDATE agent_operation_blobs SET namespace = NULL, bytes = NULL"));
+  REQUIRE(store::Reap(store, /*event_days=*/1));
+  CHECK(room() == all - blob.size);
+}
+
+TEST_CASE("Reap: without time, each kind gets one batch, and searches cover the whole table",
+          "[host]") {
+  TestStore store;
+  REQUIRE(store.database.Execute("INSERT INTO tombstones SELECT seq, 0 FROM seq_1_to_1700"));
+  REQUIRE(
+      store.database.Execute("INSERT INTO agent_operation_blobs (operation_uuid, blob_uuid)"
+                             " SELECT MD5(seq), '' FROM seq_1_to_11000"));
+  REQUIRE(store::Reap(store, /*event_days=*/1, /*budget=*/{}));
+  CHECK(store.Count("SELECT COUNT(*) FROM tombstones") == 1200);
+  CHECK(store.Count("SELECT COUNT(*) FROM agent_operation_blobs") == 0);
 }
 
 }  // namespace

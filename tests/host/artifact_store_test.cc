@@ -17,7 +17,9 @@ struct ArtifactTest : TestStore {
   Artifact Request(const std::string& url = kUrl) {
     return artifacts.Request(web, url, false, n1).value();
   }
-  Artifact Read(const ArtifactId& id) { return artifacts.Find(id).value(); }
+  Artifact Read(const ArtifactId& id) {
+    return artifacts.List({.uuid = id, .with_users = true})->at(0);
+  }
   void Fetched(char letter, const std::string& url = kUrl) {
     REQUIRE(artifacts.RecordFetched(url, BlobOf(letter), ""));
   }
@@ -241,7 +243,7 @@ TEST_CASE("ArtifactStore: each artifact, label and disk counts as a reference", 
   const BlobId blob = store.Read(id).versions.at(0).blob.uuid;
   const auto references = [&] {
     const std::int64_t found = store.Read(id).versions.at(0).references;
-    CHECK(store.blobs.List({.uuid = blob})->at(0).references == found);
+    CHECK(store.blobs.List({.uuid = blob, .with_users = true})->at(0).references == found);
     return found;
   };
   CHECK(references() == 1);

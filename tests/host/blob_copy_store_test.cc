@@ -21,6 +21,11 @@ struct CopyTest : TestStore {
   CopyTest() {
     for (const char* node : {"n2", "n3"}) AddNode(node, {1000, 1'000'000, 1'000'000});
     blob = blobs.Store(n1, BlobOf('b')).value();
+    REQUIRE(artifacts.Publish({.name_space = web,
+                               .type = "other",
+                               .source_url = "sf://upload/web/b",
+                               .blob = blob.uuid,
+                               .message = ""}));
   }
   void CopyTo(const NodeId& node) {
     REQUIRE(blob_copies.Begin(blob.uuid, node));
@@ -89,7 +94,11 @@ TEST_CASE("BlobCopyStore: only nodes that are up count", "[host]") {
     REQUIRE(
         store.database.Execute("UPDATE nodes SET heartbeat = heartbeat - 31 WHERE name = 'n3'"));
   }
-  SECTION("not one that is drained") { REQUIRE(store.nodes.SetDrained(n3, true)); }
+  SECTION("not one that is drained") {
+    REQUIRE(store.nodes.SetDrained(n3, true));
+    const auto asked_us = store.blob_copies.ToVerify(n2)->at(store.blob.uuid);
+    REQUIRE(store.blob_copies.RecordVerified(store.blob.uuid, n2, asked_us));
+  }
   SECTION("not one that has stopped") { REQUIRE(store.nodes.SetState(n3, "stopped")); }
   SECTION("not one that was deleted") {
     REQUIRE(store.nodes.SetState(n3, "stopped"));

@@ -15,7 +15,8 @@ struct BlobTest : TestStore {
     REQUIRE(artifacts.Request(web, kUrl, false, n1));
     REQUIRE(artifacts.RecordFetched(kUrl, BlobOf('a'), ""));
   }
-  StoredBlob Only(const store::BlobFilter& filter = {}) {
+  StoredBlob Only(store::BlobFilter filter = {}) {
+    filter.with_users = true;
     const auto found = blobs.List(filter).value();
     REQUIRE(found.size() == 1);
     return found.front();
@@ -64,7 +65,7 @@ TEST_CASE("BlobStore: a namespace does not see who else uses an image", "[host]"
   CHECK(store.Only({.of = {store.web}}).instances == std::vector{user});
   CHECK(store.Only({.of = {other}}).instances.empty());
   const auto named = [&](const std::vector<NamespaceId>& reader) {
-    const auto artifacts = store.artifacts.List({.visible_to = reader}).value();
+    const auto artifacts = store.artifacts.List({.visible_to = reader, .with_users = true}).value();
     REQUIRE(artifacts.size() == 1);
     return artifacts[0].versions.at(0).instances;
   };
@@ -87,7 +88,9 @@ TEST_CASE("BlobStore: a file stored on two nodes is one blob with two locations"
   CHECK(stored.locations[1].bytes == given.size);
   CHECK(store.Count("SELECT COUNT(*) FROM blob_locations WHERE file_sha256 = ?", given.sha256) ==
         2);
-  CHECK(store.blobs.StoredDigests().value() == std::set<std::string>{given.sha256});
+  std::vector<std::string> digests(150, std::string(64, 'f'));
+  digests.push_back(given.sha256);
+  CHECK(store.blobs.StoredAmong(digests).value() == std::set<std::string>{given.sha256});
 }
 
 TEST_CASE("BlobStore: the blob of an image becomes a stored one if a node stores its content",
@@ -185,7 +188,7 @@ TEST_CASE("BlobStore: what a thin snapshot depends on is kept for as long as it 
 
   const auto left = [&] {
     REQUIRE(store.artifacts.Reap(-1, 100));
-    return store.blobs.StoredDigests().value().size();
+    return store.Count("SELECT COUNT(*) FROM blobs WHERE `stored`");
   };
   CHECK(left() == 3);
   REQUIRE(store.artifacts.Delete(

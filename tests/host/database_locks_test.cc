@@ -141,4 +141,20 @@ TEST_CASE("Database: a client that falls silent in a transaction loses its locks
   CHECK(other.Value("b") == 1);
 }
 
+TEST_CASE("Database: the server ends a statement that has timed out", "[host]") {
+  DatabaseOptions options = Fresh();
+  Counters watcher(options);
+  options.patience = options.statement_timeout = 1s;
+  Database hasty(options);
+  // Unlike SLEEP(), this does not notice that its client has gone.
+  const auto endless = hasty.Query("SELECT SUM(CRC32(seq)) FROM seq_1_to_100000000000");
+  REQUIRE_FALSE(endless);
+  CHECK(endless.error().code == Code::kUnavailable);
+  CHECK(sf::test::Eventually([&] {
+    return watcher
+        .Query("SELECT 1 FROM information_schema.processlist WHERE info LIKE 'SELECT SUM%'")
+        ->empty();
+  }));
+}
+
 }  // namespace

@@ -273,4 +273,20 @@ TEST_CASE("ClusterStore: the hosts of the database keep their order", "[host]") 
   CHECK(hosts() == "192.0.2.13:13306");
 }
 
+TEST_CASE("EventStore: the events of instances do not displace those about keys", "[host]") {
+  TestStore store;
+  const auto count = [&](const char* type) {
+    return store.Count("SELECT COUNT(*) FROM events WHERE namespace = 'web' AND object_type = ?",
+                       type);
+  };
+  for (const char* key : {"a", "b", "c", "d"})
+    REQUIRE(store.namespaces.PutKey(store.web, {key, "hash", key}));
+  for (int i = 0; i < 5; ++i) store.Make();
+  REQUIRE(store.events.Trim(3));
+  CHECK(count("instance") == 3);
+  CHECK(count("namespace") == 3);
+  CHECK(store.events.List({.object_type = "namespace", .object = "web"})->at(0).message ==
+        "key d set");
+}
+
 }  // namespace

@@ -23,7 +23,7 @@ std::vector<std::string> SourcesCalled(const std::string& ref, const NamespaceId
 }
 
 Result<std::vector<ArtifactView>> List(Context& api, const Call& call, const ArtifactQuery& query) {
-  store::ArtifactFilter filter;
+  store::ArtifactFilter filter{.with_users = true};
   if (!call.caller.IsAdmin()) filter.visible_to = call.caller.Managed();
   if (const auto only = TRY(ListedNamespace(call, query.name_space)); only && query.name_space)
     filter.visible_to = std::vector{*only};
@@ -38,10 +38,11 @@ Result<ArtifactView> Cache(Context& api, const Call& call, const CacheRequest& r
 }
 
 /// The artifact {ref}, a UUID or a URL. `to_change`: not if it is only shared with the caller.
-Result<Artifact> Resolve(Context& api, const Call& call, bool to_change) {
+Result<Artifact> Resolve(Context& api, const Call& call, bool to_change, bool with_users = false) {
   const std::string& ref = call.names.at(0);
   const auto find = [&](store::ArtifactFilter filter) -> Result<std::vector<Artifact>> {
     if (!call.caller.IsAdmin()) filter.visible_to = call.caller.Managed();
+    filter.with_users = with_users;
     auto found = TRY(api.store.artifacts.List(filter));
     std::erase_if(found, [&](const Artifact& artifact) {
       return !call.caller.Manages(artifact.name_space) && (to_change || !artifact.shared);
@@ -60,7 +61,7 @@ Result<Artifact> Resolve(Context& api, const Call& call, bool to_change) {
 }
 
 Result<ArtifactView> Show(Context& api, const Call& call) {
-  return View(TRY(Resolve(api, call, /*to_change=*/false)));
+  return View(TRY(Resolve(api, call, /*to_change=*/false, /*with_users=*/true)));
 }
 
 Result<ArtifactView> Delete(Context& api, const Call& call) {
@@ -81,7 +82,7 @@ Result<std::vector<EventView>> Events(Context& api, const Call& call, const Even
 }
 
 Result<std::vector<VersionView>> Versions(Context& api, const Call& call) {
-  const Artifact artifact = TRY(Resolve(api, call, /*to_change=*/false));
+  const Artifact artifact = TRY(Resolve(api, call, /*to_change=*/false, /*with_users=*/true));
   std::vector<VersionView> versions;
   for (const ArtifactVersion& version : artifact.versions)
     versions.emplace_back(View(version)).index = version.index;
@@ -117,7 +118,7 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 }  // namespace
 
 Result<ArtifactView> Describe(Context& api, const Call& call, const ArtifactId& id) {
-  store::ArtifactFilter filter{.uuid = id};
+  store::ArtifactFilter filter{.uuid = id, .with_users = true};
   if (!call.caller.IsAdmin()) filter.visible_to = call.caller.Managed();
   return View(TRY(OnlyOne(TRY(api.store.artifacts.List(filter)), "artifact", id.value)));
 }

@@ -76,7 +76,7 @@ http::Response Streamed(http::BodyStream stream) {
 }
 
 Result<std::vector<BlobView>> List(Context& api, const Call& call, const BlobQuery& query) {
-  store::BlobFilter filter{.reader = call.caller.name_space};
+  store::BlobFilter filter{.reader = call.caller.name_space, .with_users = true};
   if (query.node) filter.on = NodeId(*query.node);
   return ViewAll(TRY(api.store.blobs.List(filter)));
 }
@@ -88,7 +88,8 @@ Result<StoredBlob> Resolve(Context& api, const Call& call, bool to_change) {
 }
 
 Result<BlobView> Show(Context& api, const Call& call) {
-  return View(TRY(Resolve(api, call, /*to_change=*/false)));
+  return View(TRY(control::FindBlob(api.store.blobs, call.caller, call.names.at(0),
+                                    /*or_shared=*/true, /*with_users=*/true)));
 }
 
 Result<std::optional<std::string>> ShowChecksum(Context& api, const Call& call) {
@@ -112,6 +113,7 @@ Result<std::optional<BlobView>> FindDigest(Context& api, const Call& call) {
   }
   store::BlobFilter filter = control::VisibleBlobs(call.caller, /*or_shared=*/true);
   filter.sha512 = digest;
+  filter.with_users = true;
   const auto found = TRY(api.store.blobs.List(filter));
   if (found.empty() || !HasOriginal(found.front())) return std::nullopt;
   return View(found.front());

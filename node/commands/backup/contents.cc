@@ -50,13 +50,12 @@ struct BlobUse {
   bool is_named = false;
 };
 
-/// Returns the uses by the UUIDs of their blobs.
+/// Returns the uses by the UUIDs of their blobs. Agent operations do not count: their files have no
+/// replicas, so any node that is down would fail the backup.
 std::map<std::string, BlobUse> FindUses(SavedTables& tables) {
   std::map<std::string, BlobUse> uses;
   for (SavedRow& row : tables["instance_disks"])
     uses[row["blob_uuid"]].by = "the image of instance " + row["instance_uuid"];
-  for (SavedRow& row : tables["agent_operation_blobs"])
-    uses[row["blob_uuid"]].by = "a file of agent operation " + row["operation_uuid"];
 
   auto artifacts = IndexBy(tables["artifacts"], "uuid");
   for (SavedRow& version : tables["artifact_versions"]) {
@@ -203,17 +202,9 @@ Result<std::time_t> TimeOfBackup(const BackupHead& head) {
 }  // namespace
 
 Result<BackupContents> ReadContents(const std::filesystem::path& backup) {
-  const std::set<std::string> names = {"agent_operation_blobs",
-                                       "artifact_versions",
-                                       "artifacts",
-                                       "blob_bases",
-                                       "blobs",
-                                       "instance_disks",
-                                       "instances",
-                                       "named_snapshots",
-                                       "networks",
-                                       "nodes",
-                                       "snapshots"};
+  const std::set<std::string> names = {
+      "artifact_versions", "artifacts",       "blob_bases", "blobs", "instance_disks",
+      "instances",         "named_snapshots", "networks",   "nodes", "snapshots"};
   const BackupStream file = TRY(OpenBackup(backup));
   BackupReader reader(file.get());
   const BackupHead head = TRY(reader.Begin());

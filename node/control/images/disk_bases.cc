@@ -256,9 +256,10 @@ store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared) {
 }
 
 Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
-                            const std::string& uuid, bool or_shared) {
+                            const std::string& uuid, bool or_shared, bool with_users) {
   store::BlobFilter filter = VisibleBlobs(caller, or_shared);
   filter.uuid = BlobId(uuid);
+  filter.with_users = with_users;
   auto found = IsUuid(uuid) ? TRY(blobs.List(filter)) : std::vector<StoredBlob>{};
   if (found.empty()) return Fail(Code::kNotFound, "blob {:.100} not found", uuid);
   return std::move(found.front());
@@ -267,10 +268,9 @@ Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
 Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Caller& caller,
                               const NamespaceId& name_space, const std::string& type,
                               const std::string& source_url) {
-  for (Artifact& artifact : TRY(artifacts.List({.source_url = source_url}))) {
-    if (artifact.type == type && artifact.name_space == name_space && MayUse(caller, artifact)) {
-      return std::move(artifact);
-    }
+  for (Artifact& artifact :
+       TRY(artifacts.List({.source_url = source_url, .owner = name_space, .type = type}))) {
+    if (MayUse(caller, artifact)) return std::move(artifact);
   }
   return Fail(Code::kNotFound, "{} {:.200} not found", type, source_url);
 }

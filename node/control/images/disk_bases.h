@@ -41,6 +41,7 @@ Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Calle
 store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared);
 /// Returns the blob with this UUID, if VisibleBlobs() selects it.
 Result<StoredBlob> FindBlob(const store::BlobStore& blobs, const Caller& caller,
-                            const std::string& uuid, bool or_shared = true);
+                            const std::string& uuid, bool or_shared = true,
+                            bool with_users = false);
 
 }  // namespace sf::control

@@ -264,9 +264,13 @@ Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::st
 
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space) {
   std::vector<NamedImage> named = TRY(NameImages(context, name_space));
+  store::BlobFilter filter{.of = {name_space}, .or_shared = true, .reader = name_space};
+  for (const NamedImage& image : named) {
+    if (image.view.blob_uuid) filter.among.emplace_back(*image.view.blob_uuid);
+  }
   std::map<std::string, StoredBlob> blobs;
-  for (StoredBlob& stored : TRY(context.store.blobs.List(
-           {.of = {name_space}, .or_shared = true, .reader = name_space}))) {
+  for (StoredBlob& stored :
+       filter.among.empty() ? std::vector<StoredBlob>() : TRY(context.store.blobs.List(filter))) {
     std::string uuid = stored.blob.uuid.value;
     blobs.emplace(std::move(uuid), std::move(stored));
   }

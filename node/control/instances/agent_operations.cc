@@ -6,6 +6,7 @@
 #include "node/base/number.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/password.h"
+#include "node/store/access/leftovers.h"
 #include "node/store/features.h"
 #include "node/types/error.h"
 #include "node/types/json_fields.h"
@@ -81,7 +82,7 @@ Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
         "blob {} is an image from a URL, which cannot be sent to a guest: upload the file instead",
         blob.uuid);
   }
-  TRY(context.store.namespaces.RoomForAgentFiles(instance.spec.name_space, blob.size));
+  TRY(store::CheckRoomForAgentFile(context.store.database, instance.spec.name_space, blob.size));
   return AskAgent(context, instance,
                   {PutBlobCommand(blob.uuid, wanted.path), ChmodCommand(wanted.path, mode)});
 }
@@ -89,7 +90,7 @@ Result<AgentOperation> PutGuestFile(Context& context, const Request& request,
 Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
                                     const std::string& path) {
   TRY(CheckAgentIsReady(instance));
-  TRY(context.store.namespaces.RoomForAgentFiles(instance.spec.name_space, 1));
+  TRY(store::CheckRoomForAgentFile(context.store.database, instance.spec.name_space, 1));
   TRY(CheckGuestArgument(path, "path", kMaxGuestPath));
   return AskAgent(context, instance, {GetFileCommand(path)});
 }

@@ -215,16 +215,26 @@ Result<std::uint64_t> BlobShelf::Missing(std::uint64_t more) const {
   return wanted - std::min(wanted, free);
 }
 
-Result<CopyPlan> BlobShelf::Plan() {
+Result<CopyPlan> BlobShelf::PlanFor(const std::vector<BlobCopies>& blobs) {
   const auto view = cluster_();
   const auto up = std::chrono::steady_clock::now() - started_;
   const auto nodes =
       ToCopyNodes(TRY(rows_.Known(store::Heartbeats::kNeeded))->nodes, *view,
                   {.grace = settings_.lost_grace,
                    .since_start = std::chrono::duration_cast<std::chrono::seconds>(up)});
-  auto blobs = TRY(store_.blob_copies.List());
-  TRY(ForgetEnded(blobs));
   return PlanCopies({blobs, nodes, settings_.self, settings_.copies});
+}
+
+Result<CopyPlan> BlobShelf::Plan() {
+  TRY(ForgetEnded());
+  const auto blobs = TRY(store_.blob_copies.List());
+  std::vector<std::string> names;
+  for (const BlobCopies& blob : blobs) {
+    if (!blob.sha256.empty() && blob.holders.contains(settings_.self))
+      names.push_back("#sha256=" + blob.sha256);
+  }
+  stored_names_.Write(std::move(names));
+  return PlanFor(blobs);
 }
 
 std::map<NodeId, bool> BlobShelf::DrainedByNode() const {
@@ -236,15 +246,16 @@ std::map<NodeId, bool> BlobShelf::DrainedByNode() const {
 
 // If a crash ended a copy, or its end could not be recorded, the other nodes would wait for it for
 // ever.
-Result<void> BlobShelf::ForgetEnded(std::vector<BlobCopies>& blobs) {
+Result<void> BlobShelf::ForgetEnded() {
+  const auto recorded = TRY(store_.blob_copies.ComingTo(settings_.self));
   std::set<BlobId> under_way;
   {
     const std::lock_guard lock(mutex_);
     under_way = under_way_;
   }
-  for (BlobCopies& blob : blobs) {
-    if (under_way.contains(blob.blob) || blob.coming.erase(settings_.self) == 0) continue;
-    TRY(store_.blob_copies.End(blob.blob, settings_.self, /*here=*/false));
+  for (const BlobId& blob : recorded) {
+    if (!under_way.contains(blob))
+      TRY(store_.blob_copies.End(blob, settings_.self, /*here=*/false));
   }
   return {};
 }
@@ -271,7 +282,8 @@ Result<void> BlobShelf::EvictUndoDisksAndImages(const store::FreshRows& rows, st
 Result<std::vector<BlobId>> BlobShelf::EvictSurplus(std::uint64_t more) {
   std::vector<BlobId> asked;
   std::uint64_t asked_bytes = 0;
-  for (const BlobId& blob : TRY(Plan()).may_drop) {
+  const CopyPlan plan = TRY(PlanFor(TRY(store_.blob_copies.List(settings_.self))));
+  for (const BlobId& blob : plan.may_drop) {
     if (TRY(Missing(more)) <= asked_bytes) break;
     const auto found = TRY(store_.blobs.List({.uuid = blob}));
     if (found.empty()) continue;
@@ -339,9 +351,10 @@ Result<void> BlobShelf::RecordHeld() {
   });
 }
 
-Result<std::vector<std::string>> BlobShelf::Names() const {
+std::vector<std::string> BlobShelf::Names() const {
   auto names = cache_.Names();
-  for (const auto& [sha256, bytes] : TRY(files_.Files())) names.push_back("#sha256=" + sha256);
+  const auto stored = stored_names_.Read();
+  names.insert(names.end(), stored->begin(), stored->end());
   return names;
 }
 

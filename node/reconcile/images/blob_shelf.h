@@ -16,6 +16,7 @@
 
 #include "images/blob_files.h"
 #include "images/image_cache.h"
+#include "node/base/published.h"
 #include "node/cluster/cluster_view.h"
 #include "node/reconcile/disposal.h"
 #include "node/reconcile/images/blob_copier.h"
@@ -85,7 +86,7 @@ class BlobShelf {
   /// add to it. Without one, stores the image's file.
   Result<Blob> StoreImage(const std::string& sha256);
 
-  /// Decides which blobs to copy, and which files may be deleted now.
+  /// Decides which blobs to copy.
   Result<CopyPlan> Plan();
   /// A change of this calls for a new plan. Thread: any.
   std::map<NodeId, bool> DrainedByNode() const;
@@ -110,7 +111,7 @@ class BlobShelf {
   std::uint64_t late_digests() const { return cache_.late_digests(); }
 
   /// The names of images that disks can use without a copy from elsewhere, the most likely first.
-  Result<std::vector<std::string>> Names() const;
+  std::vector<std::string> Names() const;
 
  private:
   class UnderWay;
@@ -119,7 +120,8 @@ class BlobShelf {
   /// Gives the file of an image a second name. Reads it if its `digests` are not known.
   Result<images::BlobFile> StoreFileOf(const images::CachedImage& image,
                                        std::optional<images::Digests> digests);
-  Result<void> ForgetEnded(std::vector<BlobCopies>& blobs);
+  Result<CopyPlan> PlanFor(const std::vector<BlobCopies>& blobs);
+  Result<void> ForgetEnded();
   Result<void> EvictUndoDisksAndImages(const store::FreshRows& rows, std::uint64_t more);
   /// Returns the blobs that stay for now, because this call has asked others to verify them.
   Result<std::vector<BlobId>> EvictSurplus(std::uint64_t more);
@@ -136,6 +138,8 @@ class BlobShelf {
   const ReadCluster cluster_;
   const std::function<void(const NodeId&)> wake_other_;
   const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
+  /// The stored blobs in lasting use that were here at the last Plan(), as names of images.
+  Published<std::vector<std::string>> stored_names_;
   std::mutex mutex_;  // guards under_way_
   std::set<BlobId> under_way_;
   std::mutex damage_mutex_;                  // guards damaged_

@@ -14,6 +14,7 @@ constexpr int kPauseTicks = 10;  ///< between plans that others cause
 constexpr int kCopyTicks = 30;   ///< until a failed copy is retried
 constexpr int kRetryTicks = 3;
 constexpr int kOverdueTicks = 120;
+constexpr int kNewBlobTicks = 60;  ///< A later use is found by the periodic plan.
 
 }  // namespace
 
@@ -26,7 +27,9 @@ CopyKeeper::CopyKeeper(Options options)
       most_copies_(options.most_copies),
       wake_other_(std::move(options.wake_other)),
       on_plan_(std::move(options.on_plan)),
-      looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }) {
+      looking_(options.loop, options.workers, "copies", kCopyLookTicks, [this] { return Look(); }),
+      following_(options.loop, options.workers, "new blobs", /*period_ticks=*/1,
+                 [this] { return FollowNewBlobs(); }) {
   options.metrics.Gauge("shakenfist_blob_copies_under_way",
                         "Stored blobs that this node copies just now.", under_way_);
   options.metrics.Gauge(
@@ -44,22 +47,39 @@ void CopyKeeper::Wake() {
 
 void CopyKeeper::Tick() {
   ++ticks_;
-  if (store_.blobs.stores() != stores_ || shelf_.late_digests() != digests_) looking_.BeginIn(1);
+  if (shelf_.late_digests() != digests_) looking_.BeginIn(1);
   if (auto drained = shelf_.DrainedByNode(); drained != drained_) {
     drained_ = std::move(drained);
     looking_.BeginIn(1);
   }
   looking_.Tick();
+  following_.Tick();
 }
 
 void CopyKeeper::Stop() {
   looking_.Stop();
+  following_.Stop();
   stop_.request_stop();
 }
 
+// A new blob waits for one tick, because a file for a guest is an artifact for a moment.
+PeriodicJob::Finish CopyKeeper::FollowNewBlobs() {
+  using enum store::BlobUse;
+  bool needs_plan = false;
+  for (const auto& [blob, age] : std::exchange(new_blobs_, {})) {
+    const store::BlobUse use = store_.blob_copies.UseOf(blob).value_or(kLasting);
+    if (use == kLasting || (use == kTransfer && shelf_.DrainedByNode()[store_.self]))
+      needs_plan = true;
+    if (use == kNone && age < kNewBlobTicks) new_blobs_[blob] = age + 1;
+  }
+  for (const BlobId& blob : store_.blobs.TakeStored()) new_blobs_[blob] = 0;
+  if (!needs_plan) return [] {};
+  stored_here_ = true;
+  return [this] { looking_.Begin(); };
+}
+
 PeriodicJob::Finish CopyKeeper::Look() {
-  const std::uint64_t stores = store_.blobs.stores();
-  const bool stored_here = stores_.exchange(stores) != stores;
+  const bool stored_here = stored_here_.exchange(false);
   const std::uint64_t digests = shelf_.late_digests();
   // The next image, or the maintenance, repeats it after an error.
   if (digests_.exchange(digests) != digests) (void)shelf_.RecordHeld();
@@ -72,8 +92,8 @@ void CopyKeeper::OnLooked(const Result<CopyPlan>& plan, bool stored_here) {
   std::string error = plan ? "" : plan.error().message;
   if (plan && plan->without_room > 0) error = "no node has room for more copies of some blobs";
   if (error_.Changes(error)) log::Warn("blobs lack copies error={}", error);
-  // A new file may not be in use yet, and then it does not count as lacking copies.
-  if (!plan || stored_here || !plan->too_few.empty()) looking_.BeginIn(kCopyTicks);
+  if (!plan && stored_here) stored_here_ = true;
+  if (!plan || !plan->too_few.empty()) looking_.BeginIn(kCopyTicks);
   if (!plan) return;
   on_plan_();
   too_few_ = plan->too_few.size();

@@ -65,7 +65,8 @@ class CopyKeeper {
     int again_at = 0;
   };
 
-  PeriodicJob::Finish Look();  // worker
+  PeriodicJob::Finish FollowNewBlobs();  // worker
+  PeriodicJob::Finish Look();            // worker
   void OnLooked(const Result<CopyPlan>& plan, bool stored_here);
   void CountOverdue(const std::set<BlobId>& too_few);
   void Copy(const BlobId& blob);
@@ -82,10 +83,13 @@ class CopyKeeper {
   const std::function<void()> on_plan_;
 
   PeriodicJob looking_;
+  PeriodicJob following_;
+  /// Blobs that were stored here and have no use yet, with their ages in ticks. Of following_.
+  std::map<BlobId, int> new_blobs_;
   int ticks_ = 0;
   int looked_at_ = 0;                       ///< in ticks
-  std::atomic<std::uint64_t> stores_ = 0;   ///< blobs stored here when it last looked
-  std::atomic<std::uint64_t> digests_ = 0;  ///< likewise, of images
+  std::atomic<bool> stored_here_ = false;   ///< a blob that needs replicas, since the last look
+  std::atomic<std::uint64_t> digests_ = 0;  ///< late digests of images at the last look
   std::map<NodeId, bool> drained_;          ///< at the last tick
   std::set<BlobId> copying_;
   std::map<BlobId, Failure> failed_;

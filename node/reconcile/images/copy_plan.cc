@@ -71,11 +71,11 @@ CopyPlan PlanCopies(const CopyScene& scene) {
     auto [kept, givers, staying, safe, coming, full, takers] = CountCopies(blob, scene);
     const bool here = blob.holders.contains(scene.self);
     const std::size_t wanted = std::max(scene.copies, givers > 0 && safe == 0 ? kept + 1 : 0);
-    if (blob.is_used && kept < wanted && staying < undrained) plan.too_few.insert(blob.blob);
+    if (kept < wanted && staying < undrained) plan.too_few.insert(blob.blob);
     if (here && safe >= scene.copies + (is_drained ? 0 : 1))
       may_drop.emplace_back(-blob.bytes, blob.blob);
     if (givers == 0) {
-      if (blob.is_used) ++plan.out_of_reach;
+      ++plan.out_of_reach;
       continue;
     }
     const std::size_t missing = wanted - std::min(wanted, kept + coming);

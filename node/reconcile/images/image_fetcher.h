@@ -60,7 +60,7 @@ class ImageFetcher {
   bool NeedsRecovery() const { return has_stale_claim_ || !NodesToRelieve().empty(); }
 
   /// The names of images that are on this node, to announce them to others.
-  Result<std::vector<std::string>> Names() const { return shelf_.Names(); }
+  std::vector<std::string> Names() const { return shelf_.Names(); }
 
  private:
   class Claim;

@@ -20,8 +20,8 @@ LeftoverRule RuleFor(Leftover kind) {
               "ask an administrator to delete them, or wait for seven days"};
     case Leftover::kAgentFiles:
       return {
-          "SELECT SUM(size) FROM blobs WHERE uuid IN (SELECT r.blob_uuid FROM agent_operations o"
-          " JOIN agent_operation_blobs r ON r.operation_uuid = o.uuid WHERE o.namespace = ?)",
+          "SELECT SUM(bytes) FROM (SELECT MAX(bytes) AS bytes FROM agent_operation_blobs"
+          " WHERE namespace = ? GROUP BY blob_uuid) files",
           "files of agent operations", "they are deleted after a day, and sf cp needs no room"};
     case Leftover::kFetchedFiles: break;
   }
@@ -50,6 +50,20 @@ Result<std::optional<std::int64_t>> RoomFor(Session& session, const NamespaceId&
       Reason::kQuotaExceeded,
       Fail(Code::kNoCapacity, "the {} of namespace {} would exceed its limit of {} GB of disk; {}",
            rule.noun, name, rows[0].Integer(0), rule.remedy));
+}
+
+Result<void> CheckRoomForAgentFile(Database& database, const NamespaceId& name,
+                                   std::int64_t bytes) {
+  return database.OnOneConnection<void>([&](Session& session) -> Result<void> {
+    // This sum needs no temporary table. It is too high if operations share a file.
+    const auto may_exceed = TRY(session.Query(
+        "SELECT 1 FROM namespace_limits l WHERE namespace = ? AND resource = 'disk' AND most <="
+        " (SELECT (COALESCE(SUM(bytes), 0) + ?) DIV ? FROM agent_operation_blobs r"
+        " WHERE r.namespace = l.namespace)",
+        name, bytes, kGigabyte));
+    if (!may_exceed.empty()) TRY(RoomFor(session, name, Leftover::kAgentFiles, bytes));
+    return {};
+  });
 }
 
 Result<bool> KeepDisksFor(Database& database, const BlobId& snapshot) {

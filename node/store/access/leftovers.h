@@ -23,6 +23,9 @@ enum class Leftover : std::uint8_t {
 Result<std::optional<std::int64_t>> RoomFor(Session& session, const NamespaceId& name,
                                             Leftover kind, std::int64_t needed = 0);
 
+/// Fails as RoomFor() does with kAgentFiles, but is cheaper far from the limit.
+Result<void> CheckRoomForAgentFile(Database& database, const NamespaceId& name, std::int64_t bytes);
+
 /// If the failed `snapshot` was requested within the last hour, the disks of its instance go to
 /// lost-found when that ends. Returns whether they will.
 Result<bool> KeepDisksFor(Database& database, const BlobId& snapshot);

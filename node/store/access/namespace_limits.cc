@@ -14,7 +14,8 @@ namespace sf::store {
 namespace {
 
 constexpr std::int64_t kMostFailed = 10;
-constexpr std::string_view kInstances = "instances i WHERE i.namespace = ? AND ";
+constexpr std::string_view kInstances =
+    "instances i FORCE INDEX (by_owner) WHERE i.namespace = ? AND ";
 
 /// The largest users of a resource, each with what it takes.
 std::string UsersOf(std::string_view resource) {
@@ -70,8 +71,11 @@ Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
       " WHERE a.namespace = ? AND a.live = 1"
       " AND (a.source_url LIKE 'sf://%' OR (b.stored AND a.fetched_bytes = 0))))"
       " + (SELECT COALESCE(SUM(claimed_bytes), 0) FROM uploads WHERE counts_for = ?),"
-      " (SELECT COUNT(*) FROM interfaces f JOIN instances o ON o.uuid = f.instance_uuid"
-      " WHERE o.namespace = ? AND f.live = 1 AND f.floating <> ''),"
+      // A deleted member of a group keeps its interfaces for its successor.
+      " (SELECT COUNT(*) FROM instances o FORCE INDEX (by_owner)"
+      " STRAIGHT_JOIN interfaces f ON f.instance_uuid = o.uuid WHERE o.namespace = ?"
+      " AND (o.state <> 'deleted' OR (o.state = 'deleted' AND o.group_uuid > ''))"
+      " AND f.live = 1 AND f.floating <> ''),"
       " (SELECT COALESCE(SUM(1 + LENGTH(routed) - LENGTH(REPLACE(routed, ' ', ''))), 0)"
       " FROM networks WHERE namespace = ? AND state <> 'deleted' AND routed <> ''),"
       " (SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted'),"

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include <fmt/ranges.h>
+#include <set>
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
@@ -58,10 +59,11 @@ Namespace ToNamespace(const NamespaceRow& row) {
   std::int64_t created_at = 0;
   std::istringstream full(row.keys);
   for (std::string name; full >> name >> created_at;) add_key(name, created_at);
+  const std::set<std::string> full_names(space.key_names.begin(), space.key_names.end());
   std::istringstream lesser(row.lesser_keys);
   for (NamespaceKey key; lesser >> key.name >> key.read_only >> key.expires_at >> created_at;) {
     // An older release replaces a lesser key by adding a full one of that name.
-    if (std::ranges::find(space.key_names, key.name) != space.key_names.end()) continue;
+    if (full_names.contains(key.name)) continue;
     add_key(key.name, created_at);
     space.lesser_keys.push_back(key);
   }
@@ -124,7 +126,9 @@ Result<void> DisownDeleted(Session& session, const NamespaceId& name) {
                                     table),
                         name));
   }
-  TRY(session.Execute("UPDATE agent_operations SET namespace = '' WHERE namespace = ?", name));
+  for (const char* const table : {"agent_operations", "agent_operation_blobs"})
+    TRY(session.Execute(fmt::format("UPDATE {} SET namespace = '' WHERE namespace = ?", table),
+                        name));
   return {};
 }
 

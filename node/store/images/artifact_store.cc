@@ -8,6 +8,8 @@
 #include "node/store/access/leftovers.h"
 #include "node/store/event_store.h"
 #include "node/store/images/named_snapshot_store.h"
+#include "node/store/key_ranges.h"
+#include "node/store/metadata.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
 
@@ -16,13 +18,36 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::string_view kSelectVersions =
-    "SELECT v.artifact_uuid, v.version_index,"
-    " (SELECT GROUP_CONCAT(DISTINCT d.instance_uuid SEPARATOR ' ') FROM instance_disks d"
-    "  JOIN instances i ON i.uuid = d.instance_uuid AND i.state <> 'deleted'"
-    "  WHERE d.blob_uuid = b.uuid{}), {}, {}"
-    " FROM artifact_versions v JOIN blobs b ON b.uuid = v.blob_uuid"
-    " JOIN artifacts a ON a.uuid = v.artifact_uuid WHERE ";
+/// SQL for the instances and the references of the blob `b`. `reader`: the namespaces whose
+/// instances are named; empty: all. Others may use the same image.
+std::string UsersOfBlob(const std::vector<NamespaceId>& reader, std::vector<Parameter>& values) {
+  const std::string theirs = reader.empty() ? "1" : AnyOf("i.namespace", reader, values);
+  return fmt::format(
+      "(SELECT GROUP_CONCAT(DISTINCT d.instance_uuid SEPARATOR ' ') FROM instance_disks d"
+      " JOIN instances i ON i.uuid = d.instance_uuid AND i.state <> 'deleted'"
+      " WHERE d.blob_uuid = b.uuid AND {}), {}",
+      theirs, ReferencesToBlob(reader, values));
+}
+
+/// A condition on the artifact `a`.
+Where ToCondition(const ArtifactFilter& filter) {
+  Where where;
+  // In this form, it is a few ranges of the key by_sharing.
+  if (!filter.visible_to.empty()) {
+    where.And(fmt::format("(a.shared = 1 OR (a.shared = 0 AND {}))",
+                          AnyOf("a.namespace", filter.visible_to, where.values)));
+  }
+  if (!filter.uuid) where.And("a.live = 1");
+  where.And("a.uuid = ?", filter.uuid);
+  where.And("a.namespace = ?", filter.owner);
+  where.And("a.type = ?", filter.type);
+  where.And("a.url_hash = SHA2(?, 256)", filter.source_url);
+  where.And(
+      "EXISTS (SELECT 1 FROM artifact_versions h JOIN blob_locations l"
+      " ON l.blob_uuid = h.blob_uuid WHERE h.artifact_uuid = a.uuid AND l.node = ?)",
+      filter.on);
+  return where;
+}
 
 Result<ArtifactVersion> ToVersion(const Row& row) {
   ArtifactVersion version;
@@ -33,21 +58,21 @@ Result<ArtifactVersion> ToVersion(const Row& row) {
   return version;
 }
 
-/// `reader`: the namespaces whose instances are named; empty: all. Others may use the same image.
-Result<std::vector<Artifact>> SelectArtifacts(Session& session, const std::string& where,
-                                              const std::vector<Parameter>& values,
-                                              const std::vector<NamespaceId>& reader = {}) {
+Result<std::vector<Artifact>> SelectArtifacts(Session& session, const ArtifactFilter& filter) {
+  const Where where = ToCondition(filter);
   auto artifacts = TRY(SelectRecords<Artifact>(
-      session, "a", "artifacts a WHERE " + where + " ORDER BY a.created_at, a.uuid", values));
-  std::vector<Parameter> all;
-  const std::string theirs =
-      reader.empty() ? "" : fmt::format(" AND ({})", AnyOf("i.namespace", reader, all));
-  const std::string references = ReferencesToBlob(reader, all);
-  all.insert(all.end(), values.begin(), values.end());
-  const auto versions = TRY(
-      session.QueryBound(fmt::format(kSelectVersions, theirs, references, ColumnsOf<Blob>("b")) +
-                             where + " ORDER BY v.artifact_uuid, v.version_index",
-                         all));
+      session, "a", "artifacts a WHERE " + where.sql + " ORDER BY a.created_at, a.uuid",
+      where.values));
+  std::vector<Parameter> values;
+  const std::string users = filter.with_users ? UsersOfBlob(filter.visible_to, values) : "'', 0";
+  values.insert(values.end(), where.values.begin(), where.values.end());
+  const auto versions = TRY(session.QueryBound(
+      fmt::format("SELECT v.artifact_uuid, v.version_index, {}, {} FROM artifacts a"
+                  " STRAIGHT_JOIN artifact_versions v ON v.artifact_uuid = a.uuid"
+                  " STRAIGHT_JOIN blobs b ON b.uuid = v.blob_uuid"
+                  " WHERE {} ORDER BY v.artifact_uuid, v.version_index",
+                  users, ColumnsOf<Blob>("b"), where.sql),
+      values));
   std::map<std::string_view, Artifact*> by_uuid;
   for (Artifact& artifact : artifacts) by_uuid[artifact.uuid.value] = &artifact;
   for (const Row& row : versions) {
@@ -139,6 +164,7 @@ Result<bool> DeleteArtifact(Session& session, const ArtifactId& id) {
       " version = version + 1, updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND live = 1",
       id));
   if (changed == 0) return false;
+  TRY(DropLargeMetadata(session, kArtifactMetadata, id.value));
   // An instance refers to its blobs only when it is built, so they must stay for a while.
   TRY(
       session.Execute("UPDATE blobs b JOIN artifact_versions v ON v.blob_uuid = b.uuid"
@@ -190,29 +216,8 @@ Result<bool> ArtifactStore::MoveRequests(const std::vector<NodeId>& from, const 
 }
 
 Result<std::vector<Artifact>> ArtifactStore::List(const ArtifactFilter& filter) const {
-  std::string where = "1";
-  std::vector<Parameter> values;
-  if (!filter.visible_to.empty()) {
-    where += " AND (" + AnyOf("a.namespace", filter.visible_to, values) + " OR a.shared)";
-  }
-  if (filter.uuid) {
-    where += " AND a.uuid = ?";
-    values.emplace_back(filter.uuid->value);
-  } else {
-    where += " AND a.live = 1";
-  }
-  if (filter.source_url) {
-    where += " AND a.url_hash = SHA2(?, 256)";
-    values.emplace_back(*filter.source_url);
-  }
-  if (filter.on) {
-    where +=
-        " AND EXISTS (SELECT 1 FROM artifact_versions h JOIN blob_locations l"
-        " ON l.blob_uuid = h.blob_uuid WHERE h.artifact_uuid = a.uuid AND l.node = ?)";
-    values.emplace_back(filter.on->value);
-  }
   return database_.OnOneConnection<std::vector<Artifact>>(
-      [&](Session& session) { return SelectArtifacts(session, where, values, filter.visible_to); });
+      [&](Session& session) { return SelectArtifacts(session, filter); });
 }
 
 Result<Artifact> ArtifactStore::Find(const ArtifactId& id) const {
@@ -444,23 +449,35 @@ Result<std::int64_t> ArtifactStore::Reap(double age_s, int limit) {
   }
   TRY(database_.Execute(
       "DELETE FROM named_snapshots WHERE artifact_uuid NOT IN (SELECT uuid FROM artifacts)"));
+  return std::max<std::int64_t>(std::ssize(rows), TRY(ReapBlobs(age_s, limit)));
+}
+
+Result<std::int64_t> ArtifactStore::ReapBlobs(double age_s, int limit) {
   // Versions without an artifact do not count: older releases remove the artifact alone.
   const std::string unused =
       " FROM blobs WHERE last_used < UNIX_TIMESTAMP(NOW(6)) - ?"
+      // For NOT EXISTS, MariaDB would read this whole table for each range.
+      " AND (SELECT 1 FROM agent_operation_blobs o WHERE o.blob_uuid = blobs.uuid LIMIT 1) IS NULL"
       " AND NOT EXISTS (SELECT 1 FROM artifact_versions v JOIN artifacts a"
       "  ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = blobs.uuid)"
       " AND NOT EXISTS (SELECT 1 FROM instance_disks d WHERE d.blob_uuid = blobs.uuid)"
-      " AND NOT EXISTS (SELECT 1 FROM agent_operation_blobs o WHERE o.blob_uuid = blobs.uuid)"
       " AND NOT EXISTS (SELECT 1 FROM blob_bases t WHERE t.base_uuid = blobs.uuid)";
-  for (const Row& blob :
-       TRY(database_.Query("SELECT sha256" + unused + " LIMIT ?", age_s, limit))) {
+  std::vector<std::string> digests;
+  const auto search = [&](const std::string& after, const std::string& last) -> Result<bool> {
+    for (const Row& row :
+         TRY(database_.Query("SELECT sha256" + unused + " AND uuid > ? AND uuid <= ? LIMIT ?",
+                             age_s, after, last, limit - std::ssize(digests))))
+      digests.push_back(row.Text(0));
+    return std::ssize(digests) < limit;
+  };
+  TRY(ForEachKeyRange(database_, "blobs", "uuid", search));
+  for (const std::string& sha256 : digests) {
     TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
-      const auto gone =
-          TRY(session.Execute("DELETE" + unused + " AND sha256 = ?", age_s, blob.Text(0)));
-      return gone > 0 ? AddTombstone(session, blob.Text(0)) : Result<void>();
+      const auto gone = TRY(session.Execute("DELETE" + unused + " AND sha256 = ?", age_s, sha256));
+      return gone > 0 ? AddTombstone(session, sha256) : Result<void>();
     }));
   }
-  return static_cast<std::int64_t>(rows.size());
+  return std::ssize(digests);
 }
 
 }  // namespace sf::store

@@ -33,6 +33,10 @@ struct ArtifactFilter {
   std::optional<ArtifactId> uuid = {};       ///< also a deleted one
   std::optional<std::string> source_url = {};
   std::optional<NodeId> on = {};  ///< with a version whose file is on this node
+  std::optional<NamespaceId> owner = {};
+  std::optional<std::string> type = {};
+  /// Fills in `instances` and `references` of the versions, which reads a row for each of them.
+  bool with_users = false;
 };
 
 /// A blob to publish as the newest version of an artifact.
@@ -104,10 +108,11 @@ class ArtifactStore {
   /// Idempotent.
   Result<void> Delete(const ArtifactId& id);
   /// Removes artifacts that were deleted more than `age_s` seconds ago, and blobs that were unused
-  /// for as long.
+  /// for as long: up to `limit` of each. Returns the larger number.
   Result<std::int64_t> Reap(double age_s, int limit);
 
  private:
+  Result<std::int64_t> ReapBlobs(double age_s, int limit);
   Result<std::vector<std::string>> LiveOf(Session& session, const std::string& url) const;
   /// This and DropOldVersions() return a sentence for each version that they delete.
   Result<std::vector<std::string>> AddVersion(Session& session, const std::string& artifact,

@@ -3,9 +3,12 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <sstream>
 #include <string>
 
 #include "node/store/features.h"
+#include "node/store/nodes/node_store.h"
 #include "node/store/records.h"
 #include "node/types/error.h"
 
@@ -15,14 +18,43 @@ namespace {
 /// Seconds without a heartbeat after which a node's files do not count here: three were missed.
 constexpr double kMaxSilence = 30;
 
-/// This SQL condition is true if somebody would miss the blob `b`.
-constexpr const char* kBlobIsUsed =
+/// This SQL condition is true if the blob `b` is in lasting use.
+constexpr const char* kBlobIsLasting =
     "(EXISTS (SELECT 1 FROM artifact_versions v JOIN artifacts a ON a.uuid = v.artifact_uuid"
     " WHERE v.blob_uuid = b.uuid AND a.live = 1)"
     " OR EXISTS (SELECT 1 FROM blob_bases t WHERE t.base_uuid = b.uuid)"
     " OR EXISTS (SELECT 1 FROM instance_disks d JOIN instances i ON i.uuid = d.instance_uuid"
-    " WHERE d.blob_uuid = b.uuid AND i.state <> 'deleted')"
-    " OR EXISTS (SELECT 1 FROM agent_operation_blobs o WHERE o.blob_uuid = b.uuid))";
+    " WHERE d.blob_uuid = b.uuid AND i.state <> 'deleted'))";
+
+/// Selects the same blobs by their uses, and so reads no file of an agent operation.
+constexpr const char* kSelectUses =
+    "SELECT v.blob_uuid, a.source_url LIKE 'sf://%' AS is_named FROM artifacts a"
+    " STRAIGHT_JOIN artifact_versions v ON v.artifact_uuid = a.uuid WHERE a.live = 1"
+    " UNION SELECT base_uuid, FALSE FROM blob_bases"
+    " UNION SELECT blob_uuid, FALSE FROM (SELECT DISTINCT blob_uuid FROM instance_disks) s"
+    " WHERE (SELECT `stored` FROM blobs WHERE uuid = s.blob_uuid)"
+    " AND (SELECT 1 FROM instance_disks d JOIN instances i ON i.uuid = d.instance_uuid"
+    " WHERE d.blob_uuid = s.blob_uuid AND i.state <> 'deleted' LIMIT 1)";
+
+constexpr const char* kBlobIsTransfer =
+    "(SELECT 1 FROM agent_operation_blobs WHERE blob_uuid = b.uuid LIMIT 1) IS NOT NULL";
+
+/// This SQL condition is true if somebody would miss the blob `b`.
+std::string BlobIsUsed() { return fmt::format("({} OR {})", kBlobIsTransfer, kBlobIsLasting); }
+
+std::set<NodeId> NodesIn(const std::string& list) {
+  std::set<NodeId> nodes;
+  std::istringstream words(list);
+  for (std::string name; words >> name;) nodes.emplace(name);
+  return nodes;
+}
+
+/// Older nodes would report the files of agent operations as lacking replicas.
+Result<bool> DoTransfersNeedReplicas(Database& database) {
+  return database.OnOneConnection<bool>([](Session& session) -> Result<bool> {
+    return !TRY(NodesOlderThan(session, kCompactSchema)).empty();
+  });
+}
 
 constexpr const char* kNowUs = "CAST(UNIX_TIMESTAMP(NOW(6)) * 1000000 AS SIGNED)";
 
@@ -48,7 +80,7 @@ Result<std::vector<StrandedFile>> SelectStranded(Session& session, const NodeId&
       " AND (n.state = 'stopped' OR n.heartbeat > UNIX_TIMESTAMP(NOW(6)) - ?)"
       " WHERE here.node = ? AND {0} AND {1} GROUP BY b.uuid, b.size"
       " HAVING COALESCE(MIN(n.drained OR n.state = 'stopped' OR {2}), TRUE) ORDER BY 3, 1",
-      kBlobIsKept, kBlobIsUsed, ReplicaIsUnverified());
+      kBlobIsKept, BlobIsUsed(), ReplicaIsUnverified());
   std::vector<StrandedFile> files;
   for (const Row& row : TRY(session.Query(sql, kMaxSilence, node)))
     files.push_back({BlobId(row.Text(0)), row.Integer(1), row.Text(2), row.Integer(3) == 0,
@@ -64,7 +96,7 @@ Result<void> AskToVerifyFilesOf(Session& session, const NodeId& node, std::chron
                   " JOIN blob_locations here ON here.blob_uuid = b.uuid AND here.node <> l.node"
                   " SET l.verify_asked_us = {0}"
                   " WHERE here.node = ? AND l.verify_asked_us < {0} - ? AND {1} AND {2}",
-                  kNowUs, kBlobIsKept, kBlobIsUsed),
+                  kNowUs, kBlobIsKept, BlobIsUsed()),
       node, Microseconds(recent)));
   return {};
 }
@@ -93,25 +125,51 @@ Result<std::vector<StrandedFile>> BlobCopyStore::StrandedOn(const NodeId& node) 
       [&](Session& session) { return SelectStranded(session, node); });
 }
 
-Result<std::vector<BlobCopies>> BlobCopyStore::List() const {
+Result<std::vector<BlobCopies>> BlobCopyStore::List(const NodeId& and_all_of) const {
+  const std::string uses = fmt::format(
+      "{} UNION SELECT blob_uuid, FALSE FROM blob_locations WHERE node = ?"
+      " UNION SELECT l.blob_uuid, FALSE FROM nodes n"
+      " STRAIGHT_JOIN blob_locations l FORCE INDEX (by_node) ON l.node = n.name"
+      " STRAIGHT_JOIN agent_operation_blobs o ON o.blob_uuid = l.blob_uuid WHERE {}",
+      kSelectUses, TRY(DoTransfersNeedReplicas(database_)) ? "TRUE" : "n.drained");
+  const std::string sql = fmt::format(
+      "SELECT b.uuid, b.size, IF(b.stored, b.sha256, ''),"
+      " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_locations WHERE blob_uuid = b.uuid),"
+      " (SELECT GROUP_CONCAT(node SEPARATOR ' ') FROM blob_copies WHERE blob_uuid = b.uuid)"
+      " FROM ({}) u STRAIGHT_JOIN blobs b ON b.uuid = u.blob_uuid"
+      " WHERE b.stored OR u.is_named",
+      uses);
   std::vector<BlobCopies> blobs;
-  for (const Row& row : TRY(database_.Query(
-           fmt::format("SELECT b.uuid, b.size, l.node, 0, {0} FROM blobs b"
-                       " LEFT JOIN blob_locations l ON l.blob_uuid = b.uuid WHERE {1}"
-                       " UNION ALL SELECT b.uuid, b.size, c.node, 1, {0} FROM blobs b"
-                       " JOIN blob_copies c ON c.blob_uuid = b.uuid WHERE b.stored ORDER BY 1",
-                       kBlobIsUsed, kBlobIsKept)))) {
-    BlobId blob(row.Text(0));
-    if (blobs.empty() || blobs.back().blob != blob) {
-      blobs.push_back({.blob = std::move(blob),
-                       .bytes = row.Integer(1),
-                       .holders = {},
-                       .is_used = row.Integer(4) != 0});
-    }
-    if (row.IsNull(2)) continue;
-    auto& nodes = row.Integer(3) == 0 ? blobs.back().holders : blobs.back().coming;
-    nodes.insert(NodeId(row.Text(2)));
+  for (const Row& row : TRY(database_.Query(sql, and_all_of))) {
+    blobs.push_back({.blob = BlobId(row.Text(0)),
+                     .bytes = row.Integer(1),
+                     .holders = NodesIn(row.Text(3)),
+                     .coming = NodesIn(row.Text(4)),
+                     .sha256 = row.Text(2)});
   }
+  std::ranges::sort(blobs, {}, &BlobCopies::blob);
+  blobs.erase(std::unique(blobs.begin(), blobs.end(),
+                          [](const auto& a, const auto& b) { return a.blob == b.blob; }),
+              blobs.end());
+  return blobs;
+}
+
+Result<BlobUse> BlobCopyStore::UseOf(const BlobId& blob) const {
+  const std::string sql =
+      fmt::format("SELECT {}, {} FROM blobs b WHERE b.uuid = ?", kBlobIsLasting, kBlobIsTransfer);
+  for (const Row& row : TRY(database_.Query(sql, blob))) {
+    if (row.Integer(0) != 0) return BlobUse::kLasting;
+    if (row.Integer(1) != 0)
+      return TRY(DoTransfersNeedReplicas(database_)) ? BlobUse::kLasting : BlobUse::kTransfer;
+  }
+  return BlobUse::kNone;
+}
+
+Result<std::vector<BlobId>> BlobCopyStore::ComingTo(const NodeId& node) const {
+  std::vector<BlobId> blobs;
+  for (const Row& row :
+       TRY(database_.Query("SELECT blob_uuid FROM blob_copies WHERE node = ?", node)))
+    blobs.emplace_back(row.Text(0));
   return blobs;
 }
 
@@ -185,9 +243,11 @@ Result<std::vector<NodeId>> BlobCopyStore::Verifying(const BlobId& blob) const {
 
 Result<std::map<BlobId, std::int64_t>> BlobCopyStore::ToVerify(const NodeId& node) const {
   std::map<BlobId, std::int64_t> asked;
-  for (const Row& row : TRY(database_.Query("SELECT blob_uuid, verify_asked_us FROM blob_locations"
-                                            " WHERE node = ? AND verify_asked_us <> verify_done_us",
-                                            node))) {
+  for (const Row& row :
+       TRY(database_.Query("SELECT blob_uuid, verify_asked_us FROM blob_locations"
+                           " FORCE INDEX (by_request) WHERE node = ? AND verify_asked_us > 0"
+                           " AND verify_asked_us <> verify_done_us",
+                           node))) {
     asked[BlobId(row.Text(0))] = row.Integer(1);
   }
   return asked;

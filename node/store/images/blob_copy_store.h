@@ -15,6 +15,12 @@ namespace sf::store {
 /// A verification that is younger than this is not repeated before a replica is removed.
 inline constexpr std::chrono::hours kVerificationLasts{1};
 
+enum class BlobUse : std::uint8_t {
+  kNone,
+  kTransfer,  ///< Only agent operations use it, so it is copied only to leave a drained node.
+  kLasting,
+};
+
 /// The copies of stored blobs and named images: which nodes have one, are making one, or may delete
 /// theirs. While a running node is asked to verify a replica, no removal relies on that one.
 ///
@@ -23,7 +29,11 @@ class BlobCopyStore {
  public:
   explicit BlobCopyStore(Database& database) : database_(database) {}
 
-  Result<std::vector<BlobCopies>> List() const;  ///< of each of them, by UUID
+  /// The blobs that need replicas, by UUID. With `and_all_of`, also all others of that node.
+  Result<std::vector<BlobCopies>> List(const NodeId& and_all_of = {}) const;
+  Result<BlobUse> UseOf(const BlobId& blob) const;
+  /// The blobs that `node` has begun to copy, whatever their use.
+  Result<std::vector<BlobId>> ComingTo(const NodeId& node) const;
   /// The copies on silent nodes do not count, but those on stopped nodes do.
   Result<std::vector<StrandedFile>> StrandedOn(const NodeId& node) const;
 

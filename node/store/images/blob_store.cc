@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/images/blob_store.h"
 
+#include <fmt/ranges.h>
+#include <algorithm>
 #include <utility>
 
 #include "node/base/uuid.h"
@@ -30,6 +32,7 @@ Where ToCondition(const BlobFilter& filter) {
         AnyOf("a.namespace", filter.of, condition.values));
   }
   condition.And("b.uuid = ?", filter.uuid);
+  if (!filter.among.empty()) condition.And(AnyOf("b.uuid", filter.among, condition.values));
   condition.And("b.sha256 = ?", filter.sha256);
   condition.And("b.sha512 = ?", filter.sha512);
   condition.And("EXISTS (SELECT 1 FROM blob_locations h WHERE h.blob_uuid = b.uuid AND h.node = ?)",
@@ -111,7 +114,8 @@ Result<std::vector<StoredBlob>> SelectBlobs(Session& session, const BlobFilter& 
   std::vector<Parameter> values;
   const std::string sql =
       fmt::format("SELECT {}, b.metadata, {} FROM blobs b WHERE {} ORDER BY b.uuid",
-                  ReferencesToBlob(filter.of, values), ColumnsOf<Blob>("b"), condition.sql);
+                  filter.with_users ? ReferencesToBlob(filter.of, values) : "0",
+                  ColumnsOf<Blob>("b"), condition.sql);
   values.insert(values.end(), condition.values.begin(), condition.values.end());
   std::vector<StoredBlob> blobs;
   for (const Row& row : TRY(session.QueryBound(sql, values))) {
@@ -152,6 +156,7 @@ Result<std::vector<StoredBlob>> BlobStore::List(const BlobFilter& filter) const 
             blob->locations.push_back({NodeId(row.Text(1)), row.Integer(2), row.Text(3)});
           }
         }
+        if (!filter.with_users) return blobs;
         for (const Row& row :
              TRY(query(session,
                        "SELECT DISTINCT d.blob_uuid, d.instance_uuid, i.namespace"
@@ -207,8 +212,14 @@ Result<Blob> BlobStore::Store(const NodeId& node, const Blob& given) {
         blob.uuid, given.depends_on, blob.uuid, given.depends_on));
     return blob;
   });
-  if (stored) ++stores_;
+  const std::lock_guard lock(mutex_);
+  if (stored) stored_.insert(stored->uuid);
   return stored;
+}
+
+std::set<BlobId> BlobStore::TakeStored() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(stored_, {});
 }
 
 Result<bool> BlobStore::RequestInspection(const BlobId& id, const NodeId& node) {
@@ -283,12 +294,21 @@ Result<void> BlobStore::RecordHeld(const NodeId& node,
   });
 }
 
-Result<std::set<std::string>> BlobStore::StoredDigests() const {
-  std::set<std::string> digests;
-  for (const Row& row : TRY(database_.Query("SELECT sha256 FROM blobs WHERE `stored`"))) {
-    digests.insert(row.Text(0));
+Result<std::set<std::string>> BlobStore::StoredAmong(
+    const std::vector<std::string>& digests) const {
+  constexpr std::size_t kAtOnce = 100;
+  const std::string sql = fmt::format("SELECT sha256 FROM blobs WHERE `stored` AND sha256 IN ({})",
+                                      fmt::join(std::vector<char>(kAtOnce, '?'), ","));
+  std::set<std::string> stored;
+  for (std::size_t first = 0; first < digests.size(); first += kAtOnce) {
+    std::vector<Parameter> values(kAtOnce, digests[first]);
+    for (std::size_t i = first; i < std::min(first + kAtOnce, digests.size()); ++i)
+      values[i - first] = digests[i];
+    const auto rows = TRY(database_.OnOneConnection<std::vector<Row>>(
+        [&](Session& session) { return session.QueryBound(sql, values); }));
+    for (const Row& row : rows) stored.insert(row.Text(0));
   }
-  return digests;
+  return stored;
 }
 
 Result<std::string> BlobStore::NameOf(const BlobId& id) const {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,6 +25,9 @@ struct BlobFilter {
   std::optional<NodeId> on = {};  ///< a node that has its file
   /// Selects nothing. If it is set, metadata and times are those that this namespace should see.
   NamespaceId reader = {};
+  std::vector<BlobId> among = {};  ///< empty: all
+  /// Fills in `instances` and `references`, which reads a row for each of them.
+  bool with_users = false;
 };
 
 /// A node's own file of a blob.
@@ -62,9 +65,8 @@ class BlobStore {
 
   /// The blobs that a thin snapshot needs besides its own, the nearest first.
   Result<std::vector<Blob>> BasesOf(const BlobId& id) const;
-  /// Counts successful calls of Store() in this process. A change means that there may be new
-  /// blobs.
-  std::uint64_t stores() const { return stores_; }
+  /// The blobs that Store() has returned since the last call. Does not block.
+  std::set<BlobId> TakeStored();
 
   /// Records that `node` has exactly the files that `list` returns. It is called after the rows
   /// were read, so that a file that arrives meanwhile does not count as missing.
@@ -73,12 +75,13 @@ class BlobStore {
   /// The URL of the first artifact that has this blob; empty if there is none.
   Result<std::string> NameOf(const BlobId& id) const;
 
-  /// sha256 of all stored blobs.
-  Result<std::set<std::string>> StoredDigests() const;
+  /// Those of `digests` that are the sha256 of a stored blob.
+  Result<std::set<std::string>> StoredAmong(const std::vector<std::string>& digests) const;
 
  private:
   Database& database_;
-  std::atomic<std::uint64_t> stores_ = 0;
+  std::mutex mutex_;  // guards stored_
+  std::set<BlobId> stored_;
 };
 
 }  // namespace sf::store

@@ -92,12 +92,11 @@ Result<void> ImageSourceStore::KeepClaims(const NodeId& node, const std::set<std
   });
 }
 
-Result<void> ImageSourceStore::Reap(int limit) {
-  TRY(database_.Execute(
+Result<std::int64_t> ImageSourceStore::Reap(int limit) {
+  return database_.Execute(
       "DELETE FROM image_sources WHERE asked_by = ''"
       " AND NOT EXISTS (SELECT 1 FROM blobs b WHERE b.uuid = image_sources.blob_uuid) LIMIT ?",
-      limit));
-  return {};
+      limit);
 }
 
 }  // namespace sf::store

@@ -43,7 +43,7 @@ class ImageSourceStore {
   Result<void> KeepClaims(const NodeId& node, const std::set<std::string>& urls);
 
   /// Removes sources whose blob is gone.
-  Result<void> Reap(int limit);
+  Result<std::int64_t> Reap(int limit);
 
  private:
   Database& database_;

@@ -3,6 +3,7 @@
 
 #include "node/base/uuid.h"
 #include "node/store/event_store.h"
+#include "node/store/key_ranges.h"
 #include "node/store/select.h"
 
 namespace sf::store {
@@ -31,20 +32,22 @@ Result<void> ForgetOldest(Session& session, const InstanceId& instance) {
                         instance, kMostKept - 1));
   if (last.empty()) return {};
   TRY(
-      session.Execute("DELETE FROM agent_operations WHERE instance_uuid = ? AND position <= ?"
-                      " AND state IN ('complete', 'error', 'deleted')",
+      session.Execute("DELETE o, r FROM agent_operations o"
+                      " LEFT JOIN agent_operation_blobs r ON r.operation_uuid = o.uuid"
+                      " WHERE o.instance_uuid = ? AND o.position <= ?"
+                      " AND o.state IN ('complete', 'error', 'deleted')",
                       instance, last[0].Integer(0)));
   return {};
 }
 
 Result<void> KeepBlob(Session& session, const AgentOperationId& id, const BlobId& blob) {
   // The lock prevents its removal until the reference to it is committed.
-  const auto rows = TRY(session.Query("SELECT 1 FROM blobs WHERE uuid = ? FOR UPDATE", blob));
+  const auto rows = TRY(session.Query("SELECT size FROM blobs WHERE uuid = ? FOR UPDATE", blob));
   if (rows.empty()) return Fail(Code::kNotFound, "blob {} not found", blob);
-  TRY(
-      session.Execute("INSERT IGNORE INTO agent_operation_blobs (operation_uuid, blob_uuid)"
-                      " VALUES (?, ?)",
-                      id, blob));
+  TRY(session.Execute(
+      "INSERT IGNORE INTO agent_operation_blobs (operation_uuid, blob_uuid, namespace, bytes)"
+      " SELECT uuid, ?, namespace, ? FROM agent_operations WHERE uuid = ?",
+      blob, rows[0].Integer(0), id));
   return {};
 }
 
@@ -195,7 +198,7 @@ Result<void> AgentOperationStore::Delete(const AgentOperationId& id) {
   return {};
 }
 
-Result<void> AgentOperationStore::Reap(int limit) {
+Result<std::int64_t> AgentOperationStore::Reap(int limit) {
   TRY(database_.Execute(fmt::format("UPDATE agent_operations o SET o.state = 'error',"
                                     " o.error_message = 'its instance''s node did not come to it',"
                                     " o.version = o.version + 1,"
@@ -203,16 +206,32 @@ Result<void> AgentOperationStore::Reap(int limit) {
                                     " AND o.created_at < UNIX_TIMESTAMP(NOW(6)) - ?",
                                     kUnfinished),
                         kKeptSeconds));
-  TRY(
-      database_.Execute("DELETE FROM agent_operations"
-                        " WHERE state IN ('complete', 'error', 'deleted')"
-                        " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
-                        kKeptSeconds, limit));
-  TRY(
-      database_.Execute("DELETE FROM agent_operation_blobs WHERE NOT EXISTS (SELECT 1"
-                        " FROM agent_operations o WHERE o.uuid = operation_uuid) LIMIT ?",
-                        limit));
-  return {};
+  const auto removed =
+      TRY(database_.Execute("DELETE FROM agent_operations"
+                            " WHERE state IN ('complete', 'error', 'deleted')"
+                            " AND updated_at < UNIX_TIMESTAMP(NOW(6)) - ? LIMIT ?",
+                            kKeptSeconds, limit));
+  if (removed == limit) return removed;  // One search after the last batch is enough.
+  const auto release_files = [&](const std::string& after,
+                                 const std::string& last) -> Result<bool> {
+    TRY(database_.Execute(
+        "DELETE r FROM agent_operation_blobs r"
+        " LEFT JOIN agent_operations o ON o.uuid = r.operation_uuid"
+        " WHERE r.operation_uuid > ? AND r.operation_uuid <= ? AND o.uuid IS NULL",
+        after, last));
+    return true;
+  };
+  TRY(ForEachKeyRange(database_, "agent_operation_blobs", "operation_uuid", release_files));
+  return removed;
+}
+
+Result<std::int64_t> AgentOperationStore::CountOlderFiles(int limit) {
+  return database_.Execute(
+      "UPDATE agent_operation_blobs r SET r.namespace ="
+      " COALESCE((SELECT o.namespace FROM agent_operations o WHERE o.uuid = r.operation_uuid), ''),"
+      " r.bytes = (SELECT b.size FROM blobs b WHERE b.uuid = r.blob_uuid)"
+      " WHERE r.namespace IS NULL LIMIT ?",
+      limit);
 }
 
 Result<void> InsertAgentOperation(Session& session, const AgentOperation& operation) {

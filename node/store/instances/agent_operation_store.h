@@ -48,8 +48,11 @@ class AgentOperationStore {
   Result<void> Delete(const AgentOperationId& id);
 
   /// Removes up to `limit` operations that ended more than a day ago, and puts unfinished ones that
-  /// are older than a day in error.
-  Result<void> Reap(int limit);
+  /// are older than a day in error. Returns how many it removed.
+  Result<std::int64_t> Reap(int limit);
+  /// Makes up to `limit` files that older releases have recorded count for their namespace's quota.
+  /// Returns their number.
+  Result<std::int64_t> CountOlderFiles(int limit);
 
  private:
   Result<std::vector<AgentOperation>> Select(std::string_view where,

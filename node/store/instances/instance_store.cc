@@ -15,6 +15,7 @@
 #include "node/store/instances/device_claims.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/undo_store.h"
+#include "node/store/metadata.h"
 #include "node/store/networks/interface_store.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -306,8 +307,15 @@ Result<void> EndInstance(Session& session, EventStore& events, const InstanceId&
 }
 
 Result<void> InstanceStore::Deleted(const InstanceId& id) {
-  return database_.Transaction<void>(
-      [&](Session& session) { return EndInstance(session, events_, id, "instance deleted"); });
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(EndInstance(session, events_, id, "instance deleted"));
+    // A replaced instance does not end here, so an undo finds its metadata.
+    for (const Row& row : TRY(session.Query("SELECT uuid FROM interfaces WHERE instance_uuid = ? "
+                                            "AND live IS NULL AND metadata <> '{}'",
+                                            id)))
+      TRY(DropLargeMetadata(session, kInterfaceMetadata, row.Text(0)));
+    return DropLargeMetadata(session, kInstanceMetadata, id.value);
+  });
 }
 
 Result<void> InstanceStore::RecordObstacle(const InstanceId& id, const std::string& message,

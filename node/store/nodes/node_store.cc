@@ -162,11 +162,16 @@ Result<void> NodeStore::Beat(const NodeId& node) {
 }
 
 Result<std::string> NodeStore::OlderThan(int step) const {
+  return database_.OnOneConnection<std::string>(
+      [step](Session& session) { return NodesOlderThan(session, step); });
+}
+
+Result<std::string> NodesOlderThan(Session& session, int step) {
   const auto rows =
-      TRY(database_.Query("SELECT name FROM nodes WHERE state <> 'deleted' AND (knows_schema < ? "
-                          "OR knew_at < heartbeat)"
-                          " ORDER BY name",
-                          step));
+      TRY(session.Query("SELECT name FROM nodes WHERE state <> 'deleted' AND (knows_schema < ? "
+                        "OR knew_at < heartbeat)"
+                        " ORDER BY name",
+                        step));
   std::string names;
   for (const Row& row : rows) names += (names.empty() ? "" : ", ") + row.Text(0);
   return names;

@@ -69,4 +69,7 @@ class NodeStore {
 /// which takes a query of all instances.
 Result<std::vector<NodeRecord>> SelectNodes(Database& database, bool with_use);
 
+/// The names of the nodes whose release does not know this step of the schema, with commas.
+Result<std::string> NodesOlderThan(Session& session, int step);
+
 }  // namespace sf::store

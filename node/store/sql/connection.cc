@@ -40,6 +40,7 @@ Failure Classify(int error) {
     case 1290:                            // read-only
     case 1836:                            // read-only, too
     case 1927:                            // connection was killed
+    case 1969:                            // time limit: the same as our own timeout
     case 2002:                            // cannot connect
     case 2003:
     case 2005:  // unknown host
@@ -47,6 +48,7 @@ Failure Classify(int error) {
     case 2013:  // lost during query
     case 2026:  // TLS
     case 2055:
+    case 3024:  // MySQL: time limit
     case 3169:  // MySQL: session was killed
     case 4031:  // MySQL: disconnected because of inactivity
       return Failure::kServerGone;
@@ -206,14 +208,19 @@ Result<void> Session::Connection::Open(std::chrono::milliseconds timeout,
   // the server notices, by default after hours. MariaDB has a timeout for idle transactions, here
   // after M!. MySQL has only the one for idle connections. Each server ignores the settings of the
   // other.
+  //
+  // The server ends a statement when we stop waiting for it, or it would run beside its retries.
+  // MySQL does so only for queries.
   const std::string settings = fmt::format(
       "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',"
-      " time_zone = '+00:00', group_concat_max_len = 1048576,"
+      " time_zone = '+00:00', group_concat_max_len = 16777216,"
       " innodb_lock_wait_timeout = {0}, lock_wait_timeout = {0}, wait_timeout = {1},"
       " net_read_timeout = {2}, net_write_timeout = {2}"
-      " /*M!100300 , tx_isolation = 'READ-COMMITTED', idle_transaction_timeout = {3} */"
-      " /*!80000 , transaction_isolation = 'READ-COMMITTED' */",
-      seconds(most / 2), kIdleLimit.count(), seconds(most), seconds(2 * most));
+      " /*M!100300 , tx_isolation = 'READ-COMMITTED', idle_transaction_timeout = {3},"
+      " max_statement_time = {4} */"
+      " /*!80000 , transaction_isolation = 'READ-COMMITTED', max_execution_time = {4}000 */",
+      seconds(most / 2), kIdleLimit.count(), seconds(most), seconds(2 * most),
+      seconds(read_timeout));
   const auto opened = Guarded<bool>(counters_.connects, [&] {
     connection_.reset(ConnectWithAny(map, PasswordsOf(options_)));
     const std::unique_ptr<sql::Statement> plain(connection_->createStatement());

@@ -175,6 +175,6 @@ class ManyEvents(SfTest):
                 for _ in range(10):
                     client.call("GET", "/events", query)
                 print(f"\n{client.namespace} {query}: {(time.monotonic() - began) * 100:.0f} ms", end=" ")
-        wait_for(lambda: int(sql(f"SELECT COUNT(*) FROM events WHERE namespace = '{name}'")[0][0]) == 100_000, 600,
-                 "a namespace keeps 100,000 events")
+        wait_for(lambda: sql(f"SELECT COUNT(*) FROM events WHERE namespace = '{name}' GROUP BY object_type ORDER BY 1")
+                 == [["1"], ["100000"]], 600, "a namespace keeps 100,000 events, and that of its creation")
         self.assertEqual(1, len(quiet.call("GET", "/events")))

@@ -80,14 +80,6 @@ TEST_CASE("PlanCopies: a drained node does not rely on a stopped one") {
   CHECK(cluster.Plan(2).to_copy == BlobIds{BlobId("a")});
 }
 
-TEST_CASE("PlanCopies: the loss of an unused file is no problem") {
-  Cluster cluster(2);
-  cluster.Add("deleted", {});
-  cluster.blobs[0].is_used = false;
-  CHECK(cluster.TooFew() == 0);
-  CHECK(cluster.Plan(0).out_of_reach == 0);
-}
-
 TEST_CASE("PlanCopies: each blob gets exactly its missing copies") {
   const std::size_t copies = GENERATE(1U, 2U, 3U, 9U);
   Cluster cluster(5);
