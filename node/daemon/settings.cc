@@ -11,6 +11,7 @@
 #include "compute/capacity.h"
 #include "compute/kvm_probe.h"
 #include "net/host_ipv6.h"
+#include "net/netlink.h"
 #include "net/public_ports.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
@@ -214,12 +215,18 @@ std::string LocalUrl(const Config& config) {
 }
 
 Result<void> EnsureFloatingNetwork(const Config& config, store::Store& store) {
-  const Netblock netblock = TRY(store.networks.EnsureFloating(config.floating_network));
-  if (netblock == config.floating_network) return {};
-  log::Warn(
-      "FLOATING_NETWORK is not used, as addresses of another are taken, or a LAN has some of its "
-      "own wanted={} used={}",
-      ToString(config.floating_network), ToString(netblock));
+  net::Netlink netlink = TRY(net::Netlink::Open());
+  std::vector<Netblock> host_networks;
+  for (const net::LinkAddress& own : TRY(netlink.Addresses())) {
+    const auto mask = static_cast<std::uint32_t>(~std::uint64_t{0} << (32 - own.prefix_length));
+    const IpAddress first{own.address.value & mask};
+    if (const auto block =
+            Netblock::Parse(fmt::format("{}/{}", ToString(first), own.prefix_length)))
+      host_networks.push_back(*block);
+  }
+  auto done = store.networks.EnsureFloating(config.floating_network, host_networks);
+  if (done || done.error().code != Code::kConflict) return done;
+  log::Warn("FLOATING_NETWORK is not used: {}", done.error().message);
   return {};
 }
 

@@ -59,6 +59,7 @@ constexpr const Condition* kConditions[] = {
     &kJobStalled,
     &kOverloaded,
     &kDiskSlow,
+    &kFewFloatingAddresses,
     &kRestartDue,
     &kRebootDue,
 };

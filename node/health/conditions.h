@@ -245,6 +245,13 @@ inline constexpr Condition kBackupOld{
     .is_notice = true,
     .is_cluster_wide = true};
 
+inline constexpr Condition kFewFloatingAddresses{
+    .name = "FewFloatingAddresses",
+    .remedy =
+        "Set FLOATING_NETWORK to a wider block that contains the present one, and restart sf-node.",
+    .is_notice = true,
+    .is_cluster_wide = true};
+
 inline constexpr Condition kGuestsEmulated{
     .name = "GuestsEmulated",
     .remedy = "`sudo sf-node check` there says why. Set VIRT_TYPE=qemu if you accept it."};

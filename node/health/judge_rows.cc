@@ -53,12 +53,32 @@ void JudgeIpv4OnlySite(const store::Picture& rows, Findings& findings) {
   findings.push_back({&kIpv4Only, cause, fmt::to_string(fmt::join(names, ", "))});
 }
 
+void JudgeFloatingAddresses(const store::Picture& rows, Findings& findings) {
+  constexpr std::uint64_t kReservedAddresses = 3;
+  constexpr std::uint64_t kNoticePercent = 90;
+  const auto floating = rows.networks.find(kFloatingNetwork);
+  if (floating == rows.networks.end()) return;
+  std::uint64_t used = 0;
+  for (const auto& [id, network] : rows.networks)
+    used += network->routed.size() + (network->floating_gateway.empty() ? 0 : 1);
+  for (const auto& [id, instance] : rows.instances) {
+    for (const Interface& interface : instance->interfaces) {
+      if (!interface.floating.empty()) ++used;
+    }
+  }
+  const std::uint64_t all = floating->second->netblock.size() - kReservedAddresses;
+  if (used * 100 < all * kNoticePercent) return;
+  findings.push_back(
+      {&kFewFloatingAddresses, fmt::format("{} of {} floating addresses are in use", used, all)});
+}
+
 }  // namespace
 
 Findings JudgeRows(const store::Picture& rows) {
   Findings findings;
   JudgeBackups(rows, findings);
   JudgeIpv4OnlySite(rows, findings);
+  JudgeFloatingAddresses(rows, findings);
   return findings;
 }
 

@@ -279,7 +279,7 @@ std::vector<ConfigOption> NetworkOptions() {
        "the default route's", Text(&Config::node_egress_nic, IsInterfaceOrEmpty), EgressNic},
       {"FLOATING_NETWORK", "NETBLOCK",
        "The block of floating addresses. It must be the same on all nodes, and differ from that of "
-       "other\nclusters. It can be changed while no floating address is in use. If it is not a "
+       "other\nclusters. While floating addresses are in use, it can only grow. If it is not a "
        "part of the\nnetwork of NODE_EGRESS_NIC, outgoing traffic is masqueraded with the host's "
        "own address.",
        "192.168.20.0/24", SetFloatingNetwork},

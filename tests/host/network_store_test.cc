@@ -306,7 +306,10 @@ TEST_CASE("NetworkStore: there is one floating network, which can change until a
           "[host]") {
   NetworkTestStore store;
   const auto ensure = [&](const char* block) {
-    return ToString(store.networks.EnsureFloating(Netblock::Parse(block).value()).value());
+    const auto done = store.networks.EnsureFloating(Netblock::Parse(block).value());
+    std::string now = ToString(store.networks.Find(kFloatingNetwork)->netblock);
+    CHECK(done.has_value() == (now == block));
+    return now;
   };
   CHECK(ensure("192.168.20.0/24") == "192.168.20.0/24");
   CHECK(ensure("10.9.0.0/16") == "10.9.0.0/16");
@@ -314,7 +317,11 @@ TEST_CASE("NetworkStore: there is one floating network, which can change until a
   const InstanceId instance = store.MakeIn({id});
   REQUIRE(store.interfaces.Float(store.Get(instance).interfaces.at(0).uuid));
   CHECK(ensure("192.168.20.0/24") == "10.9.0.0/16");
+  CHECK(ensure("10.8.0.0/15") == "10.8.0.0/15");
+  REQUIRE(store.database.Execute("UPDATE nodes SET addresses4 = '10.11.0.1'"));
+  CHECK(ensure("10.8.0.0/14") == "10.8.0.0/15");
   store.Delete(instance);
+  CHECK(ensure("10.9.0.0/16") == "10.9.0.0/16");
   CHECK(ensure("192.168.20.0/24") == "192.168.20.0/24");
   CHECK(store.Count("SELECT COUNT(*) FROM networks WHERE name = 'floating'") == 1);
 }

@@ -469,6 +469,17 @@ tests:
           - {labels: '{alertname="ShakenFistRestartDue"}', value: 1}
           - {labels: '{alertname="ShakenFistRebootDue"}', value: 1}
 
+  - name: the floating addresses run out
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="FewFloatingAddresses"}', values: '1x20'}
+      - {series: 'shakenfist_condition{instance="n2", name="FewFloatingAddresses"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistFewFloatingAddresses"}', value: 1}
+
   - name: a node has lost the bridge of its guests
     interval: 1m
     input_series:

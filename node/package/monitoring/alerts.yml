@@ -373,6 +373,15 @@ groups:
           description: "Create the bridge there, or set it up. The guests rejoin it by themselves."
           row: "the bridge of a LAN is missing or down"
 
+      - alert: ShakenFistFewFloatingAddresses
+        expr: max(shakenfist_condition{name="FewFloatingAddresses"}) == 1
+        for: 15m
+        labels: {severity: notice}
+        annotations:
+          summary: "90 % of the floating addresses are in use"
+          description: "Set FLOATING_NETWORK to a wider block that contains the present one, and restart sf-node."
+          row: "the floating addresses run out"
+
       - alert: ShakenFistRestartDue
         expr: shakenfist_condition{name="RestartDue"} == 1
         for: 1h

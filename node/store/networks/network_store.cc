@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 #include "node/model/namespace.h"
 #include "node/store/access/namespace_limits.h"
+#include "node/store/metadata.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
 #include "node/types/error.h"
@@ -71,6 +72,39 @@ Result<void> CheckNotFloating(Session& session, const Netblock& netblock) {
   return {};
 }
 
+Result<void> CheckFloatingChange(Session& session, const Netblock& old, const Netblock& wanted,
+                                 const std::vector<Netblock>& host_networks) {
+  const auto refuse = [&](const std::string& why) {
+    return Fail(Code::kConflict, "the cluster keeps {}, because {} {}", ToString(old),
+                ToString(wanted), why);
+  };
+  for (const Network& other : TRY(SelectLans(session))) {
+    if (other.lan && other.lan->range.Overlaps({wanted.network(), wanted.broadcast()}))
+      return refuse(fmt::format("overlaps the range of network {}", other.uuid));
+  }
+  const auto taken = TRY(
+      session.Query("SELECT 1 FROM addresses WHERE network_uuid = ? LIMIT 1", kFloatingNetwork));
+  if (taken.empty()) return {};
+  if (!wanted.Overlaps(old)) return refuse("lacks the addresses that are in use");
+  // Some nodes may still have the value from before it grew.
+  if (wanted.size() < old.size()) return refuse("is only a part of it");
+  for (const Netblock& own : host_networks) {
+    if (wanted.Overlaps(own)) return refuse("overlaps this node's network " + ToString(own));
+  }
+  for (const IpAddress address : TRY(SelectNodeAddresses(session))) {
+    if (wanted.Contains(address))
+      return refuse(
+          fmt::format("contains {}, the address of a node or PUBLISH_ADDRESS", ToString(address)));
+  }
+  for (const Row& row : TRY(session.Query(
+           "SELECT uuid, netblock FROM networks WHERE state <> 'deleted' AND uuid <> ?",
+           kFloatingNetwork))) {
+    if (wanted.Overlaps(TRY(Netblock::Parse(row.Text(1)))))
+      return refuse(fmt::format("overlaps {} of network {}", row.Text(1), row.Text(0)));
+  }
+  return {};
+}
+
 /// The first /24 from 10.160.0.0 on that guests would not need for something else.
 Result<Netblock> PickNetblock(Session& session, const Network& wanted) {
   constexpr int kMost = 32 * 256;
@@ -117,6 +151,7 @@ Result<void> DeleteDnsRecords(Session& session, const NetworkId& id) {
 
 Result<void> MarkDeleted(Session& session, EventStore& events, const NetworkId& id) {
   TRY(DeleteDnsRecords(session, id));
+  TRY(DropLargeMetadata(session, kNetworkMetadata, id.value));
   TRY(session.Execute("DELETE FROM addresses WHERE owner_uuid = ?", id));
   return SetState(session, events, id, NetworkState::kDeleted, "network deleted");
 }
@@ -169,8 +204,9 @@ std::uint32_t NetworkStore::RandomVni() {
   return std::uniform_int_distribution<std::uint32_t>(1, kLargest)(random);
 }
 
-Result<Netblock> NetworkStore::EnsureFloating(const Netblock& netblock) {
-  return database_.Transaction<Netblock>([&](Session& session) -> Result<Netblock> {
+Result<void> NetworkStore::EnsureFloating(const Netblock& netblock,
+                                          const std::vector<Netblock>& host_networks) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(session.Execute(
         "INSERT INTO networks (uuid, name, namespace, netblock, provide_dhcp, provide_nat,"
         " provide_dns, vni, state, metadata, created_at, updated_at) VALUES (?, 'floating', ?, ?,"
@@ -178,17 +214,11 @@ Result<Netblock> NetworkStore::EnsureFloating(const Netblock& netblock) {
         " ON DUPLICATE KEY UPDATE uuid = uuid",
         kFloatingNetwork, kSystemNamespace, ToString(netblock)));
     const LockedNetwork floating = TRY(LockNetwork(session, kFloatingNetwork));
-    if (ToString(floating.netblock) == ToString(netblock)) return netblock;
-    const auto taken = TRY(
-        session.Query("SELECT 1 FROM addresses WHERE network_uuid = ? LIMIT 1", kFloatingNetwork));
-    if (!taken.empty()) return floating.netblock;
-    for (const Network& other : TRY(SelectLans(session))) {
-      if (other.lan && other.lan->range.Overlaps({netblock.network(), netblock.broadcast()}))
-        return floating.netblock;
-    }
+    if (floating.netblock == netblock) return {};
+    TRY(CheckFloatingChange(session, floating.netblock, netblock, host_networks));
     TRY(session.Execute("UPDATE networks SET netblock = ?, version = version + 1 WHERE uuid = ?",
                         ToString(netblock), kFloatingNetwork));
-    return netblock;
+    return {};
   });
 }
 

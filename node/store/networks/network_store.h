@@ -38,10 +38,10 @@ class NetworkStore {
   /// A random VNI: 24 bits, but not 0.
   static std::uint32_t RandomVni();
 
-  /// Creates the built-in network with the block `netblock`, or changes its block, unless addresses
-  /// of the old one are taken, or the new one overlaps the range of a LAN. Returns the block that
-  /// it has.
-  Result<Netblock> EnsureFloating(const Netblock& netblock);
+  /// Creates the built-in network with the block `netblock`, or changes its block. While addresses
+  /// are taken, it can only grow, and not into `host_networks`. kConflict says why it stays.
+  Result<void> EnsureFloating(const Netblock& netblock,
+                              const std::vector<Netblock>& host_networks = {});
 
   /// Assigns a unique VNI and, for NAT, a floating address. kNotFound if the namespace is gone,
   /// kNoCapacity if all floating addresses are taken. Without a netblock, it picks one, and the
