@@ -48,16 +48,17 @@ export async function askToReplace(question, instances) {
   const shown = new Set(trials.flatMap(({ warnings }) => warnings));
   const refusals = trials.filter(({ error }) => error).map(({ instance, error }) => `${instance.name}: ${error.message}`);
   let body, made;
-  const replace = async (instance) => {
+  const replace = async (instance, signal) => {
     const { warnings, error } = await tryOut(verb, routeOf(instance), body);
     if (error) throw error;
     const unseen = warnings.filter((one) => !shown.has(one));
     for (const one of unseen) shown.add(one);
     if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to go on.`);
+    signal?.throwIfAborted();
     made = await call("POST", routeOf(instance), body);
     followRebuild(instance.uuid, made.uuid);
   };
-  const run = instances.length === 1 ? () => replace(instances[0]) : forEach(instances, replace);
+  const run = instances.length === 1 ? (_form, signal) => replace(instances[0], signal) : forEach(instances, replace);
   const problems = [...shown, ...refusals].map((text) => h("p", { class: "problem" }, text));
   const fields = [nameList(instances), content, !question.isHarmless && fateOf(verb, trials), problems];
   return await ask(title, fields, button, (form, ...progress) => {

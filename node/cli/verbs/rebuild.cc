@@ -28,21 +28,23 @@ Result<ChangeView> TryRebuild(ApiClient& client, const Arguments& given,
 /// Asks the `question`, and adds what the `change` does to the present disks.
 Result<void> ConfirmRebuild(ApiClient& client, const Arguments& given, const ChangeView& change,
                             std::string question) {
-  if (!change.keeps_old_disks.has_value()) return Confirm(question);
+  const bool has_other_undo =
+      !Has(given, "undo") &&
+      TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")})).undo_until.has_value();
+  if (!change.keeps_old_disks.has_value()) {
+    if (has_other_undo) question += " --undo still brings back the last guest that had started.";
+    return Confirm(question);
+  }
   question +=
       change.undo_s == 0
           ? " This cannot be undone."
           : fmt::format(" --undo brings the present disks back for up to {}.",
                         AgeInWords(static_cast<double>(std::time(nullptr) - change.undo_s)));
-  if (!Has(given, "undo") &&
-      TRY(client.Call(endpoints::kGetInstance, {Text(given, "instance")})).undo_until)
-    question += " The disks from before the last rebuild are deleted for good.";
+  if (has_other_undo) question += " The disks from before the last rebuild are deleted for good.";
   return Confirm(question);
 }
 
-Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& body) {
-  if (body.is_object()) TRY(UploadLocalImages(client, body));
-  if (!MayAsk(given)) return {};
+Result<void> ConfirmFreshDisks(ApiClient& client, const Arguments& given, const json& body) {
   const auto change = TryRebuild(client, given, endpoints::kRebuildInstance, body);
   if (!change && change.error().reason != Reason::kUpgradeNeeded)
     return tl::unexpected(change.error());
@@ -50,6 +52,18 @@ Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& 
   return ConfirmRebuild(client, given, change.value_or(ChangeView()),
                         fmt::format("All data on the disks of {} will be lost. To keep it: {}.",
                                     instance, WayToKeepData(instance)));
+}
+
+Result<void> PrepareFreshDisks(ApiClient& client, const Arguments& given, json& body) {
+  if (body.is_object()) TRY(UploadLocalImages(client, body));
+  if (MayAsk(given)) TRY(ConfirmFreshDisks(client, given, body));
+  // Scripts rebuild routinely, so only an overlap suggests a mistake.
+  const auto now = client.Call(endpoints::kGetInstance, {Text(given, "instance")});
+  if (now && now->undo_until && IsUnderConstruction(now->state))
+    Warn(now->name + " is still being rebuilt or restored; a further rebuild may delete the undo");
+  SayIfInterrupted(
+      "the rebuild continues if the cluster has accepted it. A second one deletes the undo");
+  return {};
 }
 
 Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& body) {
@@ -66,11 +80,14 @@ Result<void> PrepareRestore(ApiClient& client, const Arguments& given, json& bod
 }
 
 Result<void> PrepareUndo(ApiClient& client, const Arguments& given, json& body) {
-  if (!MayAsk(given)) return {};
-  const ChangeView change = TRY(TryRebuild(client, given, endpoints::kUndoRebuild, body));
-  return ConfirmRebuild(client, given, change,
-                        fmt::format("{} gets the disks and settings from before its last rebuild.",
-                                    Text(given, "instance")));
+  if (MayAsk(given)) {
+    const ChangeView change = TRY(TryRebuild(client, given, endpoints::kUndoRebuild, body));
+    TRY(ConfirmRebuild(client, given, change,
+                       fmt::format("{} gets the disks and settings from before its last rebuild.",
+                                   Text(given, "instance"))));
+  }
+  SayIfInterrupted("the undo continues if the cluster has accepted it. A second one takes it back");
+  return {};
 }
 
 // If a node lacks the chosen endpoint, sf fails. It never makes another call instead.

@@ -62,7 +62,7 @@ Result<void> UseInterfacesOf(Context& context, const Instance& then, Instance& w
 /// would then delete the undo of that one.
 Result<void> CheckIsNotBeingReplaced(const Instance& instance) {
   if (IsEnding(instance.state))
-    return Fail(Code::kConflict, "another request has replaced or deleted {}", instance.spec.name);
+    return Fail(Code::kConflict, "instance {} has already been replaced or deleted", instance.uuid);
   if (!IsUnderConstruction(instance.state) || instance.spec.guest_id.empty()) return {};
   return Fail(Code::kConflict,
               "{0} is already being restored; to follow that: sf instance events {0}",
@@ -123,6 +123,8 @@ Result<RebuiltInstance> RestoreSnapshot(Context& context, const Request& request
 Result<RebuiltInstance> UndoRebuild(Context& context, const Request& request,
                                     const Instance& instance) {
   TRY(context.store.nodes.CheckAllKnow(store::kRestoreSchema));
+  // A repeated undo would wait for the first, and then take it back.
+  if (instance.is_unfinished_undo()) TRY(CheckIsNotBeingReplaced(instance));
   TRY(CheckMayBeRebuilt(instance));
   const UndoOffer& undo = instance.undo;
   if (undo.instance.empty()) {

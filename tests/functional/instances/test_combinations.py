@@ -29,6 +29,13 @@ class Combinations(test_after_deletion.SnapshotCase):
         self.addCleanup(process.kill)
         return process
 
+    def interrupt(self, line, old):
+        process = self.begin(line)
+        wait_for(lambda: self.client.show("box")["uuid"] != old, 30, "the request is accepted")
+        process.send_signal(signal.SIGINT)
+        self.assertEqual(-signal.SIGINT, process.wait(DEADLINE))
+        return process.stderr.read()
+
     def apply(self, *flags, **nic):
         box = {"name": "box", "image": self.image, "memory": 64, "spare_disk": 1, "disk": [{"size": 1}],
                "networks": [{"name": "front", **nic}], "metadata": {"tags": ["db"]}}
@@ -75,14 +82,22 @@ class Combinations(test_after_deletion.SnapshotCase):
         for line in ("restore box before", "rebuild box --snapshot before"):
             old = self.place()[1]
             with libvirt_held(self.node):
-                process = self.begin(line)
-                wait_for(lambda old=old: self.client.show("box")["uuid"] != old, 30, "the restore is accepted")
-                process.send_signal(signal.SIGINT)
-                self.assertIn("the restore continues", process.communicate(timeout=DEADLINE)[1])
-                self.assertEqual(-signal.SIGINT, process.returncode)
+                self.assertIn("the restore continues", self.interrupt(line, old))
                 self.assertIn("already being restored", self.refused(REFUSED, line))
             self.wait_kept({old: True})
             self.assertEqual(test_restore.ENDS_UNDO, self.warnings(line))
+
+    def test_an_interrupted_rebuild_or_undo_continues_and_is_not_repeated_silently(self):
+        written = self.write()
+        for line, kind, status, objection in (("rebuild box", "rebuild", NOT_READY, "may delete the undo"),
+                                              ("restore box --undo", "undo", REFUSED, "already being restored")):
+            old = self.place()[1]
+            with libvirt_held(self.node):
+                self.assertIn(f"the {kind} continues", self.interrupt(line, old))
+                repeat = self.run_sf("--async", "continue", "instance", *line.split())
+                self.assertEqual((status, True), (repeat.returncode, objection in repeat.stderr), repeat)
+            self.wait_kept({old: True})
+        self.assertEqual(written, self.read())
 
     def test_only_one_of_several_restores_at_once_is_accepted(self):
         def restore(_):
