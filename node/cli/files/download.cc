@@ -22,16 +22,22 @@ Result<Value> AsInvalid(Result<Value> written) {
 }
 
 /// The metadata of a named snapshot has the blob of each device.
-void WarnOfOtherDisks(const ArtifactView& artifact) {
+void WarnOfOtherDisks(const ArtifactView& artifact, const std::filesystem::path& path) {
   if (!artifact.source_url.starts_with("sf://snapshots/")) return;
+  std::error_code ignored;
+  const std::string stem = path == "-" ? artifact.uuid
+                           : std::filesystem::is_directory(path, ignored)
+                               ? (path / artifact.uuid).string()
+                               : (path.parent_path() / path.stem()).string();
   std::string commands;
   for (const auto& entry : artifact.metadata.items()) {
     if (entry.key() == "nvram" || entry.key() == "tpm") continue;
     for (const auto& [index, version] : artifact.blobs) {
       if (version.uuid == artifact.blob_uuid || entry.value() != "sf://blob/" + version.uuid)
         continue;
-      commands += fmt::format("{}sf blob download {} {}", commands.empty() ? "" : "; ",
-                              version.uuid, ShellQuoted(entry.key() + ".qcow2"));
+      commands +=
+          fmt::format("{}sf blob download {} {}", commands.empty() ? "" : "; ", version.uuid,
+                      ShellQuoted(fmt::format("{}-{}.qcow2", stem, entry.key())));
     }
   }
   if (!commands.empty())
@@ -88,7 +94,7 @@ Result<void> DownloadNewest(ApiClient& client, const ArtifactView& artifact,
                             const std::filesystem::path& path) {
   if (!artifact.blob_uuid) return Fail(Code::kNotFound, "{} has no version", artifact.source_url);
   const VersionView newest = NewestVersionOf(artifact);
-  WarnOfOtherDisks(artifact);
+  WarnOfOtherDisks(artifact, path);
   return DownloadBlob(
       client, {.uuid = *artifact.blob_uuid, .size = newest.size, .depends_on = newest.depends_on},
       path);

@@ -50,9 +50,10 @@ void LeaveLabFile(Instance& wanted) {
 
 void WarnOfLabFile(const Instance& wanted, Warnings& warnings) {
   if (!wanted.metadata.contains(kLabOwner)) return;
-  warnings.push_back(fmt::format(
-      "{} belongs to the lab file {:.100} again; sf apply deletes it unless the file lists it",
-      wanted.spec.name, TextAt(wanted.metadata, kLabOwner)));
+  warnings.push_back(
+      fmt::format("{} belongs to the lab file {:.100} again; sf apply deletes its disks unless the "
+                  "file lists it with the settings of the snapshot, so check with --dry-run",
+                  wanted.spec.name, TextAt(wanted.metadata, kLabOwner)));
 }
 
 /// The guest's network settings name the MAC address, and `sf apply` would choose a new one.

@@ -147,10 +147,11 @@ class Combinations(test_after_deletion.SnapshotCase):
         written = self.snapshot()
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         said = self.run_sf("image", "download", f"sf://snapshot/{self.listed()[0]['artifact_uuid']}",
-                           folder / "vda.qcow2").stderr
+                           folder / "box.qcow2").stderr
         commands = said.partition("for the others: ")[2]
-        subprocess.run(commands, shell=True, cwd=folder, env=self.environment(), check=True)
-        self.assertEqual(written, [marks.mark_in(file.read_bytes()) for file in sorted(folder.iterdir())])
+        subprocess.run(commands, shell=True, env=self.environment(), check=True)
+        self.assertEqual(written, [marks.mark_in((folder / f"{name}.qcow2").read_bytes())
+                                   for name in ("box", "box-vdc")])
 
     def test_a_restore_names_the_good_snapshot_and_the_deleted_namesake(self):
         self.snapshot()
