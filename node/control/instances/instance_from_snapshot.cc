@@ -86,9 +86,8 @@ Result<void> DropDeletedNetworks(Context& context, Instance& wanted, Warnings& w
 }
 
 /// One guest must never run twice, and a name must not become ambiguous.
-Result<void> CheckIsGone(Context& context, const Instance& wanted) {
-  const InstanceSpec& spec = wanted.spec;
-  if (const auto current = TRY(FindCurrentInstance(context, wanted))) {
+Result<void> CheckIsGone(Context& context, const Instance& then, const InstanceSpec& spec) {
+  if (const auto current = TRY(FindCurrentInstance(context, then))) {
     if (IsEnding(current->state)) {
       return Fail(Code::kNotReady, "instance {} is still being deleted on node {}",
                   current->spec.name, current->node);
@@ -192,7 +191,7 @@ Result<Instance> RestoreDeletedInstance(Context& context, const Request& request
     if (wanted.spec.name != then.spec.name) LeaveLabFile(wanted);
     WarnOfLabFile(wanted, warnings);
     TRY(within.store.named_snapshots.LockLineage(snapshot));
-    TRY(CheckIsGone(within, wanted));
+    TRY(CheckIsGone(within, then, wanted.spec));
     const SameGuest guest{then};
     const FromSnapshot origin = TRY(UseSnapshot(within, request, snapshot, guest, asked, wanted));
     TRY(DropDeletedNetworks(within, wanted, warnings));
