@@ -28,7 +28,7 @@ Result<std::int64_t> PruneTombstones(Database& database, double age_s, int limit
 Result<void> DistrustDeadlines(Database& database) {
   TRY(database.Execute(
       "REPLACE INTO cluster (name, value) SELECT 'restored_at', UNIX_TIMESTAMP(NOW(6))"
-      " FROM instances WHERE delete_at > 0 LIMIT 1"));
+      " FROM instances WHERE delete_at > 0 OR spec LIKE '%created_stopped%' LIMIT 1"));
   return {};
 }
 

@@ -27,7 +27,8 @@ Result<std::int64_t> PruneTombstones(Database& database, double age_s, int limit
 /// rows have, so these deadlines no longer prove that an owner wants a deletion. It works with each
 /// schema that has deadlines.
 Result<void> DistrustDeadlines(Database& database);
-/// Returns whether the row of this instance is older than the last DistrustDeadlines().
+/// Returns whether a stopped restore is older than the last DistrustDeadlines(), so that its row
+/// may lack a start.
 Result<bool> MayLackChanges(Database& database, const std::string& instance);
 /// This SQL condition is true if the deadline in a row of `instances` is distrusted.
 inline constexpr const char* kDeadlineIsDistrusted =
