@@ -36,7 +36,8 @@ class Part {
 
 Result<void> BlobFiles::Recover() {
   TRY(MakeFolder(root_, Readable::kByAll));
-  TRY(RemoveAll(root_ / "incoming"));
+  // The directory stays, because a full disk may have no space for a new one.
+  for (const fs::path& part : ListFolder(root_ / "incoming")) TRY(RemoveAll(part));
   return MakeFolder(root_ / "incoming", Readable::kByOwner);
 }
 

@@ -68,15 +68,9 @@ ImageCache::ImageCache(fs::path root, ImageLimits limits, BlobFiles* files)
 Result<void> ImageCache::Recover() {
   const std::lock_guard lock(mutex_);
   TRY(index_.Load());
-  std::error_code error;
-  fs::remove_all(root_ / "incoming", error);
-  if (!error) fs::create_directory(root_ / "incoming", error);
-  if (!error) fs::permissions(root_ / "incoming", fs::perms::owner_all, error);
-  if (error) {
-    return Fail(Code::kInternal, "cannot empty {}: {}", (root_ / "incoming").string(),
-                error.message());
-  }
-  return {};
+  // The directory stays, because a full disk may have no space for a new one.
+  for (const fs::path& part : ListFolder(root_ / "incoming")) TRY(RemoveAll(part));
+  return MakeFolder(root_ / "incoming", Readable::kByOwner);
 }
 
 Result<CachedImage> ImageCache::Fetch(const ImageUrl& image, const Progress& progress,

@@ -134,6 +134,10 @@ Result<void> Daemon::AwaitRegistration() {
       if (rows) log::IfFailed("noting names", files_.disposal.NoteNames(**rows));
     }
     if (done || done.error().code != Code::kUnavailable) return done;
+    if (core_.store->database.WasFullLately()) {
+      registered_ = false;  // The node has to start, so that its status can name the disk.
+      return {};
+    }
     log::Warn("waiting for the database error={}", done.error().message);
     std::this_thread::sleep_for(1s);
   }
@@ -213,7 +217,7 @@ Daemon::~Daemon() {
 }
 
 Result<void> Daemon::Run() {
-  TRY(TellLocalCommands());
+  log::IfFailed("writing the token for local commands", TellLocalCommands());
   core_.store->database.KeepAlive();  // The first requests need the distance.
   core_.certificates->Report(/*fresh=*/true);
   front_.monitor.TakeSample();

@@ -130,8 +130,10 @@ Result<void> Daemon::TellLocalCommands() {
 }
 
 Result<void> Daemon::RefreshCertificates() {
-  return JoinErrors({RenewNodeCertificate(core_.config, *core_.store),
-                     core_.certificates->Refresh() ? TellLocalCommands() : Result<void>()});
+  const auto renewed = RenewNodeCertificate(core_.config, *core_.store);
+  (void)core_.certificates->Refresh();
+  // This also makes up for a start on a full disk.
+  return JoinErrors({renewed, TellLocalCommands()});
 }
 
 // A rotation continues when each node has reported in a heartbeat that it uses the new ring.

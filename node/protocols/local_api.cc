@@ -43,9 +43,10 @@ Result<void> CheckLocalSocket(const std::filesystem::path& storage) {
 }
 
 Result<void> WriteLocalApi(const std::filesystem::path& storage, const LocalApi& api) {
-  const json text = {{"url", api.url}, {"token", api.token}, {"public_key", api.public_key}};
-  return WriteWhole(LocalApiPath(storage), text.dump() + "\n", Readable::kByOwner,
-                    Durability::kLasting);
+  const json fields = {{"url", api.url}, {"token", api.token}, {"public_key", api.public_key}};
+  const std::string text = fields.dump() + "\n";
+  if (ReadWhole(LocalApiPath(storage)) == text) return {};
+  return WriteWhole(LocalApiPath(storage), text, Readable::kByOwner, Durability::kLasting);
 }
 
 Result<LocalApi> ReadLocalApi(const std::filesystem::path& storage) {
