@@ -159,7 +159,7 @@ Result<void> Do(const Invocation& invocation) {
     case Command::kCloseDatabase: return CloseDatabase(invocation.config);
     case Command::kAdmitToDatabase:
     case Command::kDenyDatabase: return ChangeDatabaseClients(invocation);
-    case Command::kGuardDatabase: TRY(InstallNextIdentity()); return GuardLocalCopy();
+    case Command::kGuardDatabase: return PrepareDatabaseStart();
     case Command::kRunDatabase: return RunDatabase();
     case Command::kLostFound:
     case Command::kExportLost:

@@ -7,7 +7,11 @@ sf_library(sf_commands
   database/close_database.cc
   database/own_database.cc
   database/position.cc
+  database/provider_options.cc
+  database/reserve.cc
   database/run_database.cc
+  database/slow_disk.cc
+  database/watcher.cc
   encrypt.cc
   firewall_check.cc
   host_check.cc

@@ -14,7 +14,8 @@ class DiskProbe {
  public:
   using Clock = std::chrono::steady_clock;
 
-  explicit DiskProbe(const std::filesystem::path& directory) : path_(directory / "disk_probe") {}
+  explicit DiskProbe(const std::filesystem::path& directory, const char* name = "disk_probe")
+      : path_(directory / name) {}
 
   /// Writes a small file through to the disk, and removes it. Thread: one at a time.
   Result<void> Write();

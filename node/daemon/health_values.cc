@@ -9,8 +9,10 @@
 #include <vector>
 
 #include "compute/system_disks.h"
+#include "node/base/file.h"
 #include "node/cluster/database_hosts.h"
 #include "node/daemon/host_metrics.h"
+#include "node/daemon/replica_service.h"
 #include "node/health/conditions.h"
 #include "node/health/judge_rows.h"
 #include "node/types/replicas.h"
@@ -40,18 +42,30 @@ void AddReplicaFindings(const store::Database& database, const store::Picture& r
   const std::string shortage =
       DescribeReplicaShortage(CountDatabaseHosts(rows.cluster.database_hosts), rows.nodes.size());
   if (!shortage.empty()) findings.push_back({&health::kTooFewReplicas, shortage});
-  const std::uint64_t connected = database.replicas();
-  if (connected == 0 || connected >= database.host_count()) return;
-  std::vector<std::string> missing = database.MissingHosts();
-  for (std::string& host : missing) {
-    const auto node = std::ranges::find(rows.nodes, host, &NodeRecord::ip);
-    if (node != rows.nodes.end()) host = node->name.value;
-  }
+  const std::uint64_t ready = database.replicas();
+  if (ready == 0 || ready >= database.host_count()) return;
+  std::vector<std::string> details;
+  const auto describe = [&](const char* state, std::vector<std::string> hosts) {
+    for (std::string& host : hosts) {
+      const auto node = std::ranges::find(rows.nodes, host, &NodeRecord::ip);
+      if (node != rows.nodes.end()) host = node->name.value;
+    }
+    if (!hosts.empty())
+      details.push_back(fmt::format("{} on {}", state, fmt::join(hosts, " and ")));
+  };
+  const auto unready = database.unready_hosts();
+  describe("missing", unready.missing);
+  describe("behind", unready.behind);
   findings.push_back(
       {&health::kDatabaseCopyMissing,
-       fmt::format("{} of {} replicas of the database are connected", connected,
-                   database.host_count()),
-       missing.empty() ? "" : fmt::format("it is missing on {}", fmt::join(missing, " and "))});
+       fmt::format("{} of {} replicas of the database are ready{}", ready, database.host_count(),
+                   ready == 1 ? ", so new changes are on only one disk" : ""),
+       fmt::to_string(fmt::join(details, "; "))});
+}
+
+void AddOwnReplicaFinding(health::Findings& findings) {
+  if (const auto problem = ReadWhole(kReplicaProblem))
+    findings.push_back({&health::kReplicaDegraded, "its replica is degraded", *problem});
 }
 
 void AddUpdateFindings(const PendingUpdates& updates, health::Findings& findings) {
@@ -133,6 +147,7 @@ health::Values ReadHealth(const Core& core, const FileParts& files, const Networ
   if (const std::string why = front.notifier.problem(); !why.empty())
     values.findings.push_back({&health::kNotificationsFail, "cannot deliver notifications", why});
   AddStalledJobs(core.jobs.stalled(), values.findings);
+  if (IsOwnDatabase(core.config)) AddOwnReplicaFinding(values.findings);
   // Without the database, the numbers are out of date.
   if (values.database.up)
     AddReplicaFindings(core.store->database, *core.rows.Last(), values.findings);

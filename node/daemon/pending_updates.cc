@@ -9,6 +9,7 @@
 
 #include "node/base/file.h"
 #include "node/base/text.h"
+#include "node/daemon/replica_service.h"
 #include "node/process/child_process.h"
 #include "node/protocols/local_api.h"
 
@@ -21,16 +22,30 @@ std::time_t ChangeTimeOf(const std::filesystem::path& path) {
   return ::stat(path.c_str(), &file) == 0 ? file.st_ctime : 0;
 }
 
-/// Returns a deleted file whose code the service runs, or "". Fails if the service does not run.
-Result<std::string> ReplacedFileOf(const std::string& unit, const std::string& user) {
+/// Returns the directory of the service's main process in /proc. Fails if the service does not run.
+Result<std::filesystem::path> ProcessOf(const std::string& unit) {
   const std::string pid =
       TRY(RunChild({"systemctl", "show", "--value", "-p", "MainPID", unit}, {}));
   if (Trimmed(pid) == "0") return Fail(Code::kNotFound, "{} does not run", unit);
+  return std::filesystem::path("/proc") / Trimmed(pid);
+}
+
+/// Whether an older release has started the replica.
+bool HasOldGaleraOptions() {
+  const auto process = ProcessOf("sf-database");
+  const std::string command = process ? ReadWhole(*process / "cmdline").value_or("") : "";
+  return command.find("--wsrep-") != std::string::npos &&
+         command.find(kRequiredGaleraOptions) == std::string::npos;
+}
+
+/// Returns a deleted file whose code the service runs, or "". Fails if the service does not run.
+Result<std::string> ReplacedFileOf(const std::string& unit, const std::string& user) {
+  const std::filesystem::path process = TRY(ProcessOf(unit));
   // The daemon lacks CAP_SYS_PTRACE, so it must read the maps as the user of the process.
-  const std::string files = TRY(RunChild(
-      {"setpriv", "--reuid", user, "--regid", user, "--clear-groups", "sed", "-En",
-       R"(s|.* r-xp .*(/usr/.*) \(deleted\)$|\1|p)", fmt::format("/proc/{}/maps", Trimmed(pid))},
-      {}));
+  const std::string files =
+      TRY(RunChild({"setpriv", "--reuid", user, "--regid", user, "--clear-groups", "sed", "-En",
+                    R"(s|.* r-xp .*(/usr/.*) \(deleted\)$|\1|p)", process / "maps"},
+                   {}));
   return files.substr(0, files.find('\n'));
 }
 
@@ -60,7 +75,8 @@ PendingUpdates FindPendingUpdates(const std::filesystem::path& storage) {
         started != 0 && ChangeTimeOf(kDnsmasq) > started ? kDnsmasq : *file;
   }
   if (const auto file = ReplacedFileOf("sf-database", "sf-database"))
-    updates.replaced_files["sf-database"] = *file;
+    updates.replaced_files["sf-database"] =
+        file->empty() && HasOldGaleraOptions() ? "Galera settings" : *file;
   updates.reboot_reason = RebootReason();
   return updates;
 }

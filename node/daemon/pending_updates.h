@@ -9,7 +9,8 @@ namespace sf {
 
 /// Describes the updates that are installed on this machine, but not in use yet.
 struct PendingUpdates {
-  /// Has each of our running services, with a replaced file that it still uses, or an empty text.
+  /// Has each of our running services, with an old file or settings that it still uses, or an empty
+  /// text.
   std::map<std::string, std::string> replaced_files;
   std::string reboot_reason;  ///< It is empty if no reboot is due.
 };

@@ -12,6 +12,7 @@ constexpr const Condition* kConditions[] = {
     &kNodeSilent,
     &kDatabaseAway,
     &kDatabaseCopyMissing,
+    &kReplicaDegraded,
     &kTooFewReplicas,
     &kDatabaseFar,
     // Networks

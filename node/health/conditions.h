@@ -42,10 +42,16 @@ inline constexpr Condition kDatabaseAway{
 inline constexpr Condition kDatabaseCopyMissing{
     .name = "DatabaseCopyMissing",
     .remedy =
-        "Start that machine, or see `journalctl -u sf-database` there. If it hangs: `sudo "
-        "systemctl restart sf-database`. If it is gone for good, run `sudo sf-node database "
-        "add` on another one.",
+        "`journalctl -u sf-database` there says why. Start the machine if it is off. If the "
+        "replica hangs on a good disk: `sudo systemctl restart sf-database`. If the machine is "
+        "gone for good, run `sudo sf-node database add` on another one.",
     .is_cluster_wide = true};
+
+inline constexpr Condition kReplicaDegraded{
+    .name = "ReplicaDegraded",
+    .remedy =
+        "If it lacks space, delete instances or files until `df` shows enough available. For other "
+        "causes, see `journalctl -u sf-database` there. The replica returns when the cause ends."};
 
 inline constexpr Condition kTooFewReplicas{.name = "TooFewReplicas",
                                            .remedy = kHowToAddReplica,
@@ -318,8 +324,7 @@ inline constexpr Condition kDiskSlow{
     .name = "DiskSlow",
     .remedy =
         "`sf instance usage` shows which guest keeps the disk busy, and GUEST_IOPS limits "
-        "guests. If none does, look for disk errors in `dmesg` there. If its replica of the "
-        "database stalls changes, and two others are ready: `sudo systemctl stop sf-database`.",
+        "guests. If none does, look for disk errors in `dmesg` there.",
     .user_remedy = "Your instances on this node are slow. Tell an administrator if it lasts.",
     .is_notice = true,
     .may_explain = {&kBackupMissing, &kCannotServeNetworks, &kJobStalled, &kNetworksNotServed,

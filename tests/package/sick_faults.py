@@ -109,7 +109,6 @@ class Fault(NamedTuple):
     on: Callable[[Machine], contextlib.AbstractContextManager]
     is_slowness: bool = False  # Users may have to wait, and a notice is enough.
     costs_replica: bool = False  # The status must say so, even if no user notices.
-    stalls_changes: bool = False  # A known limit in docs/failures.md: the operator has to stop the replica.
 
 
 FAULTS = {
@@ -121,6 +120,6 @@ FAULTS = {
     "mariadbd": Fault(functools.partial(frozen, "mariadbd"), costs_replica=True),
     "sf-services": Fault(functools.partial(frozen, "sf-services")),
     "no-descriptors": Fault(no_descriptors),
-    "slow-disk": Fault(slow_disk, is_slowness=True, stalls_changes=True),
+    "slow-disk": Fault(slow_disk, is_slowness=True, costs_replica=True),
     "no-cpu": Fault(no_cpu, is_slowness=True),
 }

@@ -245,7 +245,7 @@ def try_closed_port(machine):
     does("a copy finds its last change without opening its port", machine,
          f'systemctl stop sf-database; python3 -c "{take_port}"', typed="""systemctl start sf-database
          export run=_SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID sf-database)
-         timeout 60 sh -c 'until journalctl $run | grep "database waits.* change=[0-9]"; do sleep 1; done'""")
+         timeout 60 sh -c 'until journalctl $run | grep "database waits: it has change [0-9]"; do sleep 1; done'""")
 
 
 @slow

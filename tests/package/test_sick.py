@@ -18,19 +18,18 @@ from collections.abc import Iterator
 
 import pytest
 
-from machines import Machine, check, comes, does, have_equal_copies, log_of, token_in, wait_for
+from machines import Machine, check, comes, does, have_equal_copies, log_of, wait_for
 from rented import enter_namespace, namespaces_restored
+from replicas import OF_REQUESTS, form_cluster, install
 from sick_alerts import SCRAPE_INTERVAL, Alerts
 from sick_faults import FAULTS, Fault, MachineWithDisk, repeated
-from sick_probes import KEY, OUTSIDE, Users, call, failures_of, request, until
+from sick_probes import OUTSIDE, Users, call, failures_of, request, until
 
 pytestmark = pytest.mark.timeout(3600)
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CONTAINED_AFTER, NAMED_AFTER, HEALED_AFTER = 60, 120, 120
 PATIENCE, PATIENCE_IF_SLOW = 30, 90  # Seconds that a user waits for one result.
-OF_REQUESTS = {"ApiErrors", "ApiSlow"}  # These name no cause, and outlast it by five minutes.
 OF_TENANTS = {"InstancesInError", "GroupIncomplete"}
-INSTALL = "set -e; rm -rf /etc/shakenfist; dpkg -i /this.deb; echo VIRT_TYPE=qemu >>/etc/shakenfist/node.conf"
 
 
 def sleep_until(moment: float) -> None:
@@ -38,14 +37,10 @@ def sleep_until(moment: float) -> None:
 
 
 def set_up(machines: list[Machine]) -> None:
-    first, *others = machines
     for machine in machines:
-        does(f"{machine.name} has the package", machine, INSTALL)
-    does("there is a first node", first,
-         f"sf-node setup --yes && SHAKENFIST_SYSTEM_KEY={KEY} sf-node bootstrap-system-key")
-    for machine in others:
-        does(f"{machine.name} joins", machine, f"sf-node join {token_in(first.run('sf-node setup').stdout)}")
-    does("there is an image", others[0], "sf image add tiny /tiny.qcow2")
+        install(machine)
+    form_cluster(*machines)
+    does("there is an image", machines[1], "sf image add tiny /tiny.qcow2")
 
 
 class Trial:
@@ -94,8 +89,6 @@ class Trial:
         """Returns the harm that anybody still suffers after two minutes."""
         began, others = time.monotonic(), self.users.of_healthy_nodes()
         patience = PATIENCE_IF_SLOW if fault.is_slowness else PATIENCE
-        if fault.stalls_changes:
-            others, patience = {name: others[name] for name in ("DHCP", "DNS", "NAT")}, PATIENCE
         failures_of(self.users.of_all_nodes(), PATIENCE)  # Users meet the fault before the cluster has reacted.
         sleep_until(began + CONTAINED_AFTER)
         failures = failures_of(others, patience)
@@ -103,7 +96,7 @@ class Trial:
         harm = failures_of(self.users.of_all_nodes(), PATIENCE)
         if patience == PATIENCE:
             failures |= {name: harm[name] for name in harm.keys() & others.keys()}
-        self.expect("contained, except for changes" if fault.stalls_changes else "contained", failures)
+        self.expect("contained", failures)
         sleep_until(began + NAMED_AFTER)
         return harm
 
@@ -123,12 +116,6 @@ class Trial:
 
         self.expect("named", failures_of({"status": lambda end: until(end, complaint)}, SCRAPE_INTERVAL))
         print(f"         harm: {harm}\n{self.home.run('sf status').stdout}", flush=True)
-
-    def check_without_replica(self) -> None:
-        stop = "systemctl stop sf-database"
-        self.expect("the status says how changes go on", stop not in self.home.run("sf status").stdout)
-        does("the operator stops the replica", self.sick, f"{stop} --no-block")
-        self.expect("then it is contained", failures_of(self.users.of_healthy_nodes(), PATIENCE_IF_SLOW))
 
     def await_health(self) -> dict[str, str]:
         """Returns what still fails after two minutes."""
@@ -158,10 +145,6 @@ class Trial:
         with fault.on(self.sick), repeated(alerts.scrape, SCRAPE_INTERVAL):
             check(f"{self.case} begins at {time.strftime('%T')}", True)
             self.check_named(fault, self.check_contained(fault), alerts)
-            if fault.stalls_changes:
-                self.check_without_replica()
-        if fault.stalls_changes:
-            does("the operator starts the replica", self.sick, "systemctl start sf-database")
         self.check_healed()
 
     def try_tenant(self) -> None:

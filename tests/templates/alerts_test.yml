@@ -480,6 +480,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="ShakenFistFewFloatingAddresses"}', value: 1}
 
+  - name: a replica waits for disk space
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="ReplicaDegraded"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n2", name="ReplicaDegraded"}', values: '1x2 0x8'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistReplicaDegraded"}', value: 1}
+
   - name: a node has lost the bridge of its guests
     interval: 1m
     input_series:

@@ -31,6 +31,7 @@ struct Copy {
   bool ready = false;  ///< it can be used
   std::string state;
   std::optional<DatabasePosition> at = {};  ///< none: it does not answer
+  bool synced = false;                      ///< it is ready, and neither desynced nor catching up
 
   std::int64_t change() const { return at ? at->change : -1; }
 };
@@ -44,7 +45,8 @@ Copy Ask(const Config& config, const std::string& ip, const std::string& authori
   options.patience = 2s;
   const auto rows = store::Database(options).Query(
       "SHOW GLOBAL STATUS WHERE variable_name IN ('wsrep_ready', 'wsrep_cluster_status',"
-      " 'wsrep_cluster_state_uuid', 'wsrep_last_committed')");
+      " 'wsrep_cluster_state_uuid', 'wsrep_last_committed', 'wsrep_local_state',"
+      " 'wsrep_desync_count')");
   if (!rows) return {ip, false, "does not answer"};
   std::map<std::string, std::string> found;
   for (const store::Row& row : *rows) found[row.Text(0)] = row.Text(1);
@@ -53,8 +55,11 @@ Copy Ask(const Config& config, const std::string& ip, const std::string& authori
   copy.ready = found["wsrep_ready"] == "ON";
   copy.at = {found["wsrep_cluster_state_uuid"],
              store::Row({found["wsrep_last_committed"]}).Integer(0)};
-  copy.state = copy.ready                                   ? "ready"
+  const bool is_desynced = store::Row({found["wsrep_desync_count"]}).Integer(0) > 0;
+  copy.synced = copy.ready && found["wsrep_local_state"] == "4" && !is_desynced;
+  copy.state = copy.synced                                  ? "ready"
                : found["wsrep_cluster_status"] != "Primary" ? "cut off from the majority"
+               : is_desynced                                ? "desynced"
                                                             : "catches up";
   return copy;
 }
@@ -76,6 +81,8 @@ void AskWaiting(std::vector<Copy>& copies) {
   for (Copy& copy : copies) {
     if (copy.at) continue;
     const auto peers = AskDatabasePeers({copy.ip});
+    if (peers && peers->front().state == ReplicaState::kNoPosition)
+      copy.state = "needs its disk fixed";
     if (!peers || !peers->front().stopped_at) continue;
     copy.state = others_run ? "waits; its log says why" : "waits for the others";
     copy.at = peers->front().stopped_at;
@@ -137,7 +144,7 @@ Result<void> ShowDatabase(const Config& config) {
   AskWaiting(copies);
   fmt::print("{}", ToTable(copies));
   fmt::print(stderr, "{}", DescribeDatabaseClients(config));
-  const auto ready = std::ranges::count_if(copies, &Copy::ready);
+  const auto ready = std::ranges::count_if(copies, &Copy::synced);
   if (ready == static_cast<std::ptrdiff_t>(copies.size())) return {};
   return Fail(Code::kUnavailable, "{} of {} copies are ready", ready, copies.size());
 }
@@ -169,7 +176,7 @@ Result<void> EncryptDatabase(const Config& config) {
   const auto store = OpenStore(config);
   TRY(store->nodes.CheckAllKnow(store::kEncryptionSchema));
   const auto copies = AskAll(config);
-  if (copies.size() > 1 && !std::ranges::all_of(copies, &Copy::ready)) return ShowDatabase(config);
+  if (copies.size() > 1 && !std::ranges::all_of(copies, &Copy::synced)) return ShowDatabase(config);
   // The file of the shared identity also has its key, which a client ignores.
   const auto is_plain = [&](const std::string& ip) {
     return !Exists(kDatabaseIdentity) || !Ask(config, ip, kDatabaseIdentity).at;
@@ -211,7 +218,7 @@ Result<void> RecoverDatabase(const Invocation& invocation) {
   for (const Copy& copy : copies) {
     if (copy.at && (copy.at->history == own->history || IsBehind(*copy.at, *own))) continue;
     fmt::print("{} {}. Changes that only it has will be lost.\n", copy.ip,
-               copy.at ? "has another history" : "does not answer");
+               copy.at ? "has another history" : copy.state);
   }
   if (!invocation.yes) {
     fmt::print("Go on without it? [y/N] ");

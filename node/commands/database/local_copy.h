@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
 
 #include "node/base/result.h"
+#include "node/commands/database/reserve.h"
+#include "node/daemon/disk_probe.h"
 
 namespace sf {
 
@@ -15,6 +19,9 @@ inline constexpr const char* kBeginAnyway = "/run/sf-database/begin";
 /// This file has one byte for each attempt to join the others since the last success.
 inline constexpr const char* kJoinAttempts = "/run/sf-database/attempts";
 Result<void> NoteJoinAttempt();
+
+/// Puts a problem of this replica into the log and the status. An empty text ends it.
+void ReportProblem(const std::string& problem);
 
 /// Returns the value of "`name``separator`value" in the lines of `text`, or an empty text if there
 /// is none.
@@ -31,8 +38,13 @@ struct LocalCopy {
   bool IsListed() const;
   /// Returns whether this host is no longer in the list, and the hosts in the list run.
   bool IsReplaced() const;
-  /// Fails if the disk is full or unwritable.
-  Result<void> CheckDisk() const;
+  /// Fails if the disk is full or unwritable, or would be full with `extra_bytes` more.
+  Result<void> CheckDisk(std::uint64_t extra_bytes = 0) const;
+  /// Returns the bytes that a full transfer needs.
+  std::uint64_t SpaceToRejoin() const;
+  DiskReserve reserve() const { return DiskReserve(folder); }
+  /// A full transfer leaves out hidden files.
+  DiskProbe NewProbe() const { return DiskProbe(folder, ".disk_probe"); }
   /// Returns the copy's votes in Galera. The first host has more, so that it can go on alone if
   /// there are two hosts.
   int Weight() const;
@@ -48,12 +60,7 @@ struct LocalCopy {
 };
 
 /// Runs a statement on the copy, as root or the user of its service. Returns rows with tabs.
-Result<std::string> AskLocalCopy(const std::string& statement);
-
-/// Starts a process that looks after mariadbd, which this process is about to become. It upgrades
-/// the system tables and keeps the weight right. It ends a server that cannot come back by itself,
-/// or whose disk fails the others' writes, so that the service decides anew. `ended` is the history
-/// that this start gives up, if any.
-void WatchServer(const LocalCopy& copy, bool joins, const std::string& ended);
+Result<std::string> AskLocalCopy(const std::string& statement,
+                                 std::chrono::seconds deadline = std::chrono::seconds(30));
 
 }  // namespace sf

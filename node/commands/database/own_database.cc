@@ -278,8 +278,8 @@ bool HasReplacedCopy(const Config& config) {
 Result<void> RemoveOwnDatabase(const Config& config) {
   TRY(ChangeUnit(kService, UnitAction::kStop));
   std::error_code error;
-  for (const fs::path& path :
-       {FolderOf(config), fs::path(kDatabaseSettings), fs::path(kDatabaseIdentity)}) {
+  for (const fs::path& path : {FolderOf(config), DiskReserve(FolderOf(config)).path(),
+                               fs::path(kDatabaseSettings), fs::path(kDatabaseIdentity)}) {
     if (!error) fs::remove_all(path, error);
   }
   if (error) {

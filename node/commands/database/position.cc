@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/commands/database/position.h"
 
+#include <fmt/ranges.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <algorithm>
@@ -19,6 +20,13 @@ namespace {
 constexpr std::chrono::seconds kAnswerWithin{2};
 /// The ended histories are sent in a header, because older releases parse the body strictly.
 constexpr const char* kEndedHeader = "x-ended-histories";
+/// Older releases ignore a body that is no position.
+constexpr std::pair<ReplicaState, const char*> kStateNames[] = {
+    {ReplicaState::kNoPosition, "no position"},
+    {ReplicaState::kSynced, "synced"},
+    {ReplicaState::kBehind, "behind"},
+    {ReplicaState::kDesynced, "desynced"},
+    {ReplicaState::kFull, "full"}};
 
 }  // namespace
 
@@ -68,6 +76,9 @@ Result<std::vector<DatabasePeer>> AskDatabasePeers(const std::vector<std::string
     } else {
       // Galera's port would prove nothing: it is also open while a copy still looks for others.
       peer.runs = DatabaseRuns(ip);
+      for (const auto& [state, name] : kStateNames) {
+        if (answer && answer->body == name) peer.state = state;
+      }
     }
   }
   return peers;
@@ -84,7 +95,37 @@ DatabaseStart HowToStart(const std::string& ip, const DatabasePosition& position
   return is_last && position.history != kNoHistory ? DatabaseStart::kBegin : DatabaseStart::kWait;
 }
 
-Result<void> PositionServer::Start(const std::string& ip, const DatabasePosition& position) {
+std::string DescribeWait(const std::string& ip, const DatabasePosition& position,
+                         const std::vector<DatabasePeer>& peers) {
+  std::vector<std::string> parts;
+  for (const DatabasePeer& peer : peers) {
+    if (peer.state == ReplicaState::kNoPosition)
+      return peer.ip + " cannot find its last change, which may be the newest";
+    if (!peer.stopped_at) {
+      parts.push_back(peer.ip + " does not answer");
+      continue;
+    }
+    std::vector<DatabasePeer> its_peers = peers;
+    *std::ranges::find(its_peers, peer.ip, &DatabasePeer::ip) = {.ip = ip, .stopped_at = position};
+    if (HowToStart(peer.ip, *peer.stopped_at, its_peers) == DatabaseStart::kBegin)
+      return peer.ip + " must start first, because it has the last change";
+    parts.push_back(fmt::format("{} has change {}", peer.ip, peer.stopped_at->change));
+  }
+  return fmt::format("{}; if one will not return: sudo sf-node database recover",
+                     fmt::join(parts, ", "));
+}
+
+void PositionServer::Report(const DatabasePosition& position) {
+  answer_.Write({ToText(position), position.ended});
+}
+
+void PositionServer::Report(ReplicaState state) {
+  for (const auto& [named, name] : kStateNames) {
+    if (named == state) answer_.Write({name});
+  }
+}
+
+Result<void> PositionServer::Start(const std::string& ip) {
   const std::string pem = TRY(ReadWhole(kDatabaseIdentity));
   TRY(tls_.Use({kDatabaseIdentity, pem}, {kDatabaseIdentity, pem}));
   http::Options options;
@@ -93,9 +134,10 @@ Result<void> PositionServer::Start(const std::string& ip, const DatabasePosition
   options.threads = 1;
   options.max_connections = 20;
   options.tls = &tls_;
-  server_ = std::make_unique<http::Server>(options, [position](const http::Request&) {
-    http::Response response{.body = ToText(position)};
-    response.headers = {{kEndedHeader, position.ended}};
+  server_ = std::make_unique<http::Server>(options, [this](const http::Request&) {
+    const auto answer = answer_.Read();
+    http::Response response{.body = answer->body};
+    response.headers = {{kEndedHeader, answer->ended}};
     return response;
   });
   TRY(server_->Listen());

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/published.h"
 #include "node/base/result.h"
 #include "node/http/server.h"
 #include "node/http/tls.h"
@@ -35,12 +36,23 @@ bool IsBehind(const DatabasePosition& one, const DatabasePosition& other);
 std::string ToText(const DatabasePosition& position);
 Result<DatabasePosition> ParseDatabasePosition(std::string_view text);
 
+/// A replica reports this to the others while it has no position to report.
+enum class ReplicaState {
+  kUnknown,     ///< no report, as from a running replica of an older release
+  kNoPosition,  ///< stopped, and its recovery fails
+  kSynced,
+  kBehind,
+  kDesynced,  ///< because its disk is slow
+  kFull
+};
+
 /// Another host with a copy, as this one sees it. Without a position it does not answer, unless it
 /// runs.
 struct DatabasePeer {
   std::string ip;
   bool runs = false;
   std::optional<DatabasePosition> stopped_at = {};
+  ReplicaState state = ReplicaState::kUnknown;
 };
 
 /// Whether the database on that host accepts connections.
@@ -57,15 +69,27 @@ enum class DatabaseStart {
 DatabaseStart HowToStart(const std::string& ip, const DatabasePosition& position,
                          const std::vector<DatabasePeer>& peers);
 
-/// Tells the others the position while this object exists.
+/// Says whom a replica waits for after kWait, and why.
+std::string DescribeWait(const std::string& ip, const DatabasePosition& position,
+                         const std::vector<DatabasePeer>& peers);
+
+/// Tells the others the position or the state while this object exists.
 class PositionServer {
  public:
-  Result<void> Start(const std::string& ip, const DatabasePosition& position);
+  void Report(const DatabasePosition& position);
+  void Report(ReplicaState state);
+  Result<void> Start(const std::string& ip);
   ~PositionServer() {
     if (server_) server_->Stop();
   }
 
  private:
+  struct Answer {
+    std::string body;
+    std::string ended = {};
+  };
+
+  Published<Answer> answer_;
   http::TlsServer tls_;
   std::unique_ptr<http::Server> server_;
 };

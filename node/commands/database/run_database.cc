@@ -6,17 +6,20 @@
 #include <algorithm>
 #include <thread>
 
-#include "compute/capacity.h"
 #include "node/base/file.h"
 #include "node/base/log.h"
 #include "node/base/number.h"
-#include "node/base/periodic_job.h"
 #include "node/base/text.h"
+#include "node/base/uuid.h"
+#include "node/commands/database/close_database.h"
 #include "node/commands/database/local_copy.h"
 #include "node/commands/database/new_address.h"
 #include "node/commands/database/own_database.h"
 #include "node/commands/database/position.h"
+#include "node/commands/database/provider_options.h"
+#include "node/commands/database/watcher.h"
 #include "node/daemon/storage_checks.h"
+#include "node/health/thresholds.h"
 #include "node/http/authority.h"
 #include "node/process/child_process.h"
 
@@ -29,6 +32,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kServer = "/usr/sbin/mariadbd";
 constexpr const char* kBegin = "--wsrep-new-cluster";
+/// MariaDB writes a temporary tablespace of 12 MB at its start.
+constexpr std::uint64_t kStartBytes = 16 << 20;
 constexpr ChildLimits kRecoveryLimits{.deadline = 24h, .address_space = std::uint64_t{64} << 30};
 
 std::vector<std::string> ServerCommand() {
@@ -37,8 +42,8 @@ std::vector<std::string> ServerCommand() {
 }
 
 /// After a crash, only the redo log knows the position.
-Result<DatabasePosition> RecoverPosition(const LocalCopy& copy) {
-  const fs::path log = copy.folder / "recovery.log";
+Result<DatabasePosition> RecoverPosition() {
+  const fs::path log = "/run/sf-database/recovery.log";  // The disk may be full.
   std::vector<std::string> command = ServerCommand();
   // With an open port, the other copies would take this one for running, and try to join it.
   command.insert(command.end(),
@@ -46,7 +51,10 @@ Result<DatabasePosition> RecoverPosition(const LocalCopy& copy) {
                   "--log-error=" + log.string()});
   std::error_code ignored;
   fs::remove(log, ignored);
-  TRY(RunChild(command, kRecoveryLimits));
+  const auto recovered = RunChild(command, kRecoveryLimits);
+  if (!recovered)
+    return Fail(Code::kInternal, "the recovery has failed; see {}: {}", log.string(),
+                recovered.error().message);
   const std::string said = TRY(ReadWhole(log));
   fs::remove(log, ignored);
   constexpr std::string_view kFound = "WSREP: Recovered position:";
@@ -58,54 +66,68 @@ Result<DatabasePosition> RecoverPosition(const LocalCopy& copy) {
   return ParseDatabasePosition(rest.substr(0, rest.find('\n')));
 }
 
-/// Galera erases the history in its state while it changes a table or catches up. An operator
-/// deletes the whole state to have the copy made again.
+/// Galera erases the history in its state while it changes a table or catches up. The file may also
+/// be empty or unreadable.
+bool HasHistory(const std::string& state) {
+  const std::string history = ValueOf(state, "uuid", ':');
+  return IsUuid(history) && history != kNoHistory;
+}
+
+/// An operator deletes the state file to have the copy made again.
 Result<DatabasePosition> FindPosition(const LocalCopy& copy, const std::string& state) {
-  const DatabasePosition none{kNoHistory, -1};
   DatabasePosition position{ValueOf(state, "uuid", ':'),
                             ToNumber<std::int64_t>(ValueOf(state, "seqno", ':')).value_or(-1)};
-  if (position.history.empty() || !Exists(copy.folder / "ibdata1")) return none;
-  if (position.history == kNoHistory) {
-    position = RecoverPosition(copy).value_or(none);
-  } else if (position.change < 0) {
-    position = TRY(RecoverPosition(copy));
-  }
+  if (!Exists(copy.StatePath()) || !Exists(copy.folder / "ibdata1"))
+    return DatabasePosition{kNoHistory, -1};
+  if (!HasHistory(state) || position.change < 0) position = TRY(RecoverPosition());
   position.ended = Trimmed(ReadWhole(copy.EndedPath()).value_or(""));
   return position;
 }
 
-void AwaitDisk(const LocalCopy& copy) {
-  LastError last;
-  for (auto disk = copy.CheckDisk(); !disk; disk = copy.CheckDisk()) {
-    if (last.Changes(disk.error().message))
-      log::Warn("the database waits: {}", disk.error().message);
-    std::this_thread::sleep_for(1s);
+/// Returns the position, or fails after a wait, so that the service tries again. Meanwhile, the
+/// others learn that it is unknown: with a guess, they could begin without the last changes.
+Result<DatabasePosition> AwaitPosition(const LocalCopy& copy, const std::string& state) {
+  auto found = FindPosition(copy, state);
+  if (found) return found;
+  // Without a history it gets a full transfer in any case, so its files may be damaged.
+  if (!HasHistory(state) && copy.CheckDisk() && std::ranges::any_of(copy.Others(), DatabaseRuns)) {
+    return DatabasePosition{kNoHistory, -1};
   }
+  PositionServer server;
+  server.Report(ReplicaState::kNoPosition);
+  TRY(server.Start(copy.ip));
+  do {
+    const auto disk = copy.CheckDisk();
+    ReportProblem("the database waits: " + (disk ? found.error() : disk.error()).message);
+    std::this_thread::sleep_for(5s);
+  } while (!copy.CheckDisk());
+  return found;
 }
 
-std::string Describe(const std::vector<DatabasePeer>& peers) {
-  std::string text;
-  for (const DatabasePeer& peer : peers) {
-    text += fmt::format("{}{} {}", text.empty() ? "" : ", ", peer.ip,
-                        peer.runs         ? "runs"
-                        : peer.stopped_at ? fmt::format("has change {}", peer.stopped_at->change)
-                                          : "does not answer");
-  }
-  return text;
+/// A start on a full disk would fail, and erase the position that the others need. Returns an empty
+/// text if the replica need not wait.
+std::string WhyNotStart(const LocalCopy& copy, bool needs_transfer_space = false) {
+  const auto disk =
+      needs_transfer_space ? CheckReplicaDisk(copy.folder, copy.SpaceToRejoin()) : copy.CheckDisk();
+  if (disk) return {};
+  copy.reserve().Release();
+  return disk.error().message;
 }
 
 /// Each attempt to join costs the others a pause of their writes. So a copy that has failed waits
 /// longer each time, and until it has room for a whole copy. Returns an empty text if the copy need
 /// not wait.
-std::string WhyNotJoin(const LocalCopy& copy, bool needs_all, Clock::duration waited) {
+std::string WhyNotJoin(const LocalCopy& copy, const std::vector<DatabasePeer>& peers,
+                       bool needs_all, Clock::duration waited) {
   const std::size_t failures = ReadWhole(kJoinAttempts).value_or("").size();
-  if (failures == 0 && !needs_all) return {};
-  const std::uint64_t needed =
-      std::max(kSmallestCopyBytes, compute::AllocatedBytes(copy.folder).value_or(0));
-  if (const auto disk = CheckReplicaDisk(copy.folder, needed); !disk) return disk.error().message;
-  const auto pause = std::min<std::chrono::seconds>(5s * failures * failures, 10min);
-  if (waited >= pause) return {};
-  return fmt::format("it could not join the others, and tries again in {} s", pause.count());
+  if (auto why = WhyNotStart(copy, needs_all || failures > 0); !why.empty()) return why;
+  const auto pause = std::min<std::chrono::seconds>(5s * failures * failures, 3min);
+  if (waited < pause)
+    return fmt::format("it could not join the others, and tries again in {} s", pause.count());
+  if (std::ranges::count(peers, ReplicaState::kSynced, &DatabasePeer::state) < 2) return {};
+  DiskProbe probe = copy.NewProbe();
+  const bool is_slow = probe.Write() && probe.latency() > health::thresholds::kMaxWriteLatency;
+  return is_slow ? "its disk is slow, and would hold up the others" : "";
 }
 
 /// Returns when this copy may begin, or may join the others. Returns kWait if the copy was
@@ -113,13 +135,14 @@ std::string WhyNotJoin(const LocalCopy& copy, bool needs_all, Clock::duration wa
 Result<DatabaseStart> AwaitOthers(const LocalCopy& copy, const DatabasePosition& position,
                                   const std::string& state) {
   PositionServer server;
-  TRY(server.Start(copy.ip, position));
+  server.Report(position);
+  TRY(server.Start(copy.ip));
   // The others had stopped before this one, so it need not wait for them.
   const bool was_last = ValueOf(state, "safe_to_bootstrap", ':') == "1" && position.change >= 0;
+  const bool needs_all = position.change < 0 || !HasHistory(state);
   const auto is_silent_or_behind = [&](const DatabasePeer& peer) {
     return !peer.stopped_at || IsBehind(*peer.stopped_at, position);
   };
-  LastError last;
   for (const auto begun = Clock::now(); !copy.IsReplaced(); std::this_thread::sleep_for(1s)) {
     const auto peers = TRY(AskDatabasePeers(copy.Others()));
     const DatabaseStart how = HowToStart(copy.ip, position, peers);
@@ -127,15 +150,18 @@ Result<DatabaseStart> AwaitOthers(const LocalCopy& copy, const DatabasePosition&
     if (!copy.IsListed()) {
       why = "another host has taken the place of this one";
     } else if (how == DatabaseStart::kJoin) {
-      why = WhyNotJoin(copy, position.change < 0, Clock::now() - begun);
+      why = WhyNotJoin(copy, peers, needs_all, Clock::now() - begun);
       if (why.empty()) return how;
     } else if (how == DatabaseStart::kBegin ||
                (was_last && std::ranges::all_of(peers, is_silent_or_behind))) {
-      return DatabaseStart::kBegin;
+      // The only replica starts if it can at all, so that the operator can delete something.
+      if (!peers.empty() || !CheckReplicaDisk(copy.folder, kStartBytes)) why = WhyNotStart(copy);
+      if (why.empty()) return DatabaseStart::kBegin;
     } else {
-      why = Describe(peers) + "; if one will not return: sudo sf-node database recover";
+      why = fmt::format("it has change {}; {}", position.change,
+                        DescribeWait(copy.ip, position, peers));
     }
-    if (last.Changes(why)) log::Warn("the database waits: {} change={}", why, position.change);
+    ReportProblem("the database waits: " + why);
   }
   return DatabaseStart::kWait;
 }
@@ -161,17 +187,21 @@ Result<void> ForgetPartialMajority(const LocalCopy& copy) {
 }
 
 /// All nodes write to the first host, so the last one should give whole copies.
-std::vector<std::string> GaleraOptions(const LocalCopy& copy) {
+Result<void> AddGaleraOptions(const LocalCopy& copy, std::vector<std::string>& command) {
+  const std::string settings = TRY(RunChild(
+      {"my_print_defaults", std::string("--defaults-file=") + kDatabaseSettings, "--mysqld"}, {}));
   std::string members = fmt::format("gcomm://{}:{}", copy.ip, kReplicationPort);
   std::string donors;  // A comma at the end allows any other donor.
   for (const std::string& ip : copy.Others()) {
     members += fmt::format(",{}:{}", ip, kReplicationPort);
     donors.insert(0, ip + ",");
   }
-  return {"--wsrep-cluster-address=" + members, "--wsrep-node-name=" + copy.ip,
-          "--wsrep-sst-donor=" + donors,
-          // MariaDB 11 would refuse changes of wsrep_provider_options.
-          "--loose-plugin-wsrep-provider=OFF"};
+  command.insert(command.end(), {"--wsrep-cluster-address=" + members,
+                                 "--wsrep-node-name=" + copy.ip, "--wsrep-sst-donor=" + donors,
+                                 "--wsrep-provider-options=" + MergeProviderOptions(settings),
+                                 // MariaDB 11 would refuse changes of wsrep_provider_options.
+                                 "--loose-plugin-wsrep-provider=OFF"});
+  return {};
 }
 
 /// Makes a certificate for the address of this copy, at each start. It lasts as long as the key
@@ -192,8 +222,9 @@ Result<void> BecomeServer(const LocalCopy& copy, const std::vector<std::string>&
                           const std::string& ended = {}) {
   std::vector<std::string> command = ServerCommand();
   TRY(OfferTls(copy, command));
-  if (copy.has_galera) std::ranges::copy(GaleraOptions(copy), std::back_inserter(command));
+  if (copy.has_galera) TRY(AddGaleraOptions(copy, command));
   std::ranges::copy(options, std::back_inserter(command));
+  ReportProblem("");
   WatchServer(copy, copy.has_galera && std::ranges::count(options, kBegin) == 0, ended);
   std::vector<char*> arguments(command.size() + 1);
   std::ranges::transform(command, arguments.begin(), [](std::string& word) { return word.data(); });
@@ -212,6 +243,12 @@ Result<void> BeginNewHistory(const LocalCopy& copy, const DatabasePosition& posi
 
 }  // namespace
 
+Result<void> PrepareDatabaseStart() {
+  TRY(InstallNextIdentity());
+  log::IfFailed("creating the reserve", TRY(LocalCopy::Read()).reserve().Prepare());
+  return GuardLocalCopy();
+}
+
 Result<void> RunDatabase() {
   const LocalCopy copy = TRY(LocalCopy::Read());
   const bool was_mounted = Exists(copy.folder);
@@ -222,14 +259,12 @@ Result<void> RunDatabase() {
   if (!was_mounted)
     return Fail(Code::kNotReady, "its disk is there now, so the database starts again");
   TRY(CheckReplicaAddress());
+  if (!copy.CheckDisk()) copy.reserve().Release();
   if (!copy.has_galera) return BecomeServer(copy, {});
   // An unfinished transfer of a whole copy leaves this folder.
   TRY(RemoveAll(copy.folder / ".new"));
   const std::string state = ReadWhole(copy.StatePath()).value_or("");
-  auto found = FindPosition(copy, state);
-  // A recovery writes. On a bad disk, the service would repeat it every second.
-  if (!found) AwaitDisk(copy);
-  const DatabasePosition position = TRY(std::move(found));
+  const DatabasePosition position = TRY(AwaitPosition(copy, state));
   const bool is_first = position.change < 0 && copy.Others().empty();
   if ((is_first || Exists(kBeginAnyway)) && Exists(copy.folder / "ibdata1"))
     return BeginNewHistory(copy, position);
@@ -247,6 +282,7 @@ Result<void> RunDatabase() {
     return BecomeServer(copy, trusted ? std::vector{from} : std::vector<std::string>());
   }
   log::Warn("another host has taken the place of this copy of the database, which is removed");
+  copy.reserve().Release();
   TRY(RemoveAll(copy.StatePath()));
   for (const fs::path& file : ListFolder(copy.folder)) TRY(RemoveAll(file));
   return {};

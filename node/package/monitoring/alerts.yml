@@ -264,10 +264,19 @@ groups:
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "only {{ $value }} replicas of the database are connected"
+          summary: "only {{ $value }} replicas of the database are ready"
           description: "The loss of another one may stop all changes. `sf-node database` names the
             machine: start it, or run `sudo sf-node database add` on another one."
           row: "a host of a replicated database dies"
+
+      - alert: ShakenFistReplicaDegraded
+        expr: shakenfist_condition{name="ReplicaDegraded"} == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the database replica on {{ $labels.instance }} is degraded"
+          description: "Its disk is full or slow, or it waits for another replica. `sf status` says which."
+          row: "a database replica cannot catch up"
 
       - alert: ShakenFistTooFewReplicas
         expr: max(shakenfist_condition{name="TooFewReplicas"}) == 1

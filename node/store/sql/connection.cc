@@ -261,13 +261,15 @@ Result<bool> Session::Connection::CheckReady() {
   std::map<std::string, std::string> status;
   for (const Row& row : TRY(Query("SHOW GLOBAL STATUS WHERE variable_name IN ('wsrep_ready',"
                                   " 'wsrep_cluster_size', 'wsrep_local_state',"
-                                  " 'wsrep_incoming_addresses')",
+                                  " 'wsrep_incoming_addresses', 'wsrep_desync_count')",
                                   {}))) {
     status[row.Text(0)] = row.Text(1);
   }
   replicas = static_cast<int>(Row({status["wsrep_cluster_size"]}).Integer(0));
   members = status["wsrep_incoming_addresses"];
-  synced = status["wsrep_local_state"] == "4";
+  // After a desync, the state changes only when the earlier changes are applied.
+  synced =
+      status["wsrep_local_state"] == "4" && Row({status["wsrep_desync_count"]}).Integer(0) == 0;
   if (status["wsrep_ready"] == "ON") return true;
   last_failure = Failure::kServerGone;
   Close();

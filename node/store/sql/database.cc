@@ -203,20 +203,29 @@ struct Database::Pool {
   }
 
   /// Opens it on the host in use, or else on the first that is ready, which is then in use: all
-  /// that this daemon writes goes to one host.
+  /// that this daemon writes goes to one host. A host that is not synced is the last resort.
   Result<void> Connect(Session::Connection& connection, Clock::time_point deadline) {
     const int as_of = generation;  // read before the host, so that it is never newer
     const std::size_t in_use = host;
     const auto known = hosts.Read();
-    Result<void> opened = Open(*known, connection, in_use, deadline);
-    if (opened) connection.generation = as_of;
-    for (const std::size_t i : known->order) {
-      if (opened || !IsAway(connection.last_failure)) break;
-      if (i == in_use) continue;
-      opened = Open(*known, connection, i, deadline);
-      if (!opened) continue;
-      connection.generation = as_of;
-      if (Use(i)) Distrust(connection);
+    std::vector<std::size_t> turns = known->order;
+    std::erase(turns, in_use);
+    turns.insert(turns.begin(), in_use);
+    const std::size_t first_turns = turns.size();
+    Result<void> opened;
+    for (std::size_t turn = 0; turn < turns.size(); ++turn) {
+      const std::size_t which = turns[turn];
+      opened = Open(*known, connection, which, deadline);
+      if (!opened) {
+        if (!IsAway(connection.last_failure)) break;
+      } else if (!connection.synced && turn < first_turns) {
+        connection.Close();
+        turns.push_back(which);
+      } else {
+        connection.generation = as_of;
+        if (which != in_use && Use(which)) Distrust(connection);
+        break;
+      }
     }
     return opened;
   }
@@ -271,18 +280,37 @@ struct Database::Pool {
       if (!known.servers.at(which)->gate.Pass(Clock::now() + options.connect_timeout, open))
         return false;
     }
-    replicas = static_cast<std::uint64_t>(check.replicas);
-    members.Write(check.members);
     return true;
+  }
+
+  /// Finds the replicas that are out of service. Galera also lists members that are far behind, so
+  /// each member is asked. Call just after Ready() for the `chosen` host.
+  void SurveyReplicas(const Hosts& known, std::size_t chosen) {
+    const Session::Connection& check = known.servers.at(chosen)->check;
+    const std::string members = "," + check.members;
+    UnreadyHosts found;
+    for (const std::size_t i : known.order) {
+      const std::string& name = known.options.hosts.at(i).name;
+      if (members.find("," + name + ":") == std::string::npos) {
+        found.missing.push_back(name);
+      } else if (i != chosen && !(Ready(known, i) && known.servers.at(i)->check.synced)) {
+        found.behind.push_back(name);
+      }
+    }
+    const auto connected = static_cast<std::size_t>(check.replicas);
+    if (connected == 0 || found.missing.size() + connected != known.order.size())
+      found.missing.clear();
+    replicas = connected - std::min(connected, found.behind.size());
+    unready.Write(std::move(found));
   }
 
   const DatabaseOptions options;  ///< as of the start; see `hosts`
   Session::Connection::Counters counters;
   std::vector<std::unique_ptr<Session::Connection>> all;
   Published<Hosts> hosts;
-  ByLabels<Count> used;               ///< 1 for the host in use, 0 for others
-  Count replicas = 0;                 ///< copies of the database that are up to date or catch up
-  Published<std::string> members;     ///< their addresses
+  ByLabels<Count> used;  ///< 1 for the host in use, 0 for others
+  Count replicas = 0;    ///< that are synced or in use
+  Published<UnreadyHosts> unready;
   Clock::time_point chosen_at;        // only for ChooseHost(), like the next
   std::int64_t chosen_after = -1;     ///< statements
   std::atomic<std::size_t> host = 0;  ///< in use
@@ -336,7 +364,8 @@ void Database::ChooseHost() {
   const auto hosts = pool_->hosts.Read();
   // Does nothing right after a previous call.
   if (hosts->servers.size() == 1 || Clock::now() - pool_->chosen_at < kRetryPause) return;
-  if (pool_->InUse() == 0 && statements() == pool_->chosen_after) {
+  if (pool_->InUse() == 0 && statements() == pool_->chosen_after &&
+      unready_hosts().behind.empty()) {
     for (const auto& server : hosts->servers) server->check.Close();
     return;
   }
@@ -349,6 +378,7 @@ void Database::ChooseHost() {
     if (synced) break;
   }
   if (best && pool_->Use(*best)) ++pool_->generation;
+  if (best) pool_->SurveyReplicas(*hosts, *best);
   pool_->chosen_at = Clock::now();
   pool_->chosen_after = statements();
 }
@@ -378,18 +408,7 @@ std::string Database::host_name() const {
 
 std::size_t Database::host_count() const { return pool_->hosts.Read()->order.size(); }
 std::uint64_t Database::replicas() const { return pool_->replicas; }
-
-std::vector<std::string> Database::MissingHosts() const {
-  const auto hosts = pool_->hosts.Read();
-  const std::string members = "," + *pool_->members.Read();
-  std::vector<std::string> missing;
-  for (const std::size_t i : hosts->order) {
-    const std::string& name = hosts->options.hosts.at(i).name;
-    if (members.find("," + name + ":") == std::string::npos) missing.push_back(name);
-  }
-  if (replicas() == 0 || missing.size() + replicas() != hosts->order.size()) missing.clear();
-  return missing;
-}
+Database::UnreadyHosts Database::unready_hosts() const { return *pool_->unready.Read(); }
 
 bool Database::WasFullLately() const {
   constexpr std::chrono::seconds kLately{20};
@@ -438,7 +457,7 @@ void Database::AddMetrics(Metrics& metrics) const {
   metrics.Gauge("shakenfist_database_hosts", "Hosts of the database, whether they answer or not.",
                 [this] { return static_cast<double>(host_count()); });
   metrics.Gauge("shakenfist_database_replicas",
-                "Hosts that have a copy of the database and are connected; 0 with one host.",
+                "Replicas of the database that are synced or in use; 0 with one host.",
                 pool.replicas);
 }
 

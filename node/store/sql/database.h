@@ -184,10 +184,14 @@ class Database {
   std::string host_name() const;
   /// The number of hosts, whether they answer or not.
   std::size_t host_count() const;
-  /// The number of hosts that have a copy and are connected; 0 with one host.
+  /// The number of replicas that are synced or in use; 0 with one host.
   std::uint64_t replicas() const;
-  /// The names of the other hosts. It is empty if Galera knows the hosts by other names.
-  std::vector<std::string> MissingHosts() const;
+  struct UnreadyHosts {
+    std::vector<std::string> missing;
+    std::vector<std::string> behind;  ///< connected, but desynced, in a transfer, or catching up
+  };
+  /// The names of the other hosts. There are none if Galera knows the hosts by other names.
+  UnreadyHosts unready_hosts() const;
   /// Whether a statement has failed for a full disk in the last seconds.
   bool WasFullLately() const;
 

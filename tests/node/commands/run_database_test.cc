@@ -27,6 +27,21 @@ TEST_CASE("HowToStart: a copy begins only if it is known to have the last change
   CHECK(HowToStart(self, At(7), {{"192.0.2.11", false, other}}) == DatabaseStart::kWait);
 }
 
+TEST_CASE("DescribeWait: suggests a recovery only if nothing else would help") {
+  const auto with = [](const DatabasePeer& third) {
+    const std::vector peers = {Stopped("192.0.2.11", 6), third};
+    CHECK(HowToStart("192.0.2.12", At(7), peers) == DatabaseStart::kWait);
+    return DescribeWait("192.0.2.12", At(7), peers);
+  };
+  CHECK(with(Stopped("192.0.2.13", 8)) ==
+        "192.0.2.13 must start first, because it has the last change");
+  CHECK(with({.ip = "192.0.2.13", .state = ReplicaState::kNoPosition}) ==
+        "192.0.2.13 cannot find its last change, which may be the newest");
+  CHECK(with(Silent("192.0.2.13")) ==
+        "192.0.2.11 has change 6, 192.0.2.13 does not answer; if one will not return: sudo sf-node "
+        "database recover");
+}
+
 TEST_CASE("HowToStart: of copies with the same changes, exactly one begins") {
   const std::vector<std::string> ips = {"192.0.2.11", "192.0.2.12", "192.0.2.13"};
   int begin = 0;
