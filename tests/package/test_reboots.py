@@ -47,8 +47,8 @@ class Farm:
     def drained(self) -> set[str]:
         return {node["name"] for node in json.loads(self.desk.run("sf --json node list").stdout) if node["drained"]}
 
-    def start_reboot(self) -> None:
-        self.desk.run(f""": >/srv/said; systemd-run --collect -u rolling -E HOME=/root \\
+    def start_reboot(self, patience: int = 300) -> None:
+        self.desk.run(f""": >/srv/said; systemd-run --collect -u rolling -E HOME=/root -E PATIENCE={patience} \\
             sh -c '{self.reboot} >/srv/said 2>&1 && echo ENDED WELL >>/srv/said || echo ENDED >>/srv/said'""")
 
     def follow_until(self, text: str) -> str:
@@ -172,3 +172,35 @@ def test_a_later_drain_of_the_operator_remains(farm: Farm) -> None:
          sf node undrain second; sf node drain second""")
     does("nothing needs a reboot", farm.desk, f"{farm.reboot} | grep 'No node needs'")
     check("that drain remains", farm.drained() == {"second"})
+
+
+def test_a_node_that_cannot_start_its_guests_stops_the_reboots(farm: Farm) -> None:
+    does("there are more guests", farm.desk, """set -e; sf node undrain second
+        for name in stopped deleted; do sf instance create $name 1 128 -d 1 -p second; done""")
+    farm.first.run("rm -f /run/reboot-required")
+    farm.second.run("echo SHUTDOWN_TIMEOUT=5 >>/etc/default/libvirt-guests")  # Blank guests ignore their power button.
+    does("an update breaks QEMU", farm.second, "mv /usr/share/seabios /usr/share/seabios.old")
+    for node in (farm.second, farm.third):
+        node.run("touch /run/reboot-required")
+    farm.rebooted.clear()
+    farm.start_reboot(patience=90)
+    said = farm.follow_until("second does not work as it did before")
+    check("it names the test and the guest", bool(re.search("(?s)self-test +FAILED.*system/box", said)), said)
+    check("no later node has rebooted", farm.rebooted == ["second"], str(farm.rebooted))
+    does("owners give up guests", farm.desk, "sf instance poweroff stopped && sf instance delete deleted")
+    farm.second.run("echo kvm >>/var/lib/shakenfist-before-upgrade")  # These machines have no KVM.
+    said = does("a repeat stops there, too", farm.desk, f"! PATIENCE=15 {farm.reboot} 2>&1")
+    check("for KVM, and for the one guest", "\nKVM " in said and re.findall(r"instance system/(\w+)", said) == ["box"],
+          said)
+    does("the node is repaired", farm.second,
+         "mv /usr/share/seabios.old /usr/share/seabios; sed -i /kvm/d /var/lib/shakenfist-before-upgrade")
+    farm.third.run("rm /run/reboot-required")
+    does("the command succeeds", farm.desk, farm.reboot)
+    check("and undrains it", farm.drained() == set())
+
+
+def test_a_qemu_that_does_not_run_stops_the_restarts(farm: Farm) -> None:
+    does("an update breaks QEMU itself", farm.first, """set -e; touch /usr/sbin/dnsmasq
+        for qemu in /usr/bin/qemu-system-*; do mount --bind /bin/false $qemu; done""")
+    refuses("the restart fails", farm.desk, f"PATIENCE=40 sf-upgrade --restart {farm.first.address}",
+            "(?s)first does not work.*(libvirt|self-test) +FAILED")

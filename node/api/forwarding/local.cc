@@ -75,6 +75,10 @@ Result<void> LocalInstances::ChangePower(const Instance& instance, const PowerCa
     return store_.events.Add(
         {.object_type = "instance", .object = id.value, .message = power.name});
   });
+  // The node no longer tries to start it, so the reason why it could not is out of date.
+  if (done && power.wanted == 0 && instance.state == InstanceState::kCreated &&
+      !instance.error_message.empty())
+    return store_.instances.ReplaceMessage(instance, "");
   if (done || power.wanted < 0) return done;
   // The reconciler follows a wish that was stored, and a job that is late still stores it.
   if (Error& error = done.error();
