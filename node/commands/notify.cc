@@ -80,32 +80,8 @@ Result<void> ApplyMailFlags(const NotifyFlags& flags, Targets& targets) {
   return {};
 }
 
-Result<Targets> ChangeTargets(const Invocation& invocation) {
-  constexpr std::size_t kMaxSettingBytes = 4000;
-  const NotifyFlags& flags = invocation.notify;
-  const auto store = OpenStore(invocation.config);
-  const std::string before = TRY(store->cluster.GetOrMake(store::kNotifications, ""));
-  Targets targets = invocation.off ? Targets() : notify::DecodeTargets(before);
-  if (flags.webhook) targets.webhook = TRY(ReadHttpTarget("--webhook", *flags.webhook));
-  TRY(ApplyMailFlags(flags, targets));
-  if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
-  const std::string setting = ChannelsOf(targets).empty() ? "" : EncodeTargets(targets);
-  if (setting.size() > kMaxSettingBytes)
-    return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in all", kMaxSettingBytes);
-  if (setting != before) TRY(store->cluster.Replace(store::kNotifications, before, setting));
-  return targets;
-}
-
-Result<Targets> ReadTargets(const Config& config) {
-  const auto setting = OpenStore(config)->cluster.GetOrEmpty(store::kNotifications);
-  if (setting) return notify::DecodeTargets(*setting);
-  const store::Picture cached = store::RecallPicture(config.storage_path);
-  if (cached.as_of == 0) return tl::unexpected(setting.error());
-  fmt::print(stderr, "Warning: the database is unavailable; using this node's cached settings.\n");
-  return notify::DecodeTargets(cached.cluster.notifications);
-}
-
-void PrintChannels(const Config& config, const std::vector<notify::Channel>& channels) {
+void PrintChannels(const Config& config, const Targets& targets) {
+  const auto channels = ChannelsOf(targets);
   notify::SenderState state = notify::LoadState(config.storage_path);
   if (channels.empty()) fmt::print("Notifications are off. See sf-node notify --help.\n");
   for (const notify::Channel& channel : channels) {
@@ -137,18 +113,47 @@ Result<void> TestChannels(const Config& config, const Targets& targets) {
   return Fail(Code::kUnavailable, "{} of {} deliveries failed", failed, channels.size());
 }
 
+Result<void> ChangeTargets(const Invocation& invocation) {
+  constexpr std::size_t kMaxSettingBytes = 4000;
+  const NotifyFlags& flags = invocation.notify;
+  const auto store = OpenStore(invocation.config);
+  const std::string before = TRY(store->cluster.GetOrMake(store::kNotifications, ""));
+  Targets targets = invocation.off ? Targets() : notify::DecodeTargets(before);
+  if (flags.webhook) targets.webhook = TRY(ReadHttpTarget("--webhook", *flags.webhook));
+  TRY(ApplyMailFlags(flags, targets));
+  if (flags.heartbeat) targets.heartbeat = TRY(ReadHttpTarget("--heartbeat", *flags.heartbeat));
+  const std::string setting = ChannelsOf(targets).empty() ? "" : EncodeTargets(targets);
+  if (setting.size() > kMaxSettingBytes)
+    return Fail(Code::kTooLarge, "the URLs and addresses exceed {} bytes in all", kMaxSettingBytes);
+  if (const auto tested = flags.test ? TestChannels(invocation.config, targets) : Result<void>();
+      !tested)
+    return Fail(tested.error().code, "{}; nothing was saved", tested.error().message);
+  if (setting != before) TRY(store->cluster.Replace(store::kNotifications, before, setting));
+  if (!flags.test) PrintChannels(invocation.config, targets);
+  if (!setting.empty())
+    fmt::print("Saved for all nodes.{}\n", flags.test ? "" : " Try it: sudo sf-node notify --test");
+  return {};
+}
+
+Result<Targets> ReadTargets(const Config& config) {
+  const auto setting = OpenStore(config)->cluster.GetOrEmpty(store::kNotifications);
+  if (setting) return notify::DecodeTargets(*setting);
+  const store::Picture cached = store::RecallPicture(config.storage_path);
+  if (cached.as_of == 0) return tl::unexpected(setting.error());
+  fmt::print(stderr, "Warning: the database is unavailable; using this node's cached settings.\n");
+  return notify::DecodeTargets(cached.cluster.notifications);
+}
+
 }  // namespace
 
 Result<void> Notify(const Invocation& invocation) {
   const NotifyFlags& flags = invocation.notify;
-  const bool changes =
-      invocation.off || flags.webhook || flags.smtp || flags.heartbeat || !flags.mail.empty();
-  const Targets targets = TRY(changes ? ChangeTargets(invocation) : ReadTargets(invocation.config));
-  const auto channels = ChannelsOf(targets);
-  if (!flags.test) PrintChannels(invocation.config, channels);
-  if (changes && !channels.empty())
-    fmt::print("Saved for all nodes.{}\n", flags.test ? "" : " Try it: sudo sf-node notify --test");
-  return flags.test ? TestChannels(invocation.config, targets) : Result<void>();
+  if (invocation.off || flags.webhook || flags.smtp || flags.heartbeat || !flags.mail.empty())
+    return ChangeTargets(invocation);
+  const Targets targets = TRY(ReadTargets(invocation.config));
+  if (flags.test) return TestChannels(invocation.config, targets);
+  PrintChannels(invocation.config, targets);
+  return {};
 }
 
 }  // namespace sf

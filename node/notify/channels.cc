@@ -45,7 +45,8 @@ Mail ComposeMail(const Targets& targets, const Message& message, const Sender& s
                       "\r\n{}",
                       from, fmt::join(targets.recipients, ",\r\n "), TitleOf(message, sender),
                       fmt::gmtime(std::time(nullptr)), MakeUuid(),
-                      EncodeMailBody(TextOf(message, sender, Markup::kPlain)))};
+                      EncodeMailBody(TextOf(message, sender, Markup::kPlain))),
+          /*needs_all_recipients=*/message.kind == Message::Kind::kTest};
 }
 
 }  // namespace

@@ -24,9 +24,10 @@ std::map<std::string, health::Alert> ForOperator(const health::Alerts& alerts) {
       if (condition->tenant_can_cause) continue;
       if (condition->can_wait_a_day) alert.is_notice = true;
     }
-    alert.cause = Defanged(alert.cause);
-    by_key.emplace(KeyOfAlert(alert), alert);
+    const auto [entry, is_new] = by_key.emplace(KeyOfAlert(alert), alert);
+    if (!is_new) entry->second.cause += "; " + alert.cause;
   }
+  for (auto& [key, alert] : by_key) alert.cause = Defanged(alert.cause);
   return by_key;
 }
 

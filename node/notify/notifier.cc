@@ -20,9 +20,11 @@ void KeepOnly(const std::vector<Channel>& channels, auto& by_id) {
   });
 }
 
-/// The pauses double, because a mail server may lock an account after many wrong logins.
-bool IsRetryDue(const Failure& failure, Seconds now) {
-  return Age(failure.last_at, now) >= std::min(failure.last_at - failure.first_at, kSendPeriod);
+Seconds NextPause(const Failure& failure, const Error& error) {
+  // Nobody sends during the first period, and the next node gets its turn in the second.
+  if (error.outcome_unknown) return 2 * kSendPeriod;
+  // The pauses double, because a mail server may lock an account after many wrong logins.
+  return std::clamp(2 * failure.pause, kCheckPeriod / 2, kSendPeriod);
 }
 
 }  // namespace
@@ -77,14 +79,16 @@ void Notifier::Serve(const Targets& targets, const Channel& channel, SenderState
   const bool is_heartbeat = channel.kind == Channel::Kind::kHeartbeat;
   ChannelLog& sent = state.ledger.channels[channel.id];
   const Step step = is_heartbeat ? PlanHeartbeat(sent, now) : PlanMessage(state.ledger, sent, now);
+  Failure& failure = state.failures[channel.id];
+  const bool is_pending = step.message || sent.sent_at == failure.last_at;
+  if (is_pending && Age(failure.last_at, now) < failure.pause) return;
   if (step.message) {
-    Failure& failure = state.failures.try_emplace(channel.id, Failure{"", now, now}).first->second;
-    if (!IsRetryDue(failure, now)) return;
     if (const auto done = options_.deliver(targets, channel.kind, *step.message); !done) {
       const std::string error = fmt::format("{}: {}", channel.name, done.error().message);
       if (error != failure.error) log::Warn("cannot deliver a notification error={}", error);
-      failure.error = error;
-      failure.last_at = now;
+      failure = {error, now, NextPause(failure, done.error())};
+      // It may have arrived, so it counts towards the rate limit.
+      if (done.error().outcome_unknown) sent.sent_at = now;
       return;
     }
     if (!is_heartbeat) log::Info("notification sent channel={}", channel.name);

@@ -12,8 +12,8 @@ namespace sf::notify {
 
 struct Failure {
   std::string error = {};
-  Seconds first_at = 0;
   Seconds last_at = 0;
+  Seconds pause = 0;  ///< until this node retries
 };
 
 /// A node's state as a sender. Other nodes get it with its health report. It has no secrets.

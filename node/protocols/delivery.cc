@@ -42,6 +42,8 @@ Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
   long status = 0, error = 0;
   curl_easy_getinfo(handle.curl, CURLINFO_RESPONSE_CODE, &status);
   curl_easy_getinfo(handle.curl, CURLINFO_OS_ERRNO, &error);
+  curl_off_t sent_bytes = 0;
+  curl_easy_getinfo(handle.curl, CURLINFO_SIZE_UPLOAD_T, &sent_bytes);
   if (code == CURLE_OK && status / 100 == 2) return {};
   const auto fail = [](std::string_view why) { return Fail(Code::kUnavailable, "{}", why); };
   switch (code) {
@@ -52,6 +54,10 @@ Result<void> Transfer(CurlHandle& handle, const std::stop_token& stop) {
     case CURLE_SSL_CONNECT_ERROR: return fail("the TLS handshake failed; check scheme and port");
     case CURLE_USE_SSL_FAILED: return fail("the server offers no STARTTLS, which a login needs");
     case CURLE_LOGIN_DENIED: return fail("the server refused the login");
+    case CURLE_OPERATION_TIMEDOUT:
+      if (sent_bytes > 0)
+        return WithUnknownOutcome(fail("the server did not confirm the message in time"));
+      return fail("timed out; check scheme, port and firewall");
     default: break;
   }
   if (code != CURLE_OK && status < 400) return fail(curl_easy_strerror(code));
@@ -122,6 +128,7 @@ Result<void> SendMail(const MailServer& server, const Mail& mail, const std::sto
   }
   handle.Set(CURLOPT_MAIL_FROM, mail.from.c_str());
   handle.Set(CURLOPT_MAIL_RCPT, recipients.get());
+  handle.Set(CURLOPT_MAIL_RCPT_ALLLOWFAILS, mail.needs_all_recipients ? 0L : 1L);
   handle.Set(CURLOPT_UPLOAD, 1L);
   handle.Set(CURLOPT_READFUNCTION, &ReadMailText);
   handle.Set(CURLOPT_READDATA, &rest);

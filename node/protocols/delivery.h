@@ -9,7 +9,8 @@
 #include "node/base/result.h"
 
 // One-way messages to an operator's servers. Certificates are verified. The URLs are secrets, so
-// errors quote neither them nor a server's response. Each call blocks for at most 15 s.
+// errors quote neither them nor a server's response. Each call blocks for at most 15 s. If the
+// message was sent by then, the error has outcome_unknown.
 namespace sf {
 
 struct MailServer {
@@ -21,7 +22,8 @@ struct MailServer {
 struct Mail {
   std::string from;
   std::vector<std::string> to;
-  std::string text;  ///< with its headers, and CRLF
+  std::string text;                   ///< with its headers, and CRLF
+  bool needs_all_recipients = false;  ///< Otherwise it is enough that the server accepts one.
 };
 
 /// Returns "scheme://host", or an empty text if `url` is malformed.

@@ -94,6 +94,8 @@ Result<void> RestoreDatabase(const Invocation& invocation) {
                "the disks of all newer instances. Upgrade each node before you start it.\n",
                older);
   }
+  if (!TRY(store->cluster.GetOrEmpty(store::kNotifications)).empty())
+    fmt::print("Notifications are on. If this is a drill, first run here: sf-node notify --off\n");
   fmt::print("The cluster {} is as it was at {}; schema version {}. Start its nodes.\n",
              head.cluster_id, head.taken_at, head.schema);
   return {};

@@ -77,6 +77,8 @@ class Notifications(ThreeNodes):
         self.assertIn(mail.get_content().replace("\r", ""), self.servers.posts)
         self.assertIn("refused the login", self.notify("--smtp", self.servers.smtps, "--test", typed="no", status=1))
         self.assertIn("no STARTTLS", self.notify("--smtp", self.servers.without_tls, "--test", typed="no", status=1))
+        self.assertIn("550", self.notify("--mail", "ops@example.org,gone@example.org", "--test", status=1))
+        self.notify("--test")  # The settings that failed were not saved.
         self.notify("--smtp", self.servers.starttls, "--test", typed=PASSWORD)
 
         stranger = Receivers(self.servers.address)
@@ -89,7 +91,8 @@ class Notifications(ThreeNodes):
         self.notify("--webhook", "none", "--mail", "none")
         self.assertEqual([f"heartbeat  https://{self.servers.address}/..."], re.findall(r"(?m)^\w.*", self.notify()))
 
-    def test_a_dead_sender_is_reported(self) -> None:
+    def test_a_dead_sender_is_reported_to_the_remaining_recipients(self) -> None:
+        self.notify("--mail", "gone@example.org,ops@example.org")
         self.wait_all_know()
         self.first.kill()
         self.assertIn("sf node delete", self.wait_message("New", f"NodeSilent: {self.first.name}: "))

@@ -79,6 +79,12 @@ class Receivers:
         self.mail_servers.append(server)
         return f"{'smtps' if tls else 'smtp'}://{USER}@{self.address}:{server.sockets[0].getsockname()[1]}"
 
+    async def handle_RCPT(self, _server, _session, envelope, address: str, _options) -> str:
+        if address.startswith("gone@"):
+            return "550 No such user"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+
     async def handle_DATA(self, _server, session, envelope) -> str:
         if not session.authenticated:
             return "530 Authentication required"

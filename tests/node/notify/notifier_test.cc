@@ -20,7 +20,7 @@ struct Site {
   Seconds now = 1'800'000'000;
   std::shared_ptr<store::Picture> rows = std::make_shared<store::Picture>();
   std::map<std::string, std::unique_ptr<Notifier>> nodes;
-  std::set<std::string> down, hung, without_uplink;
+  std::set<std::string> down, hung, without_uplink, unconfirmed;
   health::Alerts alerts;
   Titles sent;
   int heartbeats = 0, failed_attempts = 0, checks = 0;
@@ -66,6 +66,7 @@ struct Site {
       ++heartbeats;
     } else {
       sent.push_back(TitleOf(message, {node, node}).substr(sizeof "Shaken Fist"));
+      if (unconfirmed.contains(node)) return WithUnknownOutcome(Fail(Code::kUnavailable, "late"));
     }
     return {};
   }
@@ -167,6 +168,25 @@ TEST_CASE("Notifier: failed deliveries are retried, also by other nodes") {
   site.without_uplink = {"n1"};
   CHECK(site.Pass(10) == Titles{"n2: 1 new problem"});
   CHECK(site.nodes["n3"]->problem().empty());
+}
+
+TEST_CASE("Notifier: a receiver that confirms too late is not flooded") {
+  Site site;
+  site.unconfirmed = {"n1", "n2", "n3"};
+  site.FillDisk("n1");
+  CHECK(site.Pass(10) == Titles{"n1: 1 new problem"});
+  CHECK(site.nodes["n1"]->problem() == "webhook: late");
+  CHECK(site.Pass(20).size() == 4);
+  site.unconfirmed = {"n1"};
+  CHECK(site.Pass(60) == Titles{"n2: 1 new problem"});
+}
+
+TEST_CASE("Observe: keeps all causes of a condition") {
+  Ledger ledger;
+  Observe(ledger, {MakeAlert(health::kNearlyFull, "CPUs"), MakeAlert(health::kNearlyFull, "disk")},
+          {}, 1);
+  REQUIRE(ledger.incidents.size() == 1);
+  CHECK(ledger.incidents.begin()->second.alert.cause == "CPUs; disk");
 }
 
 TEST_CASE("Notifier: a restart of all nodes, or a clock that is set back, loses nothing") {
