@@ -65,13 +65,13 @@ class FileSaver {
       if (results[i]) continue;
       ++failed_;
       fmt::print(stderr, "Not saved: {}: {}\n", files[i].name, results[i].error().message);
-      if (results[i].error().code == Code::kUnavailable) lost_database_ = true;
+      if (results[i].error().code == Code::kUnavailable) retry_may_help_ = true;
     }
   }
 
   std::size_t copied() const { return copied_; }
   std::size_t failed() const { return failed_; }
-  bool lost_database() const { return lost_database_; }
+  bool retry_may_help() const { return retry_may_help_; }
 
  private:
   Result<void> Save(const NeededFile& file) {
@@ -104,6 +104,7 @@ class FileSaver {
     std::partition(holders.begin(), holders.end(),
                    [&](const BlobLocation& one) { return one.node == store_.self; });
     std::vector<std::string> causes;
+    Code code = Code::kNotFound;
     for (const BlobLocation& holder : holders) {
       const auto target = folder_.PathOf(blob, holder.file_sha256);
       auto done = CopyChecked(SourceOnNode(config_, blob, holder), holder.file_sha256, target,
@@ -112,12 +113,13 @@ class FileSaver {
       if (done && replaced && replaced->path != target) return RemoveAll(replaced->path);
       if (done || done.error().code == Code::kNoCapacity) return done;
       causes.push_back(fmt::format("node {}: {}", holder.node, done.error().message));
+      if (done.error().code == Code::kUnavailable) code = Code::kUnavailable;
       if (done.error().code != Code::kCorrupt) continue;
       fmt::print(stderr, "Warning: {}\n", causes.back());
       // All holders are asked. If that fails, their scrubs find the damage later.
       (void)store_.blob_copies.AskToVerify(blob.uuid, NodeId());
     }
-    return Fail(Code::kNotFound, "{}", fmt::to_string(fmt::join(causes, "; ")));
+    return Fail(code, "{}", fmt::to_string(fmt::join(causes, "; ")));
   }
 
   const Config& config_;
@@ -127,7 +129,7 @@ class FileSaver {
   std::atomic<std::uint64_t> bytes_under_way_ = 0;
   std::atomic<std::size_t> copied_ = 0;
   std::size_t failed_ = 0;
-  bool lost_database_ = false;
+  bool retry_may_help_ = false;
 };
 
 void PrintUnsavedInstances(const std::vector<SavedInstance>& instances) {
@@ -236,7 +238,7 @@ Result<SaveOutcome> SaveCluster(const Config& config, store::Store& store,
   PrintStalestSnapshot(backup);
   if (saver.failed() > 0) {
     // An earlier backup may have the only usable snapshot of an instance.
-    return Fail(saver.lost_database() ? Code::kUnavailable : Code::kNotFound,
+    return Fail(saver.retry_may_help() ? Code::kUnavailable : Code::kNotFound,
                 "the backup lacks {} of {} files{}: fix the causes above, or delete those images "
                 "and snapshots, and repeat it",
                 saver.failed(), backup.files.size(),

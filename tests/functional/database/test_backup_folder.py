@@ -10,6 +10,7 @@ import shutil
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 
 from support import damage, saved_directory
 from support.cluster import Node, slow, wait_for
@@ -269,18 +270,28 @@ class BackupFolder(ThreeNodes):
         self.assertEqual(["good"], [name for name, path in backups.items() if path.exists()])
         self.assertEqual({files["good"], small}, self.saved())
 
+    def check_timer_retries(self, repair: Callable[[], object]) -> None:
+        self.schedule()
+        with subprocess.Popen(self.first.command("backup", "--scheduled"), env=self.first.environment(), text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as run:
+            retries = any(line.startswith("Retrying in 10 s") for line in run.stdout)
+            repair()
+            said = run.communicate(timeout=180)[0]
+        self.assertEqual((True, 0), (retries, run.returncode), said)
+
     @slow
     def test_the_timer_outlasts_a_short_outage_of_the_database(self) -> None:
         self.save()
-        self.schedule()
         self.bed.hosts("cut", "h1", "infra", "--port", "3306")
-        with subprocess.Popen(self.first.command("backup", "--scheduled"), env=self.first.environment(), text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as run:
-            said = run.stdout.readline()
-            self.bed.hosts("heal")
-            said += run.communicate(timeout=180)[0]
-        self.assertEqual(0, run.returncode, said)
-        self.assertRegex(said, "(?s)^Retrying in 10 s.* is saved in")
+        self.check_timer_retries(lambda: self.bed.hosts("heal"))
+
+    @slow
+    def test_the_timer_outlasts_the_restart_of_a_node_with_an_only_replica(self) -> None:
+        self.save()
+        digest = self.upload(self.second, "only")
+        self.second.stop()
+        self.check_timer_retries(self.second.start)
+        self.assertEqual({digest}, self.saved())
 
     @slow
     def test_the_timer_gives_up_a_run_that_hangs(self) -> None:
