@@ -46,6 +46,7 @@ Result<void> SelfTest::Run(VirtType virt_type) {
                                  {"virt_type", virt_type == VirtType::kKvm ? "kvm" : "qemu"},
                                  {"kvm", virt_type == VirtType::kKvm},
                                  {"kernel_architecture", KernelName(architecture_)},
+                                 {"video_model", PlatformOf(architecture_).usual_video},
                                  {"machine", ToString(PlatformOf(architecture_).usual_machine)}};
   const std::string xml = TRY(templates_.Render("self_test.xml", values));
   return link_->Call("the self-test", [name, xml](virConnectPtr connection) {

@@ -11,6 +11,12 @@
   {{/kvm}}
   <devices>
     <controller type='usb' model='none'/>
+    <graphics type='vnc'>
+      <listen type='none'/>
+    </graphics>
+    <video>
+      <model type='{{video_model}}'/>
+    </video>
     <memballoon model='none'/>
   </devices>
 </domain>

@@ -19,6 +19,8 @@ namespace {
 
 constexpr int kCheckTicks = 10;
 constexpr int kRecheckTicks = 2;
+/// With this empty file, a restarted daemon goes on testing.
+constexpr const char* kSelfTestFailed = "self_test_failed";
 
 // The file has no name, so no listing sees it, and a crash leaves nothing behind.
 Result<void> TestDirectory(const std::filesystem::path& directory) {
@@ -48,6 +50,15 @@ Result<void> TestStorage(const std::filesystem::path& storage) {
   return {};
 }
 
+// If the storage refuses this, TestStorage() marks the node anyway.
+void RememberSelfTest(const std::filesystem::path& storage, bool has_passed) {
+  if (has_passed) {
+    (void)RemoveAll(storage / kSelfTestFailed);
+  } else {
+    (void)File::Create(storage / kSelfTestFailed);
+  }
+}
+
 }  // namespace
 
 BuildCheck::BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesystem::path& storage,
@@ -59,9 +70,12 @@ BuildCheck::BuildCheck(EventLoop& loop, WorkerPool& workers, const std::filesyst
              return [this, result = TestStorage(storage)] { OnStorageTested(result); };
            }),
       self_test_job_(loop, workers, "self-test", /*period_ticks=*/0,
-                     [this, run = std::move(self_test)] {
-                       return [this, result = run()] { OnSelfTested(result); };
-                     }) {}
+                     [this, storage, run = std::move(self_test)] {
+                       const Result<void> result = run();
+                       RememberSelfTest(storage, result.has_value());
+                       return [this, result] { OnSelfTested(result); };
+                     }),
+      wants_self_test_(Exists(storage / kSelfTestFailed)) {}
 
 void BuildCheck::Tick() {
   ticks_without_list_ = list_error_.Read()->empty() ? 0 : ticks_without_list_ + 1;

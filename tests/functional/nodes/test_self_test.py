@@ -51,6 +51,20 @@ class SelfTest(ThreeNodes):
         self.check_steps_back(small_disk(self.sick, "/usr/share/seabios"), "BIOS")
 
     @slow
+    def test_no_video_firmware_also_after_a_restart(self) -> None:
+        firmware = "/usr/share/seabios/vgabios-cirrus.bin"
+        self.bed.run(self.sick.host, "mount", "--bind", "/dev/null", firmware)
+        try:
+            self.client.wait(self.client.create("first", placed_on=self.sick.name)["uuid"], "error")
+            self.sick.wait_problem("the self-test .*vgabios", 10)
+            self.sick.stop()
+            self.sick.start()
+            self.sick.wait_problem("the self-test .*vgabios", 10)
+        finally:
+            self.bed.run(self.sick.host, "umount", firmware)
+        wait_for(lambda: "self-test" not in self.sick.status()[1], 10, "the node returns", self.sick.tail)
+
+    @slow
     def test_an_instance_that_fails_alone_does_not_mark_the_node(self) -> None:
         uuid = self.client.wait(self.client.create("broken", placed_on=self.sick.name)["uuid"], "created")["uuid"]
         self.client.call("POST", f"/instances/{uuid}/poweroff")
