@@ -237,7 +237,7 @@ Verb StreamVerb(std::string_view name, std::string_view help, std::string_view e
 
 std::vector<Verb> StreamVerbs() {
   return {
-      StreamVerb("console", "Use the serial console; ~. at the beginning of a line leaves it.",
+      StreamVerb("console", "Use the serial console. To leave, begin a line with ~. as in ssh.",
                  "console web1",
                  {kInstance, {"--take", "take it over from its present reader", {}, Type::kSwitch}},
                  &Console),
