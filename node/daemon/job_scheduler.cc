@@ -57,7 +57,8 @@ bool JobScheduler::IsBehind(const Entry& entry, const PeriodicJob::State& state)
   if (!state.last_error.empty() || state.phase == Phase::kRunning) return true;
   // If the job waits for another one with its key, only that one is judged.
   return state.phase == Phase::kQueued && std::ranges::none_of(entries_, [&](const Entry& other) {
-           return other.job.key() == entry.job.key() && other.job.state().phase == Phase::kRunning;
+           return &other != &entry && other.job.key() == entry.job.key() &&
+                  other.job.state().phase == Phase::kRunning;
          });
 }
 
