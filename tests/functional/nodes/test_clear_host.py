@@ -61,6 +61,7 @@ class ClearHost(unittest.TestCase):
 
         self.node.start({"SERVICES_IMAGE": "parting:2"})  # as after an upgrade
         wait_for(lambda: "parting:2" in self.bed.run("h3", "docker", "ps"), 60, "the new image runs", self.node.tail)
+        wait_for(lambda: not self.bed.run("h3", "docker", "images", "-q", "parting:1"), 60, "the old one is removed")
         client.call("DELETE", f"/instances/{made['uuid']}")
         client.wait(made["uuid"], "deleted")
         self.node.stop()
@@ -68,7 +69,7 @@ class ClearHost(unittest.TestCase):
         cleared = self.clear()
         self.assertEqual(0, cleared.returncode, cleared)
         self.assertIn(f"removed: mesh {network['vxid']} of network {network['uuid']}", cleared.stdout)
-        self.assertIn("removed: image parting:1", cleared.stdout)
+        self.assertIn("removed: image parting:2", cleared.stdout)
         self.wait_no_gateways()
         self.assertEqual(before, self.host())
         self.assertNotIn("removed", self.clear().stdout)
