@@ -61,10 +61,12 @@ configure() {
   touch "$logs/$1.configured"
 }
 
-# build PRESET TARGET...: one at a time, because stages run side by side.
+# build PRESET TARGET...: one at a time, because stages run side by side. Once for each run, because the target deb
+# packs anew each time.
 build() {
   flock 8
-  configure "$1" && cmake --build --preset "$1" --parallel "$jobs" --target "${@:2}"
+  [ ! -e "$logs/$*.built" ] || return 0
+  configure "$1" && cmake --build --preset "$1" --parallel "$jobs" --target "${@:2}" && touch "$logs/$*.built"
 } 8>"$logs/build.lock"
 
 sources() { find node gossip compute net images templates tests -name "$1"; }
