@@ -6,7 +6,6 @@ import pathlib
 import signal
 import subprocess
 import sys
-import threading
 
 import pytest
 
@@ -33,9 +32,15 @@ def pytest_configure(config: pytest.Config) -> None:
     if hasattr(config, "workerinput"):  # Each worker of xdist has its own hosts and logs.
         os.environ.pop("SF_HOSTS_DIR", None)
         os.environ["SF_LANE"] = config.workerinput["workerid"]
-    if threading.current_thread() is threading.main_thread():
-        for number in SIGNALS:
-            signal.signal(number, interrupt)
+    for number in SIGNALS:
+        signal.signal(number, interrupt)
+
+
+@pytest.hookimpl(optionalhook=True, trylast=True)
+def pytest_xdist_setupnodes(config: pytest.Config) -> None:
+    """With -v, this plugin asks each worker for its platform. If that still occupies the worker's main thread,
+    xdist 3.1 runs the tests in another one, which no signal or time limit can interrupt."""
+    config.pluginmanager.unregister(name="terminaldistreporter")
 
 
 def interrupt(*_: object) -> None:
