@@ -35,7 +35,7 @@ struct Incident {
   bool HasEnded() const { return absent_for >= (kMinAbsence << relapses); }
 };
 
-/// What the readers of one channel know.
+/// Records the reports that one channel has received.
 struct ChannelLog {
   Seconds sent_at = 0;
   Seconds reminded_at = 0;

@@ -21,7 +21,7 @@ void KeepOnly(const std::vector<Channel>& channels, auto& by_id) {
 }
 
 Seconds NextPause(const Failure& failure, const Error& error) {
-  // Nobody sends during the first period, and the next node gets its turn in the second.
+  // No node sends during the first period, and the next node gets its turn in the second.
   if (error.outcome_unknown) return 2 * kSendPeriod;
   // The pauses double, because a mail server may lock an account after many wrong logins.
   return std::clamp(2 * failure.pause, kCheckPeriod / 2, kSendPeriod);
