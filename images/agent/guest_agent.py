@@ -19,6 +19,7 @@ import time
 
 TYPE_CHECKING = False  # Only mypy loads typing, which would slow the boot of an emulated guest.
 if TYPE_CHECKING:
+    from subprocess import Popen
     from typing import Callable, Optional
 
 MARKER = b"*SFv001*"
@@ -26,6 +27,11 @@ HEAD_BYTES = len(MARKER) + len("[00000000]")
 MOST_PACKET_BYTES = 8 << 20
 CHUNK_BYTES = 48 << 10
 POLL_SECONDS = 0.2
+# After a shell's end, its pipes are read until they are silent for the first time, or for the second one in all.
+PIPE_SILENCE_SECONDS = 1
+PIPE_WAIT_SECONDS = 5
+# So much of each stream is sent while a command runs. Sending more would slow the command, and use up its time.
+LIVE_BYTES = 64 << 10
 # An installed agent has this long to open the port, once the boot is complete.
 GIVE_WAY_SECONDS = 30
 WATCH_SECONDS = 20
@@ -51,6 +57,10 @@ def read_text(path: str) -> str:
             return (file.read(1 << 20) or b"").decode(errors="replace")
     except OSError:
         return ""
+
+
+def to_base64(data: bytes) -> str:
+    return binascii.b2a_base64(data, newline=False).decode()
 
 
 def read_cloud_init(name: str) -> dict:
@@ -175,6 +185,86 @@ class Upload:
             os.unlink(self.part)
 
 
+def kill_session(leader: int) -> None:
+    """Programs such as timeout(1) make their own process groups. A daemon leaves the session, and stays."""
+    for pid in [leader, *(int(name) for name in os.listdir("/proc") if name.isdigit())]:
+        try:
+            if os.getsid(pid) == leader:
+                os.killpg(os.getpgid(pid), signal.SIGKILL)
+        except ProcessLookupError:
+            pass
+
+
+class Command:
+    """Runs a command line in a session of its own. Other threads may kill it, also before it has started."""
+
+    def __init__(self, request: dict, environment: dict) -> None:
+        self.request = request
+        self.environment = environment
+        self.lock = threading.Lock()
+        self.shell: "Optional[Popen]" = None
+        self.was_killed = False
+        self.streams: dict = {}  # the names of the open pipes, by descriptor
+
+    def kill(self) -> None:
+        with self.lock:
+            self.was_killed = True
+            if self.shell and self.shell.poll() is None:
+                kill_session(self.shell.pid)
+
+    def open_input(self) -> int:
+        """The node limits the input to what a pipe holds."""
+        data = binascii.a2b_base64(self.request.get("stdin", ""))
+        reading, writing = os.pipe()
+        os.set_blocking(writing, False)
+        written = os.write(writing, data)
+        os.close(writing)
+        if written == len(data):
+            return reading
+        os.close(reading)
+        raise ValueError("the input does not fit into a pipe")
+
+    def run(self, take: "Callable[[str, bytes], None]", finish: "Callable[[dict], None]") -> None:
+        """Passes the output to `take`, with the name of its stream, and then how it has ended to `finish`."""
+        import subprocess  # Most boots never need it, and it takes long to load without KVM.
+        with self.lock, open(self.open_input(), "rb") as stdin:
+            shell = self.shell = subprocess.Popen(["/bin/sh", "-c", self.request["command-line"].encode()], cwd="/",
+                                                  env=self.environment, stdin=stdin, stdout=subprocess.PIPE,
+                                                  stderr=subprocess.PIPE, start_new_session=True)
+        if self.was_killed:
+            self.kill()
+        with shell:
+            assert shell.stdout and shell.stderr
+            self.streams = {shell.stdout.fileno(): "stdout", shell.stderr.fileno(): "stderr"}
+            while self.streams and shell.poll() is None:
+                self.read(take, POLL_SECONDS)
+            status = shell.wait()
+            self.read_last_output(take)
+            finish({"return-code": status if status >= 0 else 128 - status, "output-open": bool(self.streams),
+                    "killed": self.was_killed and status == -signal.SIGKILL})
+            # A program that the command has left running would be killed by a write to a closed pipe.
+            while self.streams:
+                self.read(lambda *_: None, None)
+
+    def read_last_output(self, take: "Callable[[str, bytes], None]") -> None:
+        """A filter may still be writing the shell's output, but a daemon keeps the pipes open for ever."""
+        end = time.monotonic() + PIPE_WAIT_SECONDS
+        while self.streams and time.monotonic() < end:
+            if not self.read(take, PIPE_SILENCE_SECONDS):
+                return
+
+    def read(self, take: "Callable[[str, bytes], None]", seconds: "Optional[float]") -> bool:
+        """Returns whether a pipe had data or has ended."""
+        ready = select.select(list(self.streams), [], [], seconds)[0]
+        for pipe in ready:
+            data = os.read(pipe, 1 << 20)
+            if data:
+                take(self.streams[pipe], data)
+            else:
+                del self.streams[pipe]
+        return bool(ready)
+
+
 class Agent:
     """Answers the node's packets. Commands and downloads run in threads, so one that hangs blocks no other."""
 
@@ -184,6 +274,7 @@ class Agent:
         self.received = b""
         self.reported: dict = {}
         self.upload: "Optional[Upload]" = None
+        self.command: "Optional[Command]" = None  # of the last `run`
 
     def send(self, command: str, request: dict, **fields: object) -> None:
         body = json.dumps({"command": command, "unique": request.get("unique"), **fields},
@@ -208,6 +299,8 @@ class Agent:
             data = os.read(self.port, 1 << 16)
             if not data:  # The node is away, and will not send the rest of a packet.
                 self.received, self.upload = b"", None
+                if self.command:  # Its operation has failed, and nobody else could kill it.
+                    self.command.kill()
                 time.sleep(POLL_SECONDS)
             self.received += data
             for request in self.take_packets():
@@ -236,8 +329,11 @@ class Agent:
     def obey(self, request: dict) -> None:
         command = request.get("command")
         quick = {"ping": self.ping, "is-system-running": self.is_system_running, "put-file": self.put_file,
-                 "chmod": self.chmod}
+                 "chmod": self.chmod, "kill": self.kill}
         slow = {"execute": self.execute, "get-file": self.get_file}
+        if command == "run":  # The next packet may kill it, even before its thread starts.
+            running = self.command = Command(request, self.environment())
+            slow["run"] = lambda _: self.run(running)
         if command in quick:
             self.attempt(quick[command], request)
         elif command in slow:
@@ -267,27 +363,53 @@ class Agent:
             give_first_password(self.reported["login_user"])
         self.send("is-system-running-response", request, system_boot_time=boot_time(), **self.reported)
 
+    def environment(self) -> dict:
+        return {"PATH": COMMAND_PATH, "HOME": pwd.getpwuid(os.getuid()).pw_dir, "LANG": "C.UTF-8",
+                "SF_LOGIN_USER": self.reported.get("login_user", "")}
+
     def execute(self, request: dict) -> None:
-        import subprocess  # Most boots never need it, and it takes long to load without KVM.
-        environment = {"PATH": COMMAND_PATH, "HOME": pwd.getpwuid(os.getuid()).pw_dir, "LANG": "C.UTF-8",
-                       "SF_LOGIN_USER": self.reported.get("login_user", "")}
-        with subprocess.Popen(["/bin/sh", "-c", request["command-line"].encode()], cwd="/", env=environment,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                              start_new_session=True) as shell:
-            assert shell.stdout and shell.stderr
-            pipes = {shell.stdout.fileno(): bytearray(), shell.stderr.fileno(): bytearray()}
-            output, errors = pipes.values()
-            while pipes and shell.poll() is None:
-                read_pipes(pipes, POLL_SECONDS)
-            read_pipes(pipes, 0)
-            status = shell.wait()
-            self.answer(request, result=status == 0, stdout=output.decode(errors="replace"),
-                        stderr=errors.decode(errors="replace"),
-                        **{"return-code": status if status >= 0 else 128 - status})
-            # A program that the command has left running would be killed by a write to a closed pipe.
-            while pipes:
-                read_pipes(pipes, None)
-                del output[:], errors[:]
+        """Answers once, with all output as text."""
+        output = {"stdout": bytearray(), "stderr": bytearray()}
+
+        def take(stream: str, data: bytes) -> None:
+            if len(output[stream]) <= MOST_PACKET_BYTES:
+                output[stream] += data
+
+        def finish(ending: dict) -> None:
+            texts = {stream: output.pop(stream).decode(errors="replace") for stream in list(output)}
+            self.answer(request, result=ending["return-code"] == 0, **texts, **ending)
+
+        Command(request, self.environment()).run(take, finish)
+
+    def run(self, command: Command) -> None:
+        """The beginning of the output is sent as it comes, so that the node has it even if the command stops the guest.
+        The exit status precedes the rest, which may take long."""
+        request = command.request
+        output = {"stdout": bytearray(), "stderr": bytearray()}
+        timer = threading.Timer(request["timeout"], command.kill)
+
+        def take(stream: str, data: bytes) -> None:
+            before = len(output[stream])
+            output[stream] += data[:request["max-output"] + 1 - before]  # One byte more shows that it was cut.
+            if before < LIVE_BYTES and len(output[stream]) > before:
+                self.answer(request, **{stream: to_base64(output[stream][before:LIVE_BYTES])})
+
+        def finish(ending: dict) -> None:
+            timer.cancel()
+            self.answer(request, **ending)
+            for stream, data in output.items():
+                for offset in range(LIVE_BYTES, len(data), CHUNK_BYTES):
+                    self.answer(request, **{stream: to_base64(data[offset:offset + CHUNK_BYTES])})
+            output.clear()
+            self.answer(request, done=True)
+
+        timer.daemon = True
+        timer.start()
+        command.run(take, finish)
+
+    def kill(self, request: dict) -> None:
+        if self.command and self.command.request["unique"] == request["unique"]:
+            self.command.kill()
 
     def put_file(self, request: dict) -> None:
         """The first packet names the file, the next ones have its chunks, and the last one has none."""
@@ -308,9 +430,10 @@ class Agent:
         if not stat.S_ISREG(os.stat(path).st_mode):
             raise ValueError(f"{request['path']} is not a file")
         with open(path, "rb") as file:
+            self.answer(request, mode=os.fstat(file.fileno()).st_mode)
             offset = 0
             for chunk in iter(lambda: file.read(CHUNK_BYTES), b""):
-                self.answer(request, offset=offset, chunk=binascii.b2a_base64(chunk, newline=False).decode())
+                self.answer(request, offset=offset, chunk=to_base64(chunk))
                 offset += len(chunk)
             self.answer(request, offset=offset, chunk=None)
 
@@ -321,16 +444,6 @@ class Agent:
         elif os.spawnvpe(os.P_WAIT, "chmod", ["chmod", "--", mode, path], {"PATH": COMMAND_PATH}) != 0:
             raise ValueError(f"chmod {mode} has failed")
         self.answer(request, path=request["path"])
-
-
-def read_pipes(pipes: dict, seconds: "Optional[float]") -> None:
-    """Adds what has arrived to each pipe's buffer, up to the size of a packet. Removes the pipes that have ended."""
-    for pipe in select.select(list(pipes), [], [], seconds)[0]:
-        data = os.read(pipe, 1 << 20)
-        if not data:
-            del pipes[pipe]
-        elif len(pipes[pipe]) <= MOST_PACKET_BYTES:
-            pipes[pipe] += data
 
 
 def open_port() -> int:

@@ -4,17 +4,22 @@
 // The system counts as booted when /run/booted exists.
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <list>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <sstream>
 #include <string>
+#include <vector>
 
 using nlohmann::json;
 
@@ -100,9 +105,107 @@ void Execute(const json& packet, json& answer) {
   Send(answer);
 }
 
-void PutFile(const json& packet, const json& answer) {
+/// The command of a `run`. The main loop tends it, so that it also hears `kill`.
+class Command {
+ public:
+  Command(const json& packet, json answer)
+      : answer_(std::move(answer)),
+        deadline_(Clock::now() + std::chrono::seconds(packet.at("timeout").get<int>())) {
+    const std::string line = packet.at("command-line");
+    const std::string input = Decode(packet.at("stdin"));
+    int ends[3][2];
+    for (auto& pipe : ends) {
+      if (pipe2(pipe, O_CLOEXEC) != 0) throw std::runtime_error("no pipe");
+    }
+    if (write(ends[0][1], input.data(), input.size()) < 0) throw std::runtime_error("no input");
+    shell_ = fork();
+    if (shell_ == 0) {
+      setpgid(0, 0);
+      for (int stream = 0; stream < 3; ++stream) dup2(ends[stream][stream == 0 ? 0 : 1], stream);
+      execl("/bin/sh", "sh", "-c", line.c_str(), nullptr);
+      _exit(127);
+    }
+    setpgid(shell_, shell_);
+    for (const int end : {ends[0][0], ends[0][1], ends[1][1], ends[2][1]}) close(end);
+    const std::size_t room = packet.at("max-output").get<std::size_t>() + 1;  // This shows a cut.
+    streams_ = {{ends[1][0], {"stdout", room}}, {ends[2][0], {"stderr", room}}};
+  }
+
+  bool Is(const json& packet) const { return packet.at("unique") == answer_.at("unique"); }
+
+  void Kill() {
+    if (!status_ && kill(-shell_, SIGKILL) == 0) last_["killed"] = true;
+  }
+
+  void AddPipes(std::vector<pollfd>& watched) const {
+    for (const auto& [pipe, stream] : streams_) watched.push_back({pipe, POLLIN, 0});
+  }
+
+  /// Returns false once it has answered, and its pipes have ended. A daemon may keep them open.
+  bool Tend() {
+    using namespace std::chrono_literals;
+    if (Clock::now() >= deadline_) Kill();
+    if (int status = 0; !status_ && waitpid(shell_, &status, WNOHANG) > 0) {
+      status_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+      ended_ = heard_ = Clock::now();
+    }
+    for (auto entry = streams_.begin(); entry != streams_.end();) {
+      entry = Pass(entry->first, entry->second) ? std::next(entry) : streams_.erase(entry);
+    }
+    const bool is_late = Clock::now() > ended_ + 5s;
+    if (status_ && !has_answered_ && (streams_.empty() || Clock::now() > heard_ + 1s || is_late)) {
+      last_.update({{"return-code", *status_}, {"output-open", !streams_.empty()}, {"done", true}});
+      last_.update(answer_);
+      Send(last_);
+      has_answered_ = true;
+    }
+    return !has_answered_ || !streams_.empty();
+  }
+
+  bool has_answered() const { return has_answered_; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Stream {
+    std::string name;
+    std::size_t room;
+  };
+
+  /// Returns false at the end of the pipe.
+  bool Pass(int pipe, Stream& stream) {
+    if (pollfd one{pipe, POLLIN, 0}; poll(&one, 1, 0) <= 0) return true;
+    std::string bytes(1 << 16, '\0');
+    const ssize_t count = read(pipe, bytes.data(), bytes.size());
+    if (count <= 0) {
+      close(pipe);
+      return false;
+    }
+    heard_ = Clock::now();
+    bytes.resize(std::min(static_cast<std::size_t>(count), stream.room));
+    stream.room -= bytes.size();
+    if (bytes.empty() || has_answered_) return true;
+    json packet = answer_;
+    packet[stream.name] = Encode(bytes);
+    Send(packet);
+    return true;
+  }
+
+  const json answer_;
+  const Clock::time_point deadline_;
+  pid_t shell_ = 0;
+  std::map<int, Stream> streams_;  // by the descriptor of the pipe
+  json last_ = json::object();
+  std::optional<int> status_;
+  Clock::time_point ended_, heard_;
+  bool has_answered_ = false;
+};
+
+std::list<Command> commands;
+
+void PutFile(const json& packet, json answer) {
   const std::string path = packet.at("path");
   if (packet.contains("stat_result")) {
+    incoming.erase(path);  // A transfer may have been given up.
     incoming[path].open(path, std::ios::binary | std::ios::trunc);
     if (!incoming[path]) throw std::runtime_error("cannot write " + path);
     return;
@@ -112,6 +215,9 @@ void PutFile(const json& packet, const json& answer) {
     file << Decode(packet.at("chunk"));
     return;
   }
+  file.close();
+  answer["result"] = file.good();
+  if (!file) answer["message"] = "cannot write all of " + path + "; is the disk full?";
   incoming.erase(path);
   Send(answer);
 }
@@ -167,6 +273,12 @@ void Obey(const json& packet) {
     Send(answer);
   } else if (command == "execute") {
     Execute(packet, answer);
+  } else if (command == "run") {
+    commands.emplace_back(packet, answer);
+  } else if (command == "kill") {
+    for (Command& running : commands) {
+      if (running.Is(packet)) running.Kill();
+    }
   } else if (command == "put-file") {
     PutFile(packet, answer);
   } else if (command == "get-file") {
@@ -207,8 +319,20 @@ int main(int, char** arguments) {
   std::string buffer;
   char piece[4096];
   for (;;) {
+    commands.remove_if([](Command& command) { return !command.Tend(); });
+    std::vector<pollfd> watched = {{device, POLLIN, 0}};
+    int milliseconds = -1;
+    for (const Command& command : commands) {
+      command.AddPipes(watched);
+      if (!command.has_answered()) milliseconds = 20;
+    }
+    if (poll(watched.data(), watched.size(), milliseconds) <= 0 || watched[0].revents == 0)
+      continue;
     const ssize_t count = read(device, piece, sizeof(piece));
-    if (count <= 0) usleep(200'000);  // The node is not there at the moment.
+    if (count <= 0) {  // The node is not there at the moment.
+      for (Command& command : commands) command.Kill();
+      usleep(200'000);
+    }
     if (count > 0) buffer.append(piece, static_cast<std::size_t>(count));
     Take(buffer);
   }

@@ -3,6 +3,7 @@
 test_cloud_init runs it in Debian."""
 
 import base64
+import contextlib
 import importlib.util
 import json
 import os
@@ -15,7 +16,7 @@ import threading
 import unittest
 
 from support.client import DEADLINE
-from support.cluster import ROOT
+from support.cluster import ROOT, wait_for
 
 KEY = "ssh-ed25519 AAAAdrive me@laptop"
 REFUSAL = f'no-port-forwarding,command="echo Log in as somebody else" {KEY}'
@@ -155,6 +156,69 @@ class GuestAgent(unittest.TestCase):
         (self.folder / "gate").write_text("first")
         self.assertEqual("first", self.receive()["stdout"])
 
+    def test_a_filter_may_finish_after_the_shell_but_a_daemon_does_not_hold_up_the_result(self):
+        self.start()
+        answer = self.execute("""bash -c 'exec > >(while read l; do echo "$(date +x) $l"; done); seq 20'""")
+        self.assertEqual([f"x {number}" for number in range(1, 21)], answer["stdout"].splitlines())
+        self.module.PIPE_WAIT_SECONDS = 0.5
+        output, end = self.run_command("(for i in $(seq 3000); do echo; sleep 0.1; done) 2>&- & echo $! >&2")
+        os.kill(int(output["stderr"]), signal.SIGKILL)
+        self.assertEqual((0, True), (end["return-code"], end["output-open"]))
+        self.assertFalse(answer["output-open"])
+
+    def begin_command(self, line, stdin=b"", timeout=600, most=1000):
+        self.send("run", stdin=base64.b64encode(stdin).decode(), timeout=timeout,
+                  **{"command-line": line, "max-output": most})
+
+    def end_of_command(self):
+        output = {"stdout": b"", "stderr": b""}
+        end = None
+        while "done" not in (answer := self.receive()):
+            end = answer if "return-code" in answer else end
+            for stream in output:
+                output[stream] += base64.b64decode(answer.get(stream, ""))
+        return output, end
+
+    def run_command(self, line, **options):
+        self.begin_command(line, **options)
+        return self.end_of_command()
+
+    def test_run_passes_any_bytes_and_cuts_long_output(self):
+        self.start()
+        data = os.urandom(65536)
+        output, end = self.run_command("cat; head -c 900000 /dev/zero >&2; exit 3", stdin=data, most=200_000)
+        self.assertEqual({"stdout": data, "stderr": bytes(200_001)}, output)
+        self.assertEqual({"command": "run-response", "unique": "u", "return-code": 3, "killed": False,
+                          "output-open": False}, end)
+
+    def test_run_is_killed_with_its_children_at_its_time_limit_or_on_request(self):
+        self.start()
+        # Only the end of the child closes the pipe, and so ends the wait for it.
+        self.module.PIPE_SILENCE_SECONDS = 2 * DEADLINE
+        for line in ("sleep 900 & sleep 900", "timeout 900 sleep 900; true", "exec >&- 2>&-; sleep 900"):
+            _, end = self.run_command(line, timeout=0.2)
+            self.assertEqual((137, True), (end["return-code"], end["killed"]))
+        self.begin_command("sleep 900")
+        self.send("kill")
+        self.assertTrue(self.end_of_command()[1]["killed"])
+        self.begin_command("sleep 0.2")
+        self.send("kill", unique="another")
+        self.assertEqual(0, self.end_of_command()[1]["return-code"])
+
+    def test_a_node_that_reads_slowly_does_not_use_up_the_time_of_a_command(self):
+        self.start()
+        self.begin_command(f"head -c 8000000 /dev/zero; touch {self.folder}/ended", most=8 << 20)
+        wait_for((self.folder / "ended").exists, 10, "the command ends while nobody reads")
+        self.assertEqual(8_000_000, len(self.end_of_command()[0]["stdout"]))
+
+    def test_a_command_that_has_ended_is_not_killed_for_its_background_process(self):
+        self.start()
+        self.module.POLL_SECONDS = 3  # The time limit passes before the agent sees the end of the shell.
+        output, end = self.run_command("sleep 900 & echo $!; sleep 0.1", timeout=2)
+        with contextlib.suppress(ProcessLookupError, ValueError):  # On a slow machine, the shell is still running.
+            os.kill(int(output["stdout"]), signal.SIGKILL)
+        self.assertEqual(end["return-code"] == 137, end["killed"])
+
     def test_files_travel_both_ways_and_errors_name_their_cause(self):
         self.start()
         data, path = os.urandom(100_000), str(self.folder / "größe")
@@ -171,7 +235,7 @@ class GuestAgent(unittest.TestCase):
         self.assertIn("padding", self.ask("put-file", path=path, chunk="cut")["message"])
         self.assertEqual("unknown-command", self.ask("anything")["command"])  # The upload has been given up by now.
         self.assertEqual(["größe"], os.listdir(self.folder))
-        self.send("get-file", path=path)
+        self.assertEqual(0o100700, self.ask("get-file", path=path)["mode"])
         self.assertEqual(data, b"".join(map(base64.b64decode, iter(lambda: self.receive()["chunk"], None))))
         self.assertIn("is not a file", self.ask("get-file", path="/dev/zero")["message"])
 
