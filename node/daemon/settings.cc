@@ -84,9 +84,10 @@ images::ImageLimits ToImageLimits(const Config& config,
   return limits;
 }
 
-reconcile::Agents::Settings ToAgentSettings(const Config& config) {
-  return {{.self = NodeId(config.node_name), .most_bytes = config.upload_max_bytes},
-          config.agent_deadline};
+reconcile::AgentOperationJob::Settings ToAgentSettings(const Config& config) {
+  return {.self = NodeId(config.node_name),
+          .most_bytes = config.upload_max_bytes,
+          .deadline = config.agent_deadline};
 }
 
 http::Options ToHttpOptions(const Config& config, const http::TlsServer* tls,

@@ -43,7 +43,7 @@ http::Options ToHttpOptions(const Config& config, const http::TlsServer* tls,
                             std::function<bool(const http::Request&)> streams_body,
                             Tunnels& tunnels);
 net::MeshSettings ToMeshSettings(const Config& config, const std::string& cluster_id);
-reconcile::Agents::Settings ToAgentSettings(const Config& config);
+reconcile::AgentOperationJob::Settings ToAgentSettings(const Config& config);
 reconcile::ShelfSettings ToShelfSettings(const Config& config);
 reconcile::ServicesSettings ToServicesSettings(const Config& config, const ClusterSecrets& secrets);
 /// While the option is being changed, nodes may have different values.

@@ -29,14 +29,31 @@ json PutBlobCommand(const BlobId& blob, const std::string& path) {
   return {{"command", "put-blob"}, {"blob_uuid", blob.value}, {"path", path}};
 }
 
+json WriteFileCommand(const std::string& path, std::size_t size) {
+  return {{"command", "write-file"}, {"path", path}, {"input_size", size}};
+}
+
 json ChmodCommand(const std::string& path, const json& mode) {
   return {{"command", "chmod"}, {"path", path}, {"mode", mode}};
 }
 
 json GetFileCommand(const std::string& path) { return {{"command", "get-file"}, {"path", path}}; }
 
+json ReadFileCommand(const std::string& path) {
+  json command = GetFileCommand(path);
+  command["inline"] = true;
+  return command;
+}
+
 json ExecuteCommand(const std::string& command_line) {
   return {{"command", "execute"}, {"commandline", command_line}, {"block-for-result", true}};
+}
+
+json RunLimitedCommand(const std::string& command_line, std::size_t input_size,
+                       std::optional<std::int64_t> timeout_s) {
+  json command = {{"command", "run"}, {"commandline", command_line}, {"input_size", input_size}};
+  if (timeout_s) command["timeout"] = *timeout_s;
+  return command;
 }
 
 json SetPasswordCommand(const std::string& user, const std::string& hash) {
@@ -48,6 +65,14 @@ json SetPasswordCommand(const std::string& user, const std::string& hash) {
 std::string PasswordSetBy(const AgentOperation& operation, const json& results) {
   const bool has_succeeded = results.is_object() && results.value("/0/result"_json_pointer, false);
   return has_succeeded ? TextAt(operation.commands.at(0), "password_hash") : "";
+}
+
+bool HasInput(const AgentOperation& operation) {
+  return !operation.commands.empty() && operation.commands[0].value("input_size", 0) > 0;
+}
+
+bool ReadsInline(const AgentOperation& operation) {
+  return !operation.commands.empty() && operation.commands[0].value("inline", false);
 }
 
 std::vector<BlobId> BlobsToPut(const json& commands) {

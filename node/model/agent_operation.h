@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,15 +33,27 @@ struct AgentOperation {
 
 // Commands.
 nlohmann::json PutBlobCommand(const BlobId& blob, const std::string& path);
+/// The operation's input is the content.
+nlohmann::json WriteFileCommand(const std::string& path, std::size_t size);
 /// `mode` is a number, or symbolic as for chmod(1).
 nlohmann::json ChmodCommand(const std::string& path, const nlohmann::json& mode);
 nlohmann::json GetFileCommand(const std::string& path);
+/// Gets a file, which the result may have inline.
+nlohmann::json ReadFileCommand(const std::string& path);
 nlohmann::json ExecuteCommand(const std::string& command_line);
+/// The operation's input is the command's.
+nlohmann::json RunLimitedCommand(const std::string& command_line, std::size_t input_size,
+                                 std::optional<std::int64_t> timeout_s);
 /// If it succeeds, the instance has this hash from then on, and passes it to its successor.
 nlohmann::json SetPasswordCommand(const std::string& user, const std::string& hash);
 
 /// The hash of the password that an operation with these `results` has set; empty if there is none.
 std::string PasswordSetBy(const AgentOperation& operation, const nlohmann::json& results);
+
+/// Whether the operation was created with bytes for the guest.
+bool HasInput(const AgentOperation& operation);
+/// Whether it is a ReadFileCommand().
+bool ReadsInline(const AgentOperation& operation);
 
 /// The blobs that the commands put into the instance.
 std::vector<BlobId> BlobsToPut(const nlohmann::json& commands);

@@ -42,6 +42,7 @@ sf_library(sf_reconcile
   images/blob_shelf_damage.cc
   images/damage_events.cc
   images/replica_repair.cc
-  agents/guest_flush.cc)
+  agents/guest_flush.cc
+  agents/running_command.cc)
 target_link_libraries(sf_reconcile
   PUBLIC sf_machine sf_model sf_store sf_cluster_view sf_compute sf_net sf_images sf_templates sf_base)

@@ -49,5 +49,7 @@ inline constexpr int kLanSchema = 43;
 inline constexpr int kStoppedRestoreSchema = 44;
 /// Nodes read compressed events, and expect no replicas of the files of agent operations.
 inline constexpr int kCompactSchema = 45;
+/// Nodes run agent operations with inline files, input and time limits.
+inline constexpr int kInlineSchema = 46;
 
 }  // namespace sf::store

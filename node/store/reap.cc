@@ -39,6 +39,8 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
   note("reaping groups", store.groups.Reap());
   std::vector<BatchedStep> steps = {
       {"reaping agent operations", [&](int limit) { return store.agent_operations.Reap(limit); }},
+      {"reaping inline files",
+       [&](int limit) { return store.agent_operations.ReapInlineFiles(limit); }},
       {"counting files of agent operations",
        [&](int limit) { return store.agent_operations.CountOlderFiles(limit); }},
       {"reaping instances", [&](int limit) { return store.instances.Reap(kDeletedAge, limit); }},

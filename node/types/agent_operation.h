@@ -17,9 +17,12 @@
 
 namespace sf {
 
+/// The size limit of a file or an input that travels in a request or a response.
+inline constexpr std::size_t kMaxInlineBytes = std::size_t{64} << 10;
+
 /// queued -> preflight -> executing -> complete; error from any of the first three, deleted from
-/// all. Preflight copies the files for the instance to its node, and may be repeated. An operation
-/// that was executing is never started again, because it may have run in part.
+/// all. Preflight copies blobs to the instance's node. It may be repeated, and is skipped without
+/// blobs. An operation that was executing is never started again, because it may have run in part.
 enum class AgentOperationState : std::uint8_t {
   kQueued,
   kPreflight,
@@ -53,6 +56,13 @@ struct CommandResult {
   std::string errors = {};
   std::string errors_blob = {};
   std::string content_blob = {};
+  std::string content = {};
+  bool content_expired = false;
+  std::optional<std::int64_t> mode = {};
+  bool timed_out = false;
+  bool output_open = false;
+  bool output_truncated = false;
+  bool errors_truncated = false;
 };
 
 void ListApiFields(CommandResult& view, auto field) {
@@ -62,6 +72,13 @@ void ListApiFields(CommandResult& view, auto field) {
   field("stderr", view.errors, {});
   field("stderr_blob", view.errors_blob, {});
   field("content_blob", view.content_blob, {});
+  field("content", view.content, {});
+  field("content_expired", view.content_expired, {});
+  field("mode", view.mode, {});
+  field("timed_out", view.timed_out, {});
+  field("output_open", view.output_open, {});
+  field("stdout_truncated", view.output_truncated, {});
+  field("stderr_truncated", view.errors_truncated, {});
 }
 
 struct AgentOperationView {
@@ -106,6 +123,12 @@ void ListApiFields(AgentOperationQuery& request, auto field) {
   field("all", request.all, {.about = "Include operations that ended within the last day"});
 }
 
+inline constexpr FieldRules kFileModeRules = {
+    .about =
+        "A number, like 420 or 33188 for rw-r--r--, or a text as for chmod, like 0644 or "
+        "u+x,go=r",
+    .required = true};
+
 struct PutFileRequest {
   static constexpr std::string_view kExample =
       R"({"blob_uuid": "55aa2c5e-6d0e-4b06-8f07-0b3b1f0f7a01", "path": "/tmp/report",
@@ -119,10 +142,24 @@ struct PutFileRequest {
 void ListApiFields(PutFileRequest& request, auto field) {
   field("blob_uuid", request.blob_uuid, {.required = true});
   field("path", request.path, {.about = "In the guest", .required = true});
-  field("mode", request.mode,
-        {.about = "A number, like 420 or 33188 for rw-r--r--, or a text as for chmod, like 0644 or "
-                  "u+x,go=r",
-         .required = true},
+  field("mode", request.mode, kFileModeRules,
+        DescribedAs<std::variant<std::int64_t, std::string>>());
+}
+
+struct WriteFileRequest {
+  static constexpr std::string_view kExample =
+      R"({"path": "/tmp/greeting", "content": "aGVsbG8K", "mode": "0644"})";
+
+  std::string path = {};
+  std::optional<std::string> content = {};
+  nlohmann::json mode = {};
+};
+
+void ListApiFields(WriteFileRequest& request, auto field) {
+  field("path", request.path, {.about = "In the guest", .required = true});
+  field("content", request.content,
+        {.about = "Up to 64 KiB, in base64", .required = true, .keeps_empty_text = true});
+  field("mode", request.mode, kFileModeRules,
         DescribedAs<std::variant<std::int64_t, std::string>>());
 }
 
@@ -144,6 +181,24 @@ struct ExecuteRequest {
 
 void ListApiFields(ExecuteRequest& request, auto field) {
   field("command_line", request.command_line, {.required = true});
+}
+
+struct RunCommandRequest {
+  static constexpr std::string_view kExample =
+      R"({"command_line": "python3 -", "stdin": "cHJpbnQoNiAqIDcpCg==", "timeout": 30})";
+
+  std::string command_line = {};
+  std::string input = {};
+  std::optional<std::int64_t> timeout_s = {};
+};
+
+void ListApiFields(RunCommandRequest& request, auto field) {
+  field("command_line", request.command_line, {.required = true});
+  field("stdin", request.input, {.about = "Up to 64 KiB, in base64"});
+  field("timeout", request.timeout_s,
+        {.about = "Seconds from the start of the command. The node's AGENT_DEADLINE is the default "
+                  "and the maximum",
+         .least = 1});
 }
 
 struct PasswordView {

@@ -53,7 +53,6 @@ TEST_CASE("AgentOperationStore: operations are executed in order, and kept with 
   CHECK(next()[0].uuid == first.uuid);
   CHECK(operations.NextOn(NodeId("n2"))->empty());
 
-  CHECK(operations.Claim(first.uuid).error().code == Code::kConflict);
   REQUIRE(operations.BeginPreflight(first.uuid));
   REQUIRE(operations.BeginPreflight(first.uuid));
   CHECK(StateOf(store, first) == State::kPreflight);
@@ -87,6 +86,59 @@ TEST_CASE("AgentOperationStore: operations are executed in order, and kept with 
   CHECK(told == std::vector<std::string>{"agent operation failed: because",
                                          "agent operation complete", "agent operation requested",
                                          "agent operation requested"});
+}
+
+TEST_CASE("AgentOperationStore: input is erased however its operation begins or ends", "[host]") {
+  TestStore store;
+  auto& operations = store.agent_operations;
+  const InstanceId id = MakeReady(store);
+  const std::string input("\0\xff", 2);
+  const json commands = json::array({RunLimitedCommand("cat", input.size(), 5)});
+  const std::function<bool(const AgentOperation&)> endings[] = {
+      [&](const AgentOperation& one) { return operations.Claim(one.uuid).has_value(); },
+      [&](const AgentOperation& one) { return operations.Fail(one, "because").has_value(); },
+      [&](const AgentOperation& one) { return operations.Delete(one.uuid).has_value(); },
+      [&](const AgentOperation&) {
+        store.Age("agent_operations", "created_at", 2 * 86400);
+        return operations.Reap(100).has_value();
+      },
+      [&](const AgentOperation&) { return store.instances.RequestDelete(id).has_value(); }};
+  for (const auto& end : endings) {
+    const AgentOperation made = operations.Create(id, commands, input).value();
+    CHECK(operations.Find(made.uuid)->commands == commands);
+    CHECK(operations.Find(made.uuid)->version == made.version);
+    CHECK(operations.Input(made.uuid) == input);
+    REQUIRE(end(made));
+    CHECK(store.Count("SELECT COUNT(input) FROM agent_operations") == 0);
+  }
+}
+
+TEST_CASE("AgentOperationStore: inline files are kept briefly, up to a size for each namespace",
+          "[host]") {
+  TestStore store;
+  auto& operations = store.agent_operations;
+  const InstanceId id = MakeReady(store);
+  const auto read = [&]() -> Result<AgentOperationId> {
+    const AgentOperation made = TRY(operations.Create(id, json::array({ReadFileCommand("/x")})));
+    TRY(operations.Claim(made.uuid));
+    TRY(operations.Complete(made, {{"0", {{"size", 2}}}}, {}, 0, "hi"));
+    return made.uuid;
+  };
+  const AgentOperationId first = read().value();
+  CHECK(operations.Find(first)->results["0"] == json{{"size", 2}, {"content", "aGk="}});
+  CHECK(operations.List(id, /*all=*/true)->at(0).results["0"] == json{{"size", 2}});
+  REQUIRE(store.database.Execute("UPDATE agent_inline_files SET bytes = ?",
+                                 store::AgentOperationStore::kInlineBytesOfNamespace - 4096));
+  const AgentOperationId second = read().value();
+  CHECK(CodeOf(read()) == Code::kNoCapacity);
+  REQUIRE(operations.Delete(second));
+  CHECK(read());
+
+  store.Age("agent_inline_files", "expires_at", store::AgentOperationStore::kInlineSeconds);
+  CHECK(operations.Find(first)->results["0"] == json{{"size", 2}, {"content_expired", true}});
+  REQUIRE(read());
+  REQUIRE(store::Reap(store, /*event_days=*/1));
+  CHECK(store.Count("SELECT COUNT(*) FROM agent_inline_files") == 1);
 }
 
 TEST_CASE("AgentOperationStore: only one of several concurrent claims succeeds", "[host]") {

@@ -2,6 +2,7 @@
 // /instances/{ref}/agent/… and /agentoperations: a request for the agent in an instance becomes a
 // row, and the instance's node carries it out.
 #include <string>
+#include <utility>
 
 #include "node/api/resources.h"
 #include "node/base/uuid.h"
@@ -12,6 +13,13 @@
 
 namespace sf::api::agent_operations {
 namespace {
+
+/// Saves a statement. The router has just refreshed the cache to admit the caller, and the store
+/// checks the instance again under its lock.
+Result<Instance> ResolveFromCache(Context& api, Call call) {
+  if (store::Reading rows = api.rows.Read(); !rows.stale) call.rows = std::move(rows);
+  return instances::Resolve(api, call);
+}
 
 Result<AgentOperationView> Put(Context& api, const Call& call, const PutFileRequest& request) {
   const Instance instance = TRY(instances::Resolve(api, call));
@@ -26,6 +34,21 @@ Result<AgentOperationView> Get(Context& api, const Call& call, const GetFileRequ
 Result<AgentOperationView> Execute(Context& api, const Call& call, const ExecuteRequest& request) {
   const Instance instance = TRY(instances::Resolve(api, call));
   return View(TRY(control::ExecuteInGuest(api.control, instance, request.command_line)));
+}
+
+Result<AgentOperationView> Write(Context& api, const Call& call, const WriteFileRequest& request) {
+  const Instance instance = TRY(ResolveFromCache(api, call));
+  return View(TRY(control::WriteGuestFile(api.control, call.ToRequest(), instance, request)));
+}
+
+Result<AgentOperationView> Read(Context& api, const Call& call, const GetFileRequest& request) {
+  const Instance instance = TRY(ResolveFromCache(api, call));
+  return View(TRY(control::ReadGuestFile(api.control, instance, request.path)));
+}
+
+Result<AgentOperationView> Run(Context& api, const Call& call, const RunCommandRequest& request) {
+  const Instance instance = TRY(ResolveFromCache(api, call));
+  return View(TRY(control::RunInGuest(api.control, instance, request)));
 }
 
 Result<PasswordView> SetPassword(Context& api, const Call& call) {
@@ -60,6 +83,9 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kPutGuestFile, Put);
   table.Add(endpoints::kGetGuestFile, Get);
   table.Add(endpoints::kExecuteInGuest, Execute);
+  table.Add(endpoints::kWriteGuestFile, Write);
+  table.Add(endpoints::kReadGuestFile, Read);
+  table.Add(endpoints::kRunInGuest, Run);
   table.Add(endpoints::kSetPassword, SetPassword);
   table.Add(endpoints::kListAgentOperations, List);
   table.Add(endpoints::kGetAgentOperation, Show);

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "node/base/number.h"
+#include "node/base/text.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/password.h"
 #include "node/store/access/leftovers.h"
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::size_t kMaxGuestPath = 4096;
 constexpr std::size_t kMaxCommandLine = 64 << 10;
+constexpr int kPermissionBits = 0777;
 constexpr int kMostMode = 0177777;
 
 Result<void> CheckGuestArgument(const std::string& text, const char* field, std::size_t most) {
@@ -26,14 +28,13 @@ Result<void> CheckGuestArgument(const std::string& text, const char* field, std:
 /// Some clients send the number 33188 as a text, and people write "0644" or "755". Three digits
 /// above 511 are octal, because the decimal number would set the sticky bit of a file.
 std::optional<int> ModeInDigits(const std::string& text, std::vector<std::string>& warnings) {
-  constexpr int kPermissions = 0777;
   const auto decimal = ToNumber<int>(text);
   int octal = 0;
   const char* const end = text.data() + text.size();
   const bool may_be_octal = decimal && std::from_chars(text.data(), end, octal, 8).ptr == end;
   if (text.starts_with('0')) return may_be_octal ? std::optional(octal) : std::nullopt;
   if (!may_be_octal || text.size() > 4) return decimal;
-  if (text.size() == 3 && decimal > kPermissions) return octal;
+  if (text.size() == 3 && decimal > kPermissionBits) return octal;
   warnings.push_back(
       fmt::format("mode {0} is read as a decimal number; for an octal one, write 0{0}", text));
   return decimal;
@@ -61,9 +62,30 @@ Result<void> CheckAgentIsReady(const Instance& instance) {
                                               instance.uuid, instance.agent.state, why));
 }
 
+/// Unlike a put, a write has no clients that expect a 406, or a sticky bit for 644.
+Result<nlohmann::json> ReadModeToWrite(const nlohmann::json& given,
+                                       std::vector<std::string>& warnings) {
+  constexpr int kLikelyOctal = 999;
+  auto mode = ReadFileMode(given, warnings);
+  if (!mode) return InField("mode", Fail(Code::kInvalid, "{}", mode.error().message));
+  if (!given.is_number() || given <= kPermissionBits || given > kLikelyOctal) return mode;
+  return WrongField("mode", R"({0} is a decimal number; for an octal one, write "0{0}")",
+                    given.dump());
+}
+
+Result<std::string> ReadInlineBytes(const std::string& text, const std::string& field) {
+  auto bytes = DecodeBase64(text);
+  if (!bytes) return WrongField(field, "is not base64");
+  if (bytes->size() <= kMaxInlineBytes) return bytes;
+  return InField(
+      field, Fail(Code::kTooLarge, "{} is larger than {} KiB; upload it, and put it into a file",
+                  field, kMaxInlineBytes >> 10));
+}
+
 Result<AgentOperation> AskAgent(Context& context, const Instance& instance,
-                                const std::vector<nlohmann::json>& commands) {
-  AgentOperation made = TRY(context.store.agent_operations.Create(instance.uuid, commands));
+                                const std::vector<nlohmann::json>& commands,
+                                std::string_view input = {}) {
+  AgentOperation made = TRY(context.store.agent_operations.Create(instance.uuid, commands, input));
   context.wake(instance.node);
   return made;
 }
@@ -100,6 +122,36 @@ Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance
   TRY(CheckAgentIsReady(instance));
   TRY(CheckGuestArgument(command_line, "command_line", kMaxCommandLine));
   return AskAgent(context, instance, {ExecuteCommand(command_line)});
+}
+
+Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
+                                      const Instance& instance, const WriteFileRequest& wanted) {
+  TRY(CheckGuestArgument(wanted.path, "path", kMaxGuestPath));
+  const nlohmann::json mode = TRY(ReadModeToWrite(wanted.mode, request.warnings));
+  const std::string content = TRY(ReadInlineBytes(wanted.content.value_or(""), "content"));
+  TRY(context.store.nodes.CheckAllKnow(store::kInlineSchema));
+  TRY(CheckAgentIsReady(instance));
+  return AskAgent(context, instance,
+                  {WriteFileCommand(wanted.path, content.size()), ChmodCommand(wanted.path, mode)},
+                  content);
+}
+
+Result<AgentOperation> ReadGuestFile(Context& context, const Instance& instance,
+                                     const std::string& path) {
+  TRY(CheckGuestArgument(path, "path", kMaxGuestPath));
+  TRY(context.store.nodes.CheckAllKnow(store::kInlineSchema));
+  TRY(CheckAgentIsReady(instance));
+  return AskAgent(context, instance, {ReadFileCommand(path)});
+}
+
+Result<AgentOperation> RunInGuest(Context& context, const Instance& instance,
+                                  const RunCommandRequest& wanted) {
+  TRY(CheckGuestArgument(wanted.command_line, "command_line", kMaxCommandLine));
+  const std::string input = TRY(ReadInlineBytes(wanted.input, "stdin"));
+  TRY(context.store.nodes.CheckAllKnow(store::kInlineSchema));
+  TRY(CheckAgentIsReady(instance));
+  return AskAgent(context, instance,
+                  {RunLimitedCommand(wanted.command_line, input.size(), wanted.timeout_s)}, input);
 }
 
 Result<PasswordView> SetGuestPassword(Context& context, const Instance& instance) {

@@ -21,6 +21,17 @@ Result<AgentOperation> GetGuestFile(Context& context, const Instance& instance,
 Result<AgentOperation> ExecuteInGuest(Context& context, const Instance& instance,
                                       const std::string& command_line);
 
+// An older node would neither understand these three, nor erase their input.
+
+Result<AgentOperation> WriteGuestFile(Context& context, const Request& request,
+                                      const Instance& instance, const WriteFileRequest& wanted);
+
+Result<AgentOperation> ReadGuestFile(Context& context, const Instance& instance,
+                                     const std::string& path);
+
+Result<AgentOperation> RunInGuest(Context& context, const Instance& instance,
+                                  const RunCommandRequest& wanted);
+
 Result<PasswordView> SetGuestPassword(Context& context, const Instance& instance);
 
 /// Also ends an operation in progress. The guest may have run a part of it.

@@ -7,16 +7,22 @@
 #include "node/base/log.h"
 #include "node/base/pause.h"
 #include "node/base/test_point.h"
+#include "node/base/text_encoding.h"
+#include "node/types/error.h"
 
 namespace sf::reconcile {
 namespace {
 
 using nlohmann::json;
 
-/// Longer output than this is a blob, and not a part of the row.
-constexpr std::size_t kMaxInline = 10 * 1024;
 /// Retries, so that results are not lost if the database is away for a moment.
 constexpr int kMostAttempts = 60;
+
+/// Other output is a blob.
+bool FitsInRow(std::string_view output) {
+  constexpr std::size_t kMaxBytes = 10 * 1024;
+  return output.size() <= kMaxBytes && !FindBadUtf8(output);
+}
 
 }  // namespace
 
@@ -28,7 +34,7 @@ Result<std::unique_ptr<AgentRun>> AgentOperationJob::Begin(const AgentOperation&
   if (prepared) claimed = store_.agent_operations.Claim(operation.uuid);
   if (prepared && claimed) {
     TestPoint("agent", "claim");
-    return std::make_unique<AgentRun>(operation, *std::move(prepared));
+    return std::make_unique<AgentRun>(operation, *std::move(prepared), settings_.deadline);
   }
   const Error error = prepared ? claimed.error() : prepared.error();
   if (error.code == Code::kConflict) return Run();
@@ -41,23 +47,36 @@ Result<std::unique_ptr<AgentRun>> AgentOperationJob::Begin(const AgentOperation&
 
 Result<AgentRun::Files> AgentOperationJob::Prepare(const AgentOperation& operation,
                                                    const std::stop_token& stop) {
-  TRY(store_.agent_operations.BeginPreflight(operation.uuid));
   AgentRun::Files files;
   for (const BlobId& id : BlobsToPut(operation.commands)) {
+    TRY(store_.agent_operations.BeginPreflight(operation.uuid));
     files.to_put[id] = TRY(Bring(id, stop));
   }
+  if (HasInput(operation)) files.input = TRY(store_.agent_operations.Input(operation.uuid));
   files.fetched = blobs_.NewPart();
   files.most_bytes = settings_.most_bytes;
   const auto gets_file = [](const json& command) {
     return command.value("command", "") == "get-file";
   };
-  if (std::ranges::any_of(operation.commands, gets_file)) {
-    if (const auto room = TRY(store_.namespaces.RoomForAgentFiles(operation.name_space, 1)))
-      files.most_bytes = std::min(files.most_bytes, static_cast<std::uint64_t>(*room));
-  }
+  if (std::ranges::any_of(operation.commands, gets_file)) TRY(ApplyQuota(operation, files));
   files.reserve_bytes = shelf_.KeptFree();
   TestPoint("agent", "preflight");
   return files;
+}
+
+Result<void> AgentOperationJob::ApplyQuota(const AgentOperation& operation,
+                                           AgentRun::Files& files) {
+  const std::uint64_t exempt = ReadsInline(operation) ? kMaxInlineBytes : 0;
+  auto room = store_.namespaces.RoomForAgentFiles(operation.name_space, 1);
+  if (!room && room.error().reason == Reason::kQuotaExceeded && exempt > 0) room = 0;
+  const auto left = TRY(std::move(room));
+  if (!left || std::cmp_greater_equal(*left, files.most_bytes)) return {};
+  files.most_bytes = std::max(static_cast<std::uint64_t>(*left), exempt);
+  files.why_no_more = fmt::format(
+      ", and does not fit the disk quota of namespace {}, in which fetched files count for a day; "
+      "sf cp needs no quota",
+      operation.name_space);
+  return {};
 }
 
 Result<std::filesystem::path> AgentOperationJob::Bring(const BlobId& id,
@@ -97,16 +116,29 @@ void AgentOperationJob::Fail(const AgentOperation& operation, const std::string&
   if (!done) log::Warn("an operation goes on operation={} error={}", operation.uuid, message);
 }
 
-// Idempotent: the same content is stored only once.
 Result<void> AgentOperationJob::Keep(const AgentRun& run, double seconds) {
+  if (!ReadsInline(run.operation())) return KeepWithBlobs(run, seconds);
+  auto kept = KeepInline(run, seconds);
+  if (kept || (kept.error().code != Code::kTooLarge && kept.error().code != Code::kNoCapacity))
+    return kept;
+  TRY(store_.namespaces.RoomForAgentFiles(run.operation().name_space,
+                                          run.results().at("0").at("size")));
+  return KeepWithBlobs(run, seconds);
+}
+
+Result<void> AgentOperationJob::KeepInline(const AgentRun& run, double seconds) {
+  const std::string content = TRY(ReadWhole(run.files().fetched, kMaxInlineBytes));
+  return store_.agent_operations.Complete(run.operation(), run.results(), {}, seconds, content);
+}
+
+// Idempotent: the same content is stored only once.
+Result<void> AgentOperationJob::KeepWithBlobs(const AgentRun& run, double seconds) {
   std::vector<BlobId> blobs;
   json results = run.results();
   for (json& result : results) {
     for (const char* stream : {"stdout", "stderr"}) {
       const auto text = result.find(stream);
-      if (text == result.end() || text->get_ref<const std::string&>().size() <= kMaxInline) {
-        continue;
-      }
+      if (text == result.end() || FitsInRow(text->get_ref<const std::string&>())) continue;
       blobs.push_back(TRY(Record(TRY(blobs_.KeepBytes(text->get_ref<const std::string&>())))));
       result.erase(stream);
       result[std::string(stream) + "_blob"] = blobs.back().value;

@@ -25,7 +25,8 @@ class AgentOperationJob {
  public:
   struct Settings {
     NodeId self;
-    std::uint64_t most_bytes = 0;  ///< of a file, either way
+    std::uint64_t most_bytes = 0;     ///< of a file, either way
+    std::chrono::seconds deadline{};  ///< of an operation: until it begins, and until it ends
   };
 
   AgentOperationJob(Settings settings, store::Store& store, images::BlobFiles& blobs,
@@ -44,7 +45,10 @@ class AgentOperationJob {
  private:
   Result<AgentRun::Files> Prepare(const AgentOperation& operation, const std::stop_token& stop);
   Result<std::filesystem::path> Bring(const BlobId& id, const std::stop_token& stop);
+  Result<void> ApplyQuota(const AgentOperation& operation, AgentRun::Files& files);
   Result<void> Keep(const AgentRun& run, double seconds);
+  Result<void> KeepInline(const AgentRun& run, double seconds);
+  Result<void> KeepWithBlobs(const AgentRun& run, double seconds);
   Result<BlobId> Record(const images::BlobFile& file);
 
   const Settings settings_;

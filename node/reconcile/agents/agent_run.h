@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -15,6 +16,7 @@
 #include "node/base/file.h"
 #include "node/base/result.h"
 #include "node/model/agent_operation.h"
+#include "node/reconcile/agents/running_command.h"
 
 namespace sf::reconcile {
 
@@ -28,8 +30,10 @@ class AgentRun {
   /// Files that commands need, made before and removed after by the owner of the run.
   struct Files {
     std::map<BlobId, std::filesystem::path> to_put = {};
+    std::string input = {};              ///< for write-file or run
     std::filesystem::path fetched = {};  ///< what get-file writes to
     std::uint64_t most_bytes = 0;        ///< that it may write
+    std::string why_no_more = {};        ///< explains that limit
     std::uint64_t reserve_bytes = 0;     ///< of the disk, to be left alone
   };
   /// The way to the agent.
@@ -38,14 +42,19 @@ class AgentRun {
     std::function<bool()> has_room;  ///< for one packet more, now
   };
 
-  AgentRun(AgentOperation operation, Files files)
-      : operation_(std::move(operation)), files_(std::move(files)) {}
+  /// `deadline` limits the time of the run, and is the default time limit of a command.
+  AgentRun(AgentOperation operation, Files files, std::chrono::seconds deadline);
 
   /// Sends as much as possible now. Call first, and again whenever there is room. True: there is
   /// more, but other runs should have their turn.
   bool Go(const Line& line);
   /// Handles an answer, or the error in its place. Ignores answers to other requests.
   void Hear(const Result<nlohmann::json>& packet);
+  /// Call this every second, with the time since the run began.
+  void Tick(std::chrono::nanoseconds elapsed);
+  /// Returns the request to kill a command that is overdue, or whose run was stopped; but only
+  /// once.
+  std::optional<nlohmann::json> TakeKill();
 
   bool done() const { return error_ || at_ == operation_.commands.size(); }
   /// Ends the run with this reason. After that, nothing changes any more.
@@ -64,6 +73,7 @@ class AgentRun {
   std::string Unique() const { return fmt::format("{}:{}", operation_.uuid, at_); }
   Result<nlohmann::json> Begin();
   Result<nlohmann::json> NextChunk();
+  void HearRefusal(const nlohmann::json& packet);
   Result<void> HearAnswer(const nlohmann::json& packet);
   Result<void> HearExecuted(const nlohmann::json& packet);
   Result<void> HearChunk(const nlohmann::json& packet);
@@ -72,6 +82,7 @@ class AgentRun {
 
   const AgentOperation operation_;
   const Files files_;
+  const std::chrono::seconds deadline_;
   std::size_t at_ = 0;  ///< of the command under way
   bool asked_ = false;  ///< its first packet is sent
   std::optional<File> file_;
@@ -79,6 +90,9 @@ class AgentRun {
       put_at_;                 ///< how much of file_ is sent; none: all, or nothing to send
   std::uint64_t fetched_ = 0;  ///< bytes
   bool has_fetched_ = false;
+  std::optional<int> fetched_mode_;
+  std::optional<RunningCommand> command_;
+  std::string to_kill_;  ///< the id of that command, for as long as it may run
   nlohmann::json results_ = nlohmann::json::object();
   std::optional<std::string> error_;
 };

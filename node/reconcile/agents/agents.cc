@@ -75,9 +75,9 @@ Agents::Agents(Options options)
     : workers_(options.workers),
       store_(options.store),
       rows_(options.rows),
-      self_(options.settings.job.self),
+      self_(options.settings.self),
       deadline_(options.settings.deadline),
-      job_(std::move(options.settings.job), options.store, options.blobs, options.shelf),
+      job_(std::move(options.settings), options.store, options.blobs, options.shelf),
       looking_(loop_, options.workers, "agents", kLookTicks,
                [this] { return [this, found = Look()] { OnLooked(found); }; }) {
   loop_.Every(kTick, [this] { Sweep(); });
@@ -182,10 +182,10 @@ void Agents::Sweep() {
       session->boot.ReadConsole(session->console.Read(), now);
     session->boot.Tick(now);
     Record(*session);
-    if (session->run && now - session->run_began > deadline_) {
-      session->run->Stop(fmt::format("it was not done within {} s", deadline_.count()));
-      EndRun(*session);
-    }
+    if (!session->run) continue;
+    session->run->Tick(now - session->run_began);
+    SendKill(*session);
+    if (session->run->done()) EndRun(*session);
   }
   looking_.Tick();
 }
@@ -352,7 +352,14 @@ void Agents::Continue(Session& session) {
   });
 }
 
+// The agent also kills the command by itself: at its time limit, and if the connection breaks.
+void Agents::SendKill(Session& session) {
+  const auto kill = session.run->TakeKill();
+  if (kill && session.channel) (void)session.channel->Send(*kill);
+}
+
 void Agents::EndRun(Session& session) {
+  SendKill(session);
   const std::chrono::duration<double> took = Clock::now() - session.run_began;
   const auto run = std::make_shared<std::unique_ptr<AgentRun>>(std::move(session.run));
   const bool taken = Submit(session.id, [this, id = session.id, run, seconds = took.count()] {

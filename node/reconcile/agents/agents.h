@@ -58,18 +58,13 @@ class Agents {
   /// Maximum number of workers that copy files for operations at the same time.
   static constexpr std::size_t kWorkers = 4;
 
-  struct Settings {
-    AgentOperationJob::Settings job;
-    std::chrono::seconds deadline{};  ///< of an operation: until it begins, and until it ends
-  };
-
   struct Options {
     WorkerPool& workers;
     store::Store& store;
     store::CurrentPicture& rows;
     images::BlobFiles& blobs;
     BlobShelf& shelf;
-    Settings settings;
+    AgentOperationJob::Settings settings;
   };
 
   explicit Agents(Options options);
@@ -136,6 +131,7 @@ class Agents {
   void Begin(Session& session, const AgentOperation& operation);
   void OnBegun(const AgentOperation& operation, Result<std::unique_ptr<AgentRun>> run);
   void Continue(Session& session);
+  static void SendKill(Session& session);
   void EndRun(Session& session);
   void OnEnded(const InstanceId& id, const AgentOperationId& operation);
   /// Runs `job`, which may take long, on one of few workers. False: not now.

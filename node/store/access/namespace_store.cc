@@ -126,7 +126,8 @@ Result<void> DisownDeleted(Session& session, const NamespaceId& name) {
                                     table),
                         name));
   }
-  for (const char* const table : {"agent_operations", "agent_operation_blobs"})
+  for (const char* const table :
+       {"agent_operations", "agent_operation_blobs", "agent_inline_files"})
     TRY(session.Execute(fmt::format("UPDATE {} SET namespace = '' WHERE namespace = ?", table),
                         name));
   return {};

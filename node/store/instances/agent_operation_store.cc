@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/instances/agent_operation_store.h"
 
+#include <algorithm>
+
+#include "node/base/json_text.h"
+#include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/store/event_store.h"
 #include "node/store/key_ranges.h"
@@ -15,6 +19,34 @@ constexpr double kKeptSeconds = 86400;
 /// Per instance, whatever their age, so that no user can fill the database.
 constexpr int kMostKept = 200;
 constexpr std::string_view kUnfinished = "o.state IN ('queued', 'preflight', 'executing')";
+/// Every change of the state but that to preflight has these assignments.
+constexpr std::string_view kAdvance =
+    "o.input = NULL, o.version = o.version + 1, o.updated_at = UNIX_TIMESTAMP(NOW(6))";
+/// A smaller inline file counts with this size, which limits the rows of a namespace.
+constexpr std::size_t kLeastInlineBytes = 4096;
+/// Release 0.4 crashes on a command that it does not know, but refuses one with a missing blob. So
+/// new commands are stored with this blob, in case their node is downgraded while they wait.
+constexpr std::string_view kBlobOfNewCommand = "(this operation needs a newer node)";
+
+std::string CommandsToStore(json commands) {
+  for (json& command : commands) {
+    const std::string name = TextAt(command, "command");
+    if (name == "run" || name == "write-file") command["blob_uuid"] = kBlobOfNewCommand;
+  }
+  return commands.dump();
+}
+
+Result<AgentOperation> ReadOperation(const Row& row, std::size_t first_column = 0) {
+  AgentOperation operation = TRY(ReadRecord<AgentOperation>(row, first_column));
+  for (json& command : operation.commands) {
+    if (TextAt(command, "blob_uuid") == kBlobOfNewCommand) command.erase("blob_uuid");
+  }
+  return operation;
+}
+
+tl::unexpected<Error> HasEnded(const AgentOperationId& id) {
+  return Fail(Code::kConflict, "agent operation {} has ended", id);
+}
 
 Event EventOf(const AgentOperation& operation, std::string message) {
   json names = json::array();
@@ -40,6 +72,48 @@ Result<void> ForgetOldest(Session& session, const InstanceId& instance) {
   return {};
 }
 
+/// Returns the instance's namespace. Its row is the lock of its operations, so a deleted instance
+/// gets no new ones.
+Result<NamespaceId> LockReadyInstance(Session& session, const InstanceId& instance) {
+  const auto rows = TRY(session.Query(
+      "SELECT state, agent_state, namespace FROM instances WHERE uuid = ? FOR UPDATE", instance));
+  if (rows.empty()) return Fail(Code::kNotFound, "instance {} not found", instance);
+  if (rows[0].Text(0) != "created" || !rows[0].Text(1).starts_with("ready")) {
+    return Fail(Code::kInvalid, "instance {} is {}, and its agent {}", instance, rows[0].Text(0),
+                rows[0].Text(1));
+  }
+  return NamespaceId(rows[0].Text(2));
+}
+
+Result<void> MakeRoomForOperation(Session& session, const InstanceId& instance) {
+  const auto counts = TRY(session.Query(
+      fmt::format("SELECT COUNT(*), SUM({}) FROM agent_operations o WHERE o.instance_uuid = ?",
+                  kUnfinished),
+      instance));
+  if (counts.at(0).Integer(1) >= AgentOperationStore::kMostUnfinished) {
+    return Fail(Code::kNoCapacity,
+                "instance {} has {} agent operations waiting, which is the limit", instance,
+                AgentOperationStore::kMostUnfinished);
+  }
+  return counts[0].Integer(0) < kMostKept ? Result<void>() : ForgetOldest(session, instance);
+}
+
+// Operations that end at the same moment do not see each other, so each may add one file too many.
+Result<void> KeepInlineFile(Session& session, const AgentOperation& operation,
+                            std::string_view content) {
+  const std::size_t bytes = std::max(content.size(), kLeastInlineBytes);
+  const auto added = TRY(session.Execute(
+      "INSERT INTO agent_inline_files (operation_uuid, namespace, bytes, expires_at, content)"
+      " SELECT ?, ?, ?, UNIX_TIMESTAMP(NOW(6)) + ?, ? FROM (SELECT COALESCE(SUM(bytes), 0) AS bytes"
+      " FROM agent_inline_files WHERE namespace = ? AND expires_at > UNIX_TIMESTAMP(NOW(6))) kept"
+      " WHERE kept.bytes <= ?",
+      operation.uuid, operation.name_space, bytes, AgentOperationStore::kInlineSeconds,
+      EncodeBase64(content), operation.name_space,
+      AgentOperationStore::kInlineBytesOfNamespace - bytes));
+  if (added > 0) return {};
+  return Fail(Code::kNoCapacity, "namespace {} has too many inline files", operation.name_space);
+}
+
 Result<void> KeepBlob(Session& session, const AgentOperationId& id, const BlobId& blob) {
   // The lock prevents its removal until the reference to it is committed.
   const auto rows = TRY(session.Query("SELECT size FROM blobs WHERE uuid = ? FOR UPDATE", blob));
@@ -53,43 +127,21 @@ Result<void> KeepBlob(Session& session, const AgentOperationId& id, const BlobId
 
 }  // namespace
 
-Result<AgentOperation> AgentOperationStore::Create(const InstanceId& instance,
-                                                   const json& commands) {
+Result<AgentOperation> AgentOperationStore::Create(const InstanceId& instance, const json& commands,
+                                                   std::string_view input) {
   AgentOperation made;
   made.uuid = AgentOperationId(MakeUuid());
   made.instance = instance;
   made.commands = commands;
+  made.version = 1;
   TRY(database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(CheckReady(session, instance, made.name_space));
-    TRY(ForgetOldest(session, instance));
-    TRY(InsertAgentOperation(session, made));
+    made.name_space = TRY(LockReadyInstance(session, instance));
+    TRY(MakeRoomForOperation(session, instance));
+    TRY(InsertAgentOperation(session, made, input));
     for (const BlobId& blob : BlobsToPut(commands)) TRY(KeepBlob(session, made.uuid, blob));
     return events_.Add(session, EventOf(made, "agent operation requested"));
   }));
-  return Find(made.uuid);
-}
-
-Result<void> AgentOperationStore::CheckReady(Session& session, const InstanceId& instance,
-                                             NamespaceId& owner) const {
-  // The instance's row is the lock of its operations, so a deleted instance gets no new ones.
-  const auto rows =
-      TRY(session.Query("SELECT state, agent_state, namespace FROM instances WHERE uuid = ?"
-                        " FOR UPDATE",
-                        instance));
-  if (rows.empty()) return sf::Fail(Code::kNotFound, "instance {} not found", instance);
-  if (rows[0].Text(0) != "created" || !rows[0].Text(1).starts_with("ready")) {
-    return sf::Fail(Code::kInvalid, "instance {} is {}, and its agent {}", instance,
-                    rows[0].Text(0), rows[0].Text(1));
-  }
-  owner = NamespaceId(rows[0].Text(2));
-  const auto waiting = TRY(session.Query(
-      fmt::format("SELECT COUNT(*) FROM agent_operations o WHERE o.instance_uuid = ? AND {}",
-                  kUnfinished),
-      instance));
-  if (waiting.at(0).Integer(0) < kMostUnfinished) return {};
-  return sf::Fail(Code::kNoCapacity,
-                  "instance {} has {} agent operations waiting, which is the limit", instance,
-                  kMostUnfinished);
+  return made;
 }
 
 Result<std::vector<AgentOperation>> AgentOperationStore::Select(std::string_view where,
@@ -99,15 +151,28 @@ Result<std::vector<AgentOperation>> AgentOperationStore::Select(std::string_view
        TRY(database_.Query(fmt::format("SELECT {} FROM agent_operations o {} ORDER BY o.position",
                                        ColumnsOf<AgentOperation>("o"), where),
                            value))) {
-    found.push_back(TRY(ReadRecord<AgentOperation>(row)));
+    found.push_back(TRY(ReadOperation(row)));
   }
   return found;
 }
 
 Result<AgentOperation> AgentOperationStore::Find(const AgentOperationId& id) const {
-  auto found = TRY(Select("WHERE o.uuid = ?", id.value));
-  if (found.empty()) return sf::Fail(Code::kNotFound, "agent operation {} not found", id);
-  return std::move(found.front());
+  const auto rows = TRY(database_.Query(
+      fmt::format("SELECT f.content, {} FROM agent_operations o LEFT JOIN agent_inline_files f"
+                  " ON f.operation_uuid = o.uuid AND f.expires_at > UNIX_TIMESTAMP(NOW(6))"
+                  " WHERE o.uuid = ?",
+                  ColumnsOf<AgentOperation>("o")),
+      id));
+  if (rows.empty()) return sf::Fail(Code::kNotFound, "agent operation {} not found", id);
+  AgentOperation operation = TRY(ReadOperation(rows[0], 1));
+  if (!ReadsInline(operation) || !operation.results.contains("0")) return operation;
+  json& result = operation.results["0"];
+  if (!rows[0].IsNull(0)) {
+    result["content"] = rows[0].Text(0);
+  } else if (!result.contains("content_blob")) {
+    result["content_expired"] = true;
+  }
+  return operation;
 }
 
 Result<std::vector<AgentOperation>> AgentOperationStore::List(const InstanceId& instance,
@@ -138,29 +203,38 @@ Result<void> AgentOperationStore::BeginPreflight(const AgentOperationId& id) {
       "UPDATE agent_operations SET state = 'preflight', version = version + 1,"
       " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND state IN ('queued', 'preflight')",
       id));
-  if (changed == 0) return sf::Fail(Code::kConflict, "agent operation {} has ended", id);
+  if (changed == 0) return HasEnded(id);
   return {};
 }
 
+Result<std::string> AgentOperationStore::Input(const AgentOperationId& id) const {
+  const auto rows = TRY(database_.Query(
+      "SELECT input FROM agent_operations WHERE uuid = ? AND input IS NOT NULL", id));
+  if (rows.empty()) return HasEnded(id);
+  return DecodeBase64(rows[0].Text(0));
+}
+
 Result<void> AgentOperationStore::Claim(const AgentOperationId& id) {
-  const auto changed = TRY(database_.Execute(
-      "UPDATE agent_operations SET state = 'executing', version = version + 1,"
-      " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND state = 'preflight'",
-      id));
-  if (changed == 0) return sf::Fail(Code::kConflict, "agent operation {} has ended", id);
+  const auto changed =
+      TRY(database_.Execute(fmt::format("UPDATE agent_operations o SET o.state = 'executing', {}"
+                                        " WHERE o.uuid = ? AND o.state IN ('queued', 'preflight')",
+                                        kAdvance),
+                            id));
+  if (changed == 0) return HasEnded(id);
   return {};
 }
 
 Result<void> AgentOperationStore::Complete(const AgentOperation& operation, const json& results,
-                                           const std::vector<BlobId>& blobs, double seconds) {
+                                           const std::vector<BlobId>& blobs, double seconds,
+                                           const std::optional<std::string>& inline_file) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const auto changed = TRY(session.Execute(
-        "UPDATE agent_operations SET state = 'complete', results = ?, version = version + 1,"
-        " updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE uuid = ? AND state = 'executing'",
+        fmt::format("UPDATE agent_operations o SET o.state = 'complete', o.results = ?, {}"
+                    " WHERE o.uuid = ? AND o.state = 'executing'",
+                    kAdvance),
         results.dump(-1, ' ', false, json::error_handler_t::replace), operation.uuid));
-    if (changed == 0) {
-      return sf::Fail(Code::kConflict, "agent operation {} has ended", operation.uuid);
-    }
+    if (changed == 0) return HasEnded(operation.uuid);
+    if (inline_file) TRY(KeepInlineFile(session, operation, *inline_file));
     for (const BlobId& blob : blobs) TRY(KeepBlob(session, operation.uuid, blob));
     Event event = EventOf(operation, "agent operation complete");
     if (const std::string hash = PasswordSetBy(operation, results); !hash.empty()) {
@@ -179,10 +253,9 @@ Result<void> AgentOperationStore::Fail(const AgentOperation& operation,
                                        const std::string& message) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const auto changed = TRY(session.Execute(
-        fmt::format("UPDATE agent_operations o SET o.state = 'error', o.error_message = ?,"
-                    " o.version = o.version + 1, o.updated_at = UNIX_TIMESTAMP(NOW(6))"
+        fmt::format("UPDATE agent_operations o SET o.state = 'error', o.error_message = ?, {}"
                     " WHERE o.uuid = ? AND {}",
-                    kUnfinished),
+                    kAdvance, kUnfinished),
         Storable(message), operation.uuid));
     if (changed == 0) return {};
     return events_.Add(session, EventOf(operation, "agent operation failed: " + message));
@@ -190,22 +263,21 @@ Result<void> AgentOperationStore::Fail(const AgentOperation& operation,
 }
 
 Result<void> AgentOperationStore::Delete(const AgentOperationId& id) {
-  TRY(
-      database_.Execute("UPDATE agent_operations SET state = 'deleted', version = version + 1,"
-                        " updated_at = UNIX_TIMESTAMP(NOW(6))"
-                        " WHERE uuid = ? AND state <> 'deleted'",
+  TRY(database_.Execute(fmt::format("UPDATE agent_operations o SET o.state = 'deleted', {}"
+                                    " WHERE o.uuid = ? AND o.state <> 'deleted'",
+                                    kAdvance),
                         id));
+  TRY(database_.Execute("DELETE FROM agent_inline_files WHERE operation_uuid = ?", id));
   return {};
 }
 
 Result<std::int64_t> AgentOperationStore::Reap(int limit) {
-  TRY(database_.Execute(fmt::format("UPDATE agent_operations o SET o.state = 'error',"
-                                    " o.error_message = 'its instance''s node did not come to it',"
-                                    " o.version = o.version + 1,"
-                                    " o.updated_at = UNIX_TIMESTAMP(NOW(6)) WHERE {}"
-                                    " AND o.created_at < UNIX_TIMESTAMP(NOW(6)) - ?",
-                                    kUnfinished),
-                        kKeptSeconds));
+  TRY(database_.Execute(
+      fmt::format("UPDATE agent_operations o SET o.state = 'error',"
+                  " o.error_message = 'its instance''s node did not come to it', {}"
+                  " WHERE {} AND o.created_at < UNIX_TIMESTAMP(NOW(6)) - ?",
+                  kAdvance, kUnfinished),
+      kKeptSeconds));
   const auto removed =
       TRY(database_.Execute("DELETE FROM agent_operations"
                             " WHERE state IN ('complete', 'error', 'deleted')"
@@ -225,6 +297,11 @@ Result<std::int64_t> AgentOperationStore::Reap(int limit) {
   return removed;
 }
 
+Result<std::int64_t> AgentOperationStore::ReapInlineFiles(int limit) {
+  return database_.Execute(
+      "DELETE FROM agent_inline_files WHERE expires_at <= UNIX_TIMESTAMP(NOW(6)) LIMIT ?", limit);
+}
+
 Result<std::int64_t> AgentOperationStore::CountOlderFiles(int limit) {
   return database_.Execute(
       "UPDATE agent_operation_blobs r SET r.namespace ="
@@ -234,23 +311,23 @@ Result<std::int64_t> AgentOperationStore::CountOlderFiles(int limit) {
       limit);
 }
 
-Result<void> InsertAgentOperation(Session& session, const AgentOperation& operation) {
+Result<void> InsertAgentOperation(Session& session, const AgentOperation& operation,
+                                  std::string_view input) {
   TRY(session.Execute(
-      "INSERT INTO agent_operations (uuid, namespace, instance_uuid, state,"
-      " commands, results, error_message, created_at, updated_at) VALUES"
-      " (?, ?, ?, 'queued', ?, '{}', '', UNIX_TIMESTAMP(NOW(6)),"
-      " UNIX_TIMESTAMP(NOW(6)))",
-      operation.uuid, operation.name_space, operation.instance, operation.commands.dump()));
+      "INSERT INTO agent_operations (uuid, namespace, instance_uuid, state, commands, input,"
+      " results, error_message, created_at, updated_at) VALUES (?, ?, ?, 'queued', ?, ?, '{}', '',"
+      " UNIX_TIMESTAMP(NOW(6)), UNIX_TIMESTAMP(NOW(6)))",
+      operation.uuid, operation.name_space, operation.instance, CommandsToStore(operation.commands),
+      input.empty() ? Parameter(nullptr) : Parameter(EncodeBase64(input))));
   return {};
 }
 
 Result<void> EndAgentOperations(Session& session, const InstanceId& instance,
                                 std::string_view message) {
   TRY(session.Execute(
-      fmt::format("UPDATE agent_operations o SET o.state = 'error', o.error_message = ?,"
-                  " o.version = o.version + 1, o.updated_at = UNIX_TIMESTAMP(NOW(6))"
+      fmt::format("UPDATE agent_operations o SET o.state = 'error', o.error_message = ?, {}"
                   " WHERE o.instance_uuid = ? AND {}",
-                  kUnfinished),
+                  kAdvance, kUnfinished),
       message, instance));
   return {};
 }

@@ -35,6 +35,36 @@ inline constexpr Endpoint<ExecuteRequest, AgentOperationView> kExecuteInGuest = 
      .errors = {507},
      .can_wait = true}};
 
+inline constexpr Endpoint<WriteFileRequest, AgentOperationView> kWriteGuestFile = {
+    {.id = "writeGuestFile",
+     .method = kPost,
+     .path = "/instances/{ref}/agent/write",
+     .summary = "Have the agent write a file of up to 64 KiB. It needs no upload and no quota. "
+                "The content is never returned.",
+     .errors = {409, 413, 507},
+     .can_wait = true}};
+
+inline constexpr Endpoint<GetFileRequest, AgentOperationView> kReadGuestFile = {
+    {.id = "readGuestFile",
+     .method = kPost,
+     .path = "/instances/{ref}/agent/read",
+     .summary = "Have the agent read a file. For five minutes, the result has its content in "
+                "base64, and then content_expired. It has a content_blob instead if the file is "
+                "larger than 64 KiB, or the namespace has read 16 MiB in that time.",
+     .errors = {409, 507},
+     .can_wait = true}};
+
+inline constexpr Endpoint<RunCommandRequest, AgentOperationView> kRunInGuest = {
+    {.id = "runInGuest",
+     .method = kPost,
+     .path = "/instances/{ref}/agent/run",
+     .summary = "Have the agent run a shell command with input and a time limit. The command is "
+                "killed at that limit, or when the operation is deleted. The result is that of "
+                "execute, with timed_out, stdout_truncated and stderr_truncated. Output that is "
+                "not UTF-8 is a blob, too.",
+     .errors = {409, 413, 507},
+     .can_wait = true}};
+
 inline constexpr Endpoint<Empty, PasswordView> kSetPassword = {
     {.id = "setPassword",
      .method = kPost,
@@ -61,6 +91,7 @@ inline constexpr Endpoint<Empty, AgentOperationView> kDeleteAgentOperation = {
     {.id = "deleteAgentOperation",
      .method = kDelete,
      .path = "/agentoperations/{uuid}",
-     .summary = "Cancel or delete an agent operation. A command that has begun may still finish."}};
+     .summary = "Cancel or delete an agent operation. This kills the command of a run. Any other "
+                "command that has begun may still finish."}};
 
 }  // namespace sf::endpoints

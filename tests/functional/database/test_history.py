@@ -53,7 +53,7 @@ class History(unittest.TestCase):
                                   f"UPDATE {table} SET changed_at = '2020-01-01' WHERE state = 'deleted'")
             record("delete", self.tenant.delete, record("create", self.tenant.create))
             instance = record("take", take)
-            for step in (self.tenant.put, self.tenant.execute, self.tenant.get):
+            for step in (self.tenant.put, self.tenant.execute, self.tenant.get, self.tenant.write, self.tenant.read):
                 record(step.__name__, step, instance)
             record("list of images", self.tenant.client.call, "GET", "/images?all=true")
             self.tenant.delete(instance)

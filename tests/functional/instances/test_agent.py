@@ -2,6 +2,7 @@
 """Agents in guests: their state and their operations, requested from nodes that do not host them.
 The guest is a real one, with an agent of its own (tests/guests/agent.cc)."""
 
+import base64
 import contextlib
 import hashlib
 import os
@@ -119,6 +120,16 @@ class Agent(ThreeNodes):
         events = [event["message"] for event in self.asked.events(self.uuid)]
         self.assertIn("agent operation complete", events)
 
+    def test_a_command_gets_input_and_is_killed_at_its_time_limit_or_with_its_operation(self):
+        data = os.urandom(65536)
+        done = self.ended(self.ask("run", command_line="cat", stdin=base64.b64encode(data).decode()))["results"]["0"]
+        self.assertEqual((0, data), (done["return-code"], self.blob(done["stdout_blob"])))
+        done = self.ended(self.ask("run", command_line="echo begun; sleep 901 & sleep 901", timeout=3))["results"]["0"]
+        self.assertEqual((True, 137, "begun\n"), (done["timed_out"], done["return-code"], done["stdout"]))
+        deleted = self.ended(self.ask("run", command_line="sleep 902 & sleep 902"), ["executing"])
+        self.third.call("DELETE", f"/agentoperations/{deleted['uuid']}")
+        wait_for(lambda: self.execute("pidof sleep")["stdout"] == "", 10, "the commands have ended")
+
     def test_long_output_is_a_blob(self):
         done = self.execute("i=0; while [ $i -lt 4000 ]; do echo line $i; i=$((i+1)); done")
         self.assertNotIn("stdout", done)
@@ -155,6 +166,9 @@ class Agent(ThreeNodes):
         blob = self.upload(b"x" * 4096)
         failed = self.ended(self.ask("put", blob_uuid=blob, path="/none/x", mode=420), ["error"])
         self.assertEqual("put-blob: cannot write /none/x", failed["error_message"])
+        self.execute("mkdir /tmp/full && mount -t tmpfs -o size=4k tmpfs /tmp/full && echo >/tmp/full/first")
+        failed = self.ended(self.ask("put", blob_uuid=blob, path="/tmp/full/x", mode=420), ["error"])
+        self.assertEqual("put-blob: cannot write all of /tmp/full/x; is the disk full?", failed["error_message"])
         disk = self.asked.call("POST", f"/instances/{self.uuid}/snapshot")["vda"]["blob_uuid"]
         wait_for(lambda: self.third.call("GET", f"/instances/{self.uuid}/snapshot")[0]["state"]
                  == "created", 60, "there is a blob larger than an upload", self.nodes[0].tail)

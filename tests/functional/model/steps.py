@@ -15,6 +15,7 @@ from support.pci import CARD
 WITHOUT_STEP = {
     "needs a guest with an agent, a console or a screen: test_agent, test_streams": (
         "POST /instances/{ref}/agent/execute", "POST /instances/{ref}/agent/get", "POST /instances/{ref}/agent/put",
+        "POST /instances/{ref}/agent/run", "POST /instances/{ref}/agent/read", "POST /instances/{ref}/agent/write",
         "DELETE /agentoperations/{uuid}", "POST /instances/{ref}/ticket", "DELETE /instances/{ref}/consoledata",
         "POST /instances/{ref}/password"),
     "libvirt's test driver cannot do it: test_lifecycle": (

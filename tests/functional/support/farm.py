@@ -25,7 +25,7 @@ def uuid_of(kind: str, number: str) -> str:
 
 
 class Tenant:
-    """Makes the requests of node/package/examples/sandbox.py. It has a quota, a NAT network and a warm pool."""
+    """Runs jobs whose files are blobs. It has a quota, a NAT network and a warm pool."""
 
     def __init__(self, nodes: list[Node], images: ImageServer, directory: pathlib.Path) -> None:
         self.nodes = {node.name: node for node in nodes}
@@ -95,6 +95,15 @@ class Tenant:
         result = self.finish(self.client.call("POST", f"/instances/{instance}/agent/get",
                                               {"path": f"{self.directory}/out"}))
         assert self.client.call("GET", f"/blobs/{result['content_blob']}/data") == (self.directory / "out").read_text()
+
+    def write(self, instance: str) -> None:
+        self.finish(self.client.call("POST", f"/instances/{instance}/agent/write", {
+            "content": "aW5saW5l", "path": f"{self.directory}/in", "mode": "0644"}))
+
+    def read(self, instance: str) -> None:
+        result = self.finish(self.client.call("POST", f"/instances/{instance}/agent/read",
+                                              {"path": f"{self.directory}/in"}))
+        assert result["content"] == "aW5saW5l", result
 
     def delete(self, instance: str) -> None:
         self.client.call("DELETE", f"/instances/{instance}?wait=100")

@@ -26,8 +26,10 @@ struct RunBed {
     REQUIRE(WriteWhole(directory / "source", to_put, Readable::kByAll, Durability::kOrdinary));
     run = std::make_unique<AgentRun>(operation,
                                      AgentRun::Files{.to_put = {{blob, directory / "source"}},
+                                                     .input = to_put,
                                                      .fetched = directory / "fetched",
-                                                     .most_bytes = most});
+                                                     .most_bytes = most},
+                                     std::chrono::seconds(100));
   }
   /// The packets that it sends now.
   std::vector<json> Go() {
@@ -202,6 +204,102 @@ TEST_CASE("AgentRun: a stopped run stays stopped") {
   CHECK(bed.Error() == "execute: the instance is gone");
   CHECK(bed.run->results().empty());
   CHECK(bed.Go().empty());
+}
+
+json RunFor(std::optional<std::int64_t> seconds) {
+  return json::array({RunLimitedCommand("cat", 2, seconds)});
+}
+
+json RunResponse(json fields) {
+  fields.update({{"command", "run-response"}, {"unique", "op:0"}});
+  return fields;
+}
+
+const json kKillOfRun = {{"command", "kill"}, {"unique", "op:0"}};
+
+TEST_CASE("AgentRun: a command gets its input, and its output arrives in pieces") {
+  RunBed bed(RunFor(std::nullopt), "hi");
+  const auto said = bed.Go();
+  REQUIRE(said.size() == 1);
+  CHECK(said[0]["stdin"] == "aGk=");
+  CHECK(said[0]["timeout"] == 100);
+  bed.Hear(RunResponse({{"stdout", "aGVs"}}));
+  bed.Hear(RunResponse({{"return-code", 0}, {"killed", false}}));
+  bed.Hear(RunResponse({{"stdout", "bG8="}}));
+  CHECK_FALSE(bed.run->done());
+  bed.Hear(RunResponse({{"done", true}}));
+  CHECK(bed.run->results()["0"] == json{{"command-line", "cat"},
+                                        {"result", true},
+                                        {"return-code", 0},
+                                        {"timed_out", false},
+                                        {"stdout", "hello"},
+                                        {"stdout_truncated", false},
+                                        {"stderr", ""},
+                                        {"stderr_truncated", false}});
+  CHECK_FALSE(bed.run->TakeKill());
+}
+
+TEST_CASE("AgentRun: the time limit holds if the agent ignores it, or reads nothing") {
+  using namespace std::chrono_literals;
+  const bool reads = GENERATE(true, false);
+  RunBed bed(RunFor(5));
+  bed.room = reads;
+  bed.Go();
+  bed.Hear(RunResponse({{"stdout", "aGk="}}));
+  bed.run->Tick(4s);
+  CHECK_FALSE(bed.run->TakeKill());
+  bed.run->Tick(5s);
+  CHECK((bed.run->TakeKill() == std::optional(kKillOfRun)) == reads);
+  CHECK_FALSE(bed.run->TakeKill());
+  CHECK_FALSE(bed.run->done());
+  bed.run->Tick(15s);
+  const json& result = bed.run->results().at("0");
+  CHECK(result["timed_out"] == true);
+  CHECK(result["return-code"].is_null());
+  CHECK(result["stdout"] == (reads ? "hi" : ""));
+  CHECK(result["stdout_truncated"] == true);
+}
+
+TEST_CASE("AgentRun: the node cuts the output that an agent does not") {
+  RunBed bed(RunFor(5));
+  bed.Go();
+  const json zeros = RunResponse({{"stderr", std::string(std::size_t{4} << 20, 'A')}});
+  for (int packet = 0; packet < 3; ++packet) bed.Hear(zeros);
+  bed.Hear(RunResponse({{"return-code", 7}, {"done", true}}));
+  const json& result = bed.run->results().at("0");
+  CHECK(result["stderr"].get_ref<const std::string&>().size() == std::size_t{8} << 20);
+  CHECK(result["stderr_truncated"] == true);
+  CHECK(result["return-code"] == 7);
+}
+
+TEST_CASE("AgentRun: a command keeps its exit status if only its output is late") {
+  RunBed bed(RunFor(5));
+  bed.Go();
+  bed.Hear(RunResponse({{"return-code", 3}}));
+  bed.run->Tick(std::chrono::seconds(15));
+  const json& result = bed.run->results().at("0");
+  CHECK(result["return-code"] == 3);
+  CHECK(result["timed_out"] == false);
+  CHECK(result["stdout_truncated"] == true);
+}
+
+TEST_CASE("AgentRun: a stopped command is killed, unless it has never started") {
+  RunBed stopped(RunFor(5));
+  stopped.Go();
+  stopped.run->Stop("it was deleted");
+  CHECK(stopped.run->TakeKill().value() == kKillOfRun);
+
+  RunBed older(RunFor(5));
+  older.Go();
+  older.Hear({{"command", "unknown-command"}, {"message", "run is unknown"}});
+  CHECK(older.Error().starts_with("run: the agent in this guest is too old"));
+  CHECK_FALSE(older.run->TakeKill());
+
+  RunBed endless(RunFor(101));
+  CHECK(endless.Go().empty());
+  CHECK(endless.Error() ==
+        "run: the time limit of 101 s exceeds the node's AGENT_DEADLINE of 100 s");
+  CHECK_FALSE(endless.run->TakeKill());
 }
 
 TEST_CASE("IsSymbolicMode: accepts the same modes as chmod(1)") {
