@@ -55,6 +55,9 @@ sf_library(sf_cli
   ssh/ssh_hosts.cc
   ssh/ssh_keys.cc
   verbs/agent.cc
+  verbs/agent_execute.cc
+  verbs/agent_files.cc
+  verbs/agent_wait.cc
   verbs/apply.cc
   verbs/artifact.cc
   verbs/blob.cc

@@ -46,10 +46,10 @@ void WarnOfOtherDisks(const ArtifactView& artifact, const std::filesystem::path&
 
 }  // namespace
 
-Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::string& path,
-                       std::uint64_t total) {
+Result<void> WriteDownload(const ByteSource& content, const std::string& path, unsigned mode,
+                           std::uint64_t total) {
   if (path == "-") {
-    return client.Fetch(blob, [](std::string_view bytes) -> Result<void> {
+    return content([](std::string_view bytes) -> Result<void> {
       if (bytes.empty() || std::fwrite(bytes.data(), bytes.size(), 1, stdout) == 1) return {};
       return Fail(Code::kInternal, "standard output: {}", std::strerror(errno));
     });
@@ -62,7 +62,7 @@ Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::st
   TRY(check_free());
   Progress progress;
   const HeldInterruption held("deleting the part that was downloaded");
-  PendingFile file = TRY(AsInvalid(PendingFile::Create(path, 0666)));
+  PendingFile file = TRY(AsInvalid(PendingFile::Create(path, mode)));
   std::uint64_t done = 0;
   const auto append = [&](std::string_view bytes) -> Result<void> {
     TRY(HeldInterruption::Check());
@@ -70,9 +70,13 @@ Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::st
     progress.ShowBytes("downloading " + path, done, total);
     return AsInvalid(file.Append(bytes));
   };
-  TRY(client.Fetch(blob, append));
+  TRY(content(append));
   TRY(check_free());
   return AsInvalid(file.Commit());
+}
+
+ByteSource BytesOfBlob(ApiClient& client, std::string blob) {
+  return [&client, uuid = std::move(blob)](const auto& sink) { return client.Fetch(uuid, sink); };
 }
 
 Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::path path) {
@@ -81,7 +85,8 @@ Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::pat
   if (path == "-" && blob.depends_on)
     return Fail(Code::kInvalid, "a thin snapshot has several files: name a file or a directory");
   for (;;) {
-    TRY(WriteBlob(client, blob.uuid, path, static_cast<std::uint64_t>(blob.size)));
+    TRY(WriteDownload(BytesOfBlob(client, blob.uuid), path, 0666,
+                      static_cast<std::uint64_t>(blob.size)));
     if (!blob.depends_on) return {};
     // A thin snapshot refers to the file below it by its UUID.
     path.replace_filename(*blob.depends_on);

@@ -7,16 +7,19 @@
 
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
+#include "node/cli/files/file_tree.h"
 #include "node/types/artifact.h"
 
 namespace sf::cli {
 
-/// Writes a blob to a file that must not exist yet, and shows the progress of `total` bytes (0:
-/// unknown). The file appears only when it is whole. "-" is standard output.
-Result<void> WriteBlob(ApiClient& client, const std::string& blob, const std::string& path,
-                       std::uint64_t total = 0);
+/// Writes a file that must not exist yet, and shows the progress of `total` bytes (0: unknown). The
+/// file appears only when it is whole. The umask applies to `mode`. "-" is standard output.
+Result<void> WriteDownload(const ByteSource& content, const std::string& path, unsigned mode,
+                           std::uint64_t total = 0);
 
-/// Does the same for a file or a folder. Also writes the files that a thin snapshot needs, beside
+ByteSource BytesOfBlob(ApiClient& client, std::string blob);
+
+/// Writes a blob to a file or a folder. Also writes the files that a thin snapshot needs, beside
 /// it.
 Result<void> DownloadBlob(ApiClient& client, BlobView blob, std::filesystem::path path);
 

@@ -74,6 +74,17 @@ class Debian13(DebianTest):
     def test_the_agent_runs_commands_and_copies_files(self):
         self.check_agent("box")
 
+    @slow
+    def test_a_command_gets_input_and_is_killed_at_its_time_limit_or_by_ctrl_c(self):
+        self.assertEqual("42\nbegun\n124\n130\nnone\n", self.shell("""
+            echo 'print(6 * 7)' | sf instance execute --stdin --timeout 10m box python3 -
+            sf instance execute --timeout 20s box 'echo begun; sleep 901 & sleep 901' 2>/dev/null || echo $?
+            env --default-signal=INT sf instance execute --timeout 1h box 'sleep 902 & sleep 902' 2>/dev/null &
+            for i in $(seq 600); do sf instance operations box | grep -q executing && break; sleep 0.2; done
+            kill -INT $!; wait $! || echo $?
+            sf instance execute box 'for i in $(seq 60); do pgrep -x sleep >/dev/null || exec echo none; sleep 1; done'
+            """))
+
     def test_the_agent_outlives_a_lack_of_memory_and_refuses_a_restart(self):
         self.assertEqual("137\nactive\n", self.shell("""sf instance execute box 'exec 2>/dev/null
             systemctl set-property --runtime sf-guest-agent MemoryMax=80M; tail /dev/zero; echo $?

@@ -9,8 +9,9 @@ import subprocess
 import tempfile
 import unittest
 
-from support import disk_images
+from support import disk_images, farm
 from support.cluster import SF, SYSTEM_KEY, cluster
+from support.sf_program import REFUSED, SfCommands
 from support.three_nodes import ThreeNodes
 
 RELEASED = pathlib.Path(os.environ.get("SF_RELEASED", "")) / "usr/bin"
@@ -78,3 +79,47 @@ class ReleasedPrograms(ThreeNodes):
             self.assertEqual(0, status, said)
             for program in (old_sf, SF):
                 self.assertEqual("nothing to change\n", self.succeed(program, "apply", "-", "--dry-run", lab=lab))
+
+
+@unittest.skipUnless("SF_RELEASED" in os.environ, "a slow variant: tests/run --only upgrade")
+class ReleasedAgentOperations(SfCommands, ThreeNodes):
+    prefix, port = "operations", 18410
+    hosts = ("h1",)
+    options = farm.OPTIONS
+
+    @classmethod
+    def make(cls, host, name):
+        node = super().make(host, name)
+        node.program = RELEASED / "sf-node"
+        return node
+
+    def restart_as(self, program):
+        self.node.stop()
+        self.node.program = program
+        self.node.start()
+
+    def test_files_pass_and_nothing_new_is_ignored_also_after_a_downgrade(self):
+        self.node, = self.nodes
+        if " 0.4." not in self.node.tool("--version").stdout:
+            self.skipTest("new work is tested beside 0.4 only")
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        tenant = farm.Tenant(self.nodes, cluster().images, directory)
+        self.client, box = tenant.client, tenant.create()
+        tenant.agents.start(self.node, box)
+        (directory / "source").write_text("private")
+        (directory / "source").chmod(0o600)
+        self.sf("instance", "upload", box, directory / "source", directory / "inside")
+        self.sf("instance", "download", box, directory / "inside", directory / "back")
+        self.assertEqual(("private", 0o100600), ((directory / "back").read_text(), (directory / "back").stat().st_mode))
+        command = f"touch {directory}/ran"
+        self.assertIn("older release", self.fails(REFUSED, "instance", "execute", "--timeout", "5s", box, command))
+
+        # Without its agent, the instance stays ready, and operations wait.
+        self.restart_as("node/sf-node")
+        waiting = self.client.call("POST", f"/instances/{box}/agent/run", {"command_line": command})
+        self.restart_as(RELEASED / "sf-node")
+        (self.node.folder(box) / "sf-agent.sock").unlink()
+        tenant.agents.start(self.node, box)
+        ended = self.client.call("GET", f"/agentoperations/{waiting['uuid']}?wait=100")
+        self.assertIn("needs a newer node", ended["error_message"])
+        self.assertFalse((directory / "ran").exists())

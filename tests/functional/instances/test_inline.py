@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Inline files, input and time limits, in the API and in sf. The real agent runs on a socket, without a guest."""
+
+import base64
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+from unittest import TestCase, mock
+
+from support.client import DEADLINE
+from support.cluster import SF, Node, cluster, slow, wait_for
+from support.farm import OPTIONS, TENANT, Tenant
+from support.sf_program import NOT_READY, REFUSED, USAGE, SfCommands
+
+LIMIT = 64 << 10
+
+
+def encoded(data: bytes) -> str:
+    return base64.b64encode(data).decode()
+
+
+class Inline(SfCommands, TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.node = Node(cluster().bed, "h4", name="inline", port=14680, storage="/srv/inline", **OPTIONS)
+        cluster().nodes.append(cls.node)
+        cls.node.bootstrap()
+        cls.node.start()
+        cls.addClassCleanup(lambda: cls.node.tool("clear-host").check_returncode())
+        cls.addClassCleanup(cls.node.stop)
+        cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.tenant = Tenant([cls.node], cluster().images, cls.directory)
+        cls.client = cls.tenant.client
+        cls.box = cls.tenant.create()
+        cls.tenant.agents.start(cls.node, cls.box)
+
+    def setUp(self) -> None:
+        self.files = pathlib.Path(tempfile.mkdtemp(dir=self.directory))
+
+    def ask(self, action: str, **body: object) -> dict:
+        return self.client.call("POST", f"/instances/{self.box}/agent/{action}?wait=100", body)
+
+    def result(self, action: str, **body: object) -> dict:
+        operation = self.ask(action, **body)
+        self.assertEqual("complete", operation["state"], operation)
+        return operation["results"]["0"]
+
+    def sql(self, statement: str) -> list[list[str]]:
+        return self.node.bed.sql(self.node.database, statement)
+
+    def limit_disk(self, gigabytes: int) -> None:
+        path = f"/auth/namespaces/{TENANT}/limits"
+        self.node.client().call("PUT", path, {"disk": gigabytes})
+        self.addCleanup(self.node.client().call, "PUT", path, {"disk": 1000})
+
+    def add_older_node(self) -> None:
+        self.sql("INSERT INTO nodes (name, ip, fqdn, zone, software, state, heartbeat, cpu_limit, memory_limit_mb,"
+                 " disk_limit_gb, knows_schema) VALUES ('older', '192.0.2.9', '', '', '', 'stopped', 0, 0, 0, 0, 44)")
+        self.addCleanup(self.sql, "DELETE FROM nodes WHERE name = 'older'")
+
+    def test_files_of_any_bytes_need_no_blob_and_no_quota(self) -> None:
+        self.limit_disk(0)
+        blobs = self.sql("SELECT COUNT(*) FROM blobs")
+        path = self.files / "größe"
+        for data in (b"", b"\0\xff\r\n", os.urandom(LIMIT)):
+            written = self.ask("write", path=str(path), content=encoded(data), mode="0640")
+            self.assertEqual([{"command": "write-file", "path": str(path), "input_size": len(data)},
+                              {"command": "chmod", "path": str(path), "mode": 0o640}], written["commands"])
+            self.assertEqual(data, path.read_bytes())
+            self.assertEqual({"path": str(path), "size": len(data), "mode": 0o640, "content": encoded(data)},
+                             self.result("read", path=str(path)))
+        self.assertEqual(blobs, self.sql("SELECT COUNT(*) FROM blobs"))
+        self.assertEqual([["0"]], self.sql("SELECT COUNT(input) FROM agent_operations"))
+        path.write_bytes(bytes(LIMIT + 1))
+        self.assertIn("does not fit the disk quota", self.ask("read", path=str(path))["error_message"])
+        self.assertIn("needs free disk quota", self.fails(REFUSED, "instance", "upload", self.box, path, f"{path}2"))
+
+    def test_a_file_is_a_blob_if_it_is_large_or_unasked_or_past_the_bound(self) -> None:
+        def fetched_blob(action: str, data: bytes) -> bytes:
+            path.write_bytes(data)
+            result = self.result(action, path=str(path))
+            self.assertEqual(set(), {"content", "content_expired"} & set(result))
+            return self.client.request("GET", f"/blobs/{result['content_blob']}/data").data
+
+        path, large = self.files / "file", os.urandom(LIMIT + 1)
+        self.assertEqual(large, fetched_blob("read", large))
+        self.assertEqual(b"unasked", fetched_blob("get", b"unasked"))
+        self.result("read", path=str(path))
+        self.sql("UPDATE agent_inline_files SET bytes = 16 << 20")
+        self.addCleanup(self.sql, "DELETE FROM agent_inline_files")
+        self.assertEqual(b"past the bound", fetched_blob("read", b"past the bound"))
+
+    def test_wrong_requests_are_refused_at_once(self) -> None:
+        path = f"/instances/{self.box}/agent"
+        file, command = {"path": str(self.files / "file"), "mode": 420}, {"command_line": "true"}
+        for status, action, body, cause in (
+                (413, "write", {**file, "content": encoded(bytes(LIMIT + 1))}, "content is larger than 64 KiB"),
+                (413, "run", {**command, "stdin": encoded(bytes(LIMIT + 1))}, "stdin is larger than 64 KiB"),
+                (400, "write", {**file, "content": "plain text!"}, "content is not base64"),
+                (400, "write", {**file, "content": "", "mode": 644}, 'write "0644"'),
+                (400, "write", {**file, "content": "", "mode": "bad"}, "mode is neither"),
+                (400, "write", file, "content"), (400, "run", {**command, "timeout": 0}, "timeout")):
+            self.assertIn(cause, self.client.refused(status, "POST", f"{path}/{action}", body))
+        self.assertIn("AGENT_DEADLINE of 3600 s", self.ask("run", **command, timeout=3601)["error_message"])
+
+    def test_the_released_execute_warns_of_the_new_fields(self) -> None:
+        answer = self.client.request("POST", f"/instances/{self.box}/agent/execute",
+                                     {"command_line": "true", "timeout": 1})
+        self.assertIn("timeout", answer.warning)
+
+    def test_sf_keeps_the_mode_of_a_file_also_beside_an_older_node(self) -> None:
+        for is_mixed in (False, True):
+            if is_mixed:
+                self.add_older_node()
+            for size, mode in ((0, 0o600), (14, 0o750), (LIMIT + 1, 0o600)):
+                source, inside, back = (self.files / f"{name}-{size}-{is_mixed}" for name in ("a", "b", "c"))
+                source.write_bytes(os.urandom(size))
+                source.chmod(mode)
+                self.sf("instance", "upload", self.box, source, inside)
+                self.sf("instance", "download", self.box, inside, back)
+                self.assertEqual((source.read_bytes(), mode), (back.read_bytes(), back.stat().st_mode & 0o777))
+        self.assertIn("older release", self.fails(REFUSED, "instance", "execute", "--timeout", "5s", self.box,
+                                                  "touch", self.files / "ran"))
+        self.assertFalse((self.files / "ran").exists())
+
+    def test_sf_passes_input_and_exits_with_124_at_the_time_limit(self) -> None:
+        self.assertEqual("HELLO", self.sf("instance", "execute", "--stdin", self.box, "tr a-z A-Z", stdin="hello"))
+        self.assertEqual("--stdin --timeout 1\n", self.sf("instance", "execute", self.box, "echo", "--stdin",
+                                                          "--timeout", "1"))
+        self.assertIn("larger than 64 KiB", self.fails(USAGE, "instance", "execute", "--stdin", self.box, "cat",
+                                                       stdin="x" * (LIMIT + 1)))
+        done = self.run_sf("instance", "execute", "--timeout", "2s", self.box, "echo begun; sleep 900")
+        self.assertEqual((124, "begun\n", "sf: warning: timed out; the command was killed\n"),
+                         (done.returncode, done.stdout, done.stderr))
+
+    def test_sf_keeps_the_exit_status_of_overlong_output(self) -> None:
+        done = self.run_sf("instance", "execute", "--timeout", "10m", self.box, "head -c 9000000 /dev/zero; exit 7")
+        self.assertEqual((7, 8 << 20, "sf: warning: the command's standard output was truncated\n"),
+                         (done.returncode, len(done.stdout), done.stderr))
+
+    def test_sf_warns_of_output_that_it_cannot_wait_for(self) -> None:
+        for flags in ((), ("--timeout", "10m")):
+            done = self.run_sf("instance", "execute", *flags, self.box, "sleep 900 & echo $!")
+            os.kill(int(done.stdout), signal.SIGKILL)
+            self.assertEqual((0, True), (done.returncode, "still has the output open" in done.stderr))
+
+    def test_sf_refuses_a_wrong_mode_at_once(self) -> None:
+        path = self.files / "file"
+        for size, mode, status in ((1, "888", USAGE), (1, "bad", REFUSED), (LIMIT + 1, "bad", NOT_READY)):
+            path.write_bytes(bytes(size))
+            self.assertIn("mode", self.fails(status, "instance", "upload", self.box, path, f"{path}2", "--mode", mode,
+                                             SHAKENFIST_ASYNC="block"))
+
+    def test_ctrl_c_kills_the_command_and_its_children(self) -> None:
+        pipe = self.files / "pipe"
+        os.mkfifo(pipe)
+        reader = self.enterContext(subprocess.Popen(["cat", pipe]))
+        self.addCleanup(reader.kill)
+        line = f"exec >{pipe}; sleep 900 & touch {self.files}/begun; wait"
+        process = self.enterContext(subprocess.Popen([SF, "instance", "execute", "--timeout", "1h", self.box, line],
+                                                     env=self.environment(), stdin=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+        wait_for((self.files / "begun").exists, 10, "the command has begun")
+        process.send_signal(signal.SIGINT)
+        self.assertEqual(-signal.SIGINT, process.wait(DEADLINE))
+        self.assertEqual(0, reader.wait(DEADLINE), "the pipe ends with its last writer")
+
+    @slow
+    def test_the_node_ends_a_command_whose_agent_does_not(self) -> None:
+        with mock.patch.object(self.tenant.agents.module.Command, "kill", autospec=True) as ignored:
+            done = self.run_sf("instance", "execute", "--timeout", "1s", self.box, "echo begun; sleep 900")
+        command, = ignored.call_args.args
+        command.kill()
+        wait_for(lambda: command.shell.returncode is not None, 10, "the command has ended")
+        self.assertEqual((124, "begun\n"), (done.returncode, done.stdout))
+        self.assertIn("the agent does not respond", done.stderr)
