@@ -9,6 +9,7 @@ import { withUpload } from "./upload.js";
 /** The browser holds a download in memory, and the agent does nothing else during a transfer. */
 export const MAX_FILE_SIZE = 256 * 2 ** 20;
 export const MAX_ENTRIES = 2000;
+const MAX_INLINE_SIZE = 64 * 2 ** 10;
 const KINDS = { 4: "directory", 8: "file" }; // by the first hexadecimal digit of the mode
 
 // If the guest has not reported its login user $1, this is the account that New password changes.
@@ -61,17 +62,44 @@ export async function findExisting(instance, directory, files, signal) {
     links: files.filter((file, index) => lines[index] === "link") };
 }
 
+/** Returns null if a node is too old for the request. A node without its route answers 404. */
+async function askIfKnown(instance, action, request) {
+  try {
+    return await call("POST", path("instances", instance.uuid, "agent", action), request);
+  } catch (error) {
+    if (error.reason === "upgrade_needed" || error.status === 404) return null;
+    throw error;
+  }
+}
+
+async function putInline(instance, file, target) {
+  if (file.size > MAX_INLINE_SIZE) return null;
+  const content = btoa(Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(""));
+  return askIfKnown(instance, "write", { ...target, content });
+}
+
+async function putAsBlob(instance, file, target, name, progress) {
+  const artifact = await withUpload(file, { name, artifact_type: "other" }, progress,
+    (uuid) => call("POST", path("artifacts", "upload", name), { upload_uuid: uuid, artifact_type: "other" }))
+    .catch((error) => {
+      if (error.reason === "quota_exceeded") {
+        error.message += `. A file over ${bytes(MAX_INLINE_SIZE)} is stored in the cluster on its way to the guest, ` +
+          "so it needs free disk quota. sf cp needs none";
+      }
+      throw error;
+    });
+  // The operation keeps the data that it needs.
+  return call("POST", path("instances", instance.uuid, "agent", "put"), { ...target, blob_uuid: artifact.blob_uuid })
+    .finally(() => call("DELETE", path("artifacts", artifact.uuid)).catch(() => {}));
+}
+
 /** The file gets its name only when it is complete. `progress` is that of withProgress(). */
 export async function putFile(instance, directory, file, mayReplace, progress) {
   const name = `for-instance-${crypto.getRandomValues(new Uint32Array(2)).join("")}`;
   const part = joinPath(directory, `.${name}`);
-  const artifact = await withUpload(file, { name, artifact_type: "other" }, progress,
-    (uuid) => call("POST", path("artifacts", "upload", name), { upload_uuid: uuid, artifact_type: "other" }));
+  const target = { path: part, mode: 0o600 };
+  const operation = await putInline(instance, file, target) ?? await putAsBlob(instance, file, target, name, progress);
   progress.report(`Writing ${file.name} in the guest`);
-  // The operation keeps the data that it needs.
-  const request = { blob_uuid: artifact.blob_uuid, path: part, mode: 0o600 };
-  const operation = await call("POST", path("instances", instance.uuid, "agent", "put"), request)
-    .finally(() => call("DELETE", path("artifacts", artifact.uuid)).catch(() => {}));
   try {
     await awaitOperation(operation.uuid, progress.signal);
     progress.signal.throwIfAborted();
@@ -86,8 +114,14 @@ export async function putFile(instance, directory, file, mayReplace, progress) {
 export async function getFile(instance, directory, { name, size }, { report, signal }) {
   checkSize({ name, size });
   report(`Reading ${name} in the guest`);
-  const operation = await call("POST", path("instances", instance.uuid, "agent", "get"), { path: joinPath(directory, name) });
-  const { content_blob: blob } = await awaitOperation(operation.uuid, signal);
+  const request = { path: joinPath(directory, name) };
+  const operation = await askIfKnown(instance, "read", request) ??
+    await call("POST", path("instances", instance.uuid, "agent", "get"), request);
+  const { content, content_blob: blob } = await awaitOperation(operation.uuid, signal);
+  if (content !== undefined) {
+    return new Blob([Uint8Array.from(atob(content), (letter) => letter.charCodeAt(0))], { type: "application/octet-stream" });
+  }
+  if (!blob) throw new Error(`The node no longer has ${name}. Download it again.`);
   return download(path("blobs", blob, "data"), (count) => {
     checkSize({ name, size: count }); // The file may have grown since it was listed.
     report(`Downloading ${name}`, count, Math.max(size, count));
