@@ -9,110 +9,97 @@ import base64
 import contextlib
 import http.client
 import json
+import math
 import os
 import pathlib
 import secrets
 import ssl
 import sys
-import threading
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Iterator
 from typing import Any
 
-MAX_SETUP_SECONDS = 600  # for a free VM, and again for a file
-WAIT_SECONDS = 30  # of one request
-RENEW_SECONDS = 20  # A lease lasts 90 s.
+MAX_RETRY_SECONDS = 600  # such as the wait for a free VM
+WAIT_SECONDS = 20  # of one request; a lease lasts 90 s
+MAX_INLINE_BYTES = 64 << 10
 
 
-class ApiError(OSError):
-    def __init__(self, response: urllib.error.HTTPError) -> None:
-        is_ours = response.headers.get_content_type() == "application/json"  # A proxy has its own errors.
-        body = json.load(response) if is_ours else {}
-        super().__init__(body.get("error", response))
-        self.reason = body.get("reason")
+class UpgradeNeeded(OSError):
+    """A node is too old for the request."""
+
+
+def to_base64(data: bytes) -> str:
+    return base64.b64encode(data).decode()
 
 
 def request(method: str, path: str, body: Any = None) -> Any:
-    """Sends bytes or JSON, and returns bytes or JSON."""
+    """Sends bytes or JSON, and returns bytes or JSON. A 503 is repeated unless it may have changed something."""
     url = os.environ["SHAKENFIST_API_URL"].split(",")[0].rstrip("/") + path
     login = f"{os.environ['SHAKENFIST_NAMESPACE']}:{os.environ['SHAKENFIST_KEY']}"
-    headers = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()}
+    headers = {"Authorization": "Basic " + to_base64(login.encode())}
     data = json.dumps(body).encode() if isinstance(body, dict) else body
     trust = ssl.create_default_context(cafile=os.environ.get("SHAKENFIST_CACERT"))
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, data, headers, method=method),
-                                    timeout=2 * WAIT_SECONDS, context=trust) as response:
-            is_json = response.headers.get_content_type() == "application/json"
-            return json.load(response) if is_json else response.read()
-    except urllib.error.HTTPError as response:
-        raise ApiError(response) from None
-
-
-def take(pool: str) -> str:
-    wanted = {"name": f"sandbox-{secrets.token_hex(6)}", "lease": True}
-    for _ in range(MAX_SETUP_SECONDS):
+    deadline = time.monotonic() + MAX_RETRY_SECONDS
+    while True:
         try:
-            return request("POST", f"/groups/{pool}/take", wanted)["uuid"]
-        except ApiError as error:
-            if error.reason != "no_member_ready":
-                raise
+            with urllib.request.urlopen(urllib.request.Request(url, data, headers, method=method),
+                                        timeout=3 * WAIT_SECONDS, context=trust) as response:
+                return json.load(response) if response.headers.get_content_subtype() == "json" else response.read()
+        except urllib.error.HTTPError as error:
+            is_safe = method == "GET" or "Retry-After" in error.headers
+            if error.code != 503 or not is_safe or time.monotonic() > deadline:
+                is_ours = error.headers.get_content_subtype() == "json"  # A proxy has its own errors.
+                refusal = json.load(error) if is_ours else {"error": str(error)}
+                is_too_old = refusal.get("reason") == "upgrade_needed" or refusal["error"] == "path not found"
+                raise (UpgradeNeeded if is_too_old else OSError)(refusal["error"]) from None
         time.sleep(1)
-    raise TimeoutError(f"the pool {pool} has no VM that is ready")
 
 
-@contextlib.contextmanager
-def sandbox(pool: str) -> Iterator[str]:
-    """Yields the path of a fresh VM, and then deletes it. If that fails, or this program dies, its lease ends it."""
-    vm = f"/instances/{take(pool)}"
-    ended = threading.Event()
-
-    def renew() -> None:
-        while not ended.wait(RENEW_SECONDS):
-            with contextlib.suppress(OSError, http.client.HTTPException):
-                request("POST", f"{vm}/lease")
-
-    threading.Thread(target=renew, daemon=True).start()
-    try:
-        yield vm
-    finally:
-        ended.set()
-        with contextlib.suppress(OSError, http.client.HTTPException):
-            request("DELETE", vm)
-
-
-def finish(operation: dict, seconds: float) -> dict:
-    """Returns the results of an agent operation. The time is measured here, where the guest cannot change it."""
+def ask_agent(vm: str, action: str, body: dict, seconds: float = math.inf) -> dict:
+    """Returns the result of an agent operation, and renews the VM's lease while that lasts."""
     deadline = time.monotonic() + seconds
+    operation = request("POST", f"{vm}/agent/{action}?wait={min(seconds, WAIT_SECONDS)}", body)
     while operation["state"] not in ("complete", "error", "deleted"):
-        left = deadline - time.monotonic()
-        if left <= 0:
-            raise TimeoutError(f"the time limit of {seconds:g} s is over")
+        if (left := deadline - time.monotonic()) <= 0:
+            return {"timed_out": True}
+        request("POST", f"{vm}/lease")
         operation = request("GET", f"/agentoperations/{operation['uuid']}?wait={min(left, WAIT_SECONDS):.3f}")
     if operation["state"] != "complete":
         raise OSError(f"the agent has failed: {operation['error_message']!r}")
-    return operation["results"]
+    return operation["results"]["0"]
 
 
-def put(vm: str, path: str, content: bytes) -> None:
+def put(vm: str, path: str, content: bytes) -> dict:
+    if len(content) <= MAX_INLINE_BYTES:
+        with contextlib.suppress(UpgradeNeeded):
+            return ask_agent(vm, "write", {"path": path, "mode": "0755", "content": to_base64(content)})
     upload = request("POST", "/upload")["uuid"]
     request("POST", f"/upload/{upload}", content)
     artifact = request("POST", f"/artifacts/upload/sandbox-{upload}", {"upload_uuid": upload, "artifact_type": "other"})
     try:
-        operation = request("POST", f"{vm}/agent/put",
-                            {"blob_uuid": artifact["blob_uuid"], "path": path, "mode": "0755"})
+        return ask_agent(vm, "put", {"path": path, "mode": "0755", "blob_uuid": artifact["blob_uuid"]})
     finally:
-        request("DELETE", f"/artifacts/{artifact['uuid']}")  # The operation keeps the content.
-    finish(operation, MAX_SETUP_SECONDS)
+        request("DELETE", f"/artifacts/{artifact['uuid']}")
 
 
-def run(vm: str, command: str, seconds: float) -> dict:
-    result = finish(request("POST", f"{vm}/agent/execute", {"command_line": command}), seconds)["0"]
+def run(pool: str, script: bytes, seconds: float) -> dict:
+    """Uses a fresh VM, and then deletes it. If that fails, or this program dies, its lease ends it."""
+    taken = request("POST", f"/groups/{pool}/take", {"name": f"sandbox-{secrets.token_hex(6)}", "lease": True})
+    vm = f"/instances/{taken['uuid']}"
+    try:
+        put(vm, "/tmp/script", script)
+        result = ask_agent(vm, "run", {"command_line": "/tmp/script", "timeout": math.ceil(seconds)})
+    except UpgradeNeeded:
+        result = ask_agent(vm, "execute", {"command_line": "/tmp/script"}, seconds)
+    finally:
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            request("DELETE", vm)
     for stream in ("stdout", "stderr"):
-        if blob := result.get(f"{stream}_blob"):  # Long output is a blob.
+        if blob := result.pop(f"{stream}_blob", None):  # Long output is a blob.
             result[stream] = request("GET", f"/blobs/{blob}/data").decode(errors="replace")
-    return {key: result.get(key) for key in ("return-code", "stdout", "stderr")}
+    marks = {key: True for key in ("timed_out", "stdout_truncated", "stderr_truncated") if result.get(key)}
+    return {key: result.get(key) for key in ("return-code", "stdout", "stderr")} | marks
 
 
 def main() -> None:
@@ -125,12 +112,12 @@ def main() -> None:
         if not os.environ.get(name):
             parser.error(f"{name} is not set")
     try:
-        script = options.script.read_bytes()
-        with sandbox(options.pool) as vm:
-            put(vm, "/tmp/script", script)
-            print(json.dumps(run(vm, "/tmp/script", options.seconds)))
+        result = run(options.pool, options.script.read_bytes(), options.seconds)
     except (OSError, http.client.HTTPException) as error:
         sys.exit(f"sandbox: {error}")
+    print(json.dumps(result), flush=True)
+    if result.get("timed_out"):
+        sys.exit(f"sandbox: the time limit of {options.seconds:g} s is over")
 
 
 if __name__ == "__main__":

@@ -54,11 +54,14 @@ class Sandbox(SfTest):
         self.assertEqual(result.strip(), self.output(self.start("bash", "-ec", job)).strip())
         self.assertEqual([], [one for one in self.client.call("GET", "/artifacts") if one["artifact_type"] == "other"])
 
-        self.assertEqual("sandbox: the time limit of 1 s is over\n", self.output(self.start_script("sleep 900", 1), 1))
+        printed, message = self.output(self.start_script("echo begun; sleep 900", 5), 1).splitlines()
+        self.assertEqual({"return-code": 137, "stdout": "begun\n", "stderr": "", "timed_out": True},
+                         json.loads(printed))
+        self.assertEqual("sandbox: the time limit of 5 s is over", message)
 
         (pathlib.Path(self.bed.settings["BED_WWW_DIR"]) / "sandbox").write_text("outside\n")
         fetch = f"wget -qO- {self.bed.settings['BED_WWW_URL']}/sandbox"
-        refused = json.loads(self.output(self.start_script(f"seq 5000; {fetch}")))
+        refused = json.loads(self.output(self.start_script(f"seq 5000; {fetch} #{'x' * 70_000}")))
         self.assertEqual((1, [str(n) for n in range(1, 5001)]), (refused["return-code"], refused["stdout"].split()))
         self.assertIn("refused", refused["stderr"])
 
