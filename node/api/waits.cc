@@ -218,7 +218,10 @@ bool Waits::Watch(Waiter& waiter, Subject subject) {
   entries_[&waiter] = {&waiter, std::move(subject), round_ + 1};
   if (!is_polling_) {
     is_polling_ = poller_.Submit("poll", [this] {
-      while (Poll()) std::this_thread::sleep_for(kPollPause);
+      // The request has just read its subject, so the pause comes first.
+      do {
+        std::this_thread::sleep_for(kPollPause);
+      } while (Poll());
     });
   }
   return true;

@@ -88,7 +88,8 @@ bool GroupKeeper::Pass() {
   if (tenure) {
     const auto now = Clock::now();
     const bool moving = incomplete_ + in_use_ > 0 && now < changed_ + kWatched;
-    if (moving) rows_.Invalidate();  // No hint announces that a node has room again.
+    // No hint announces that a node has room again. A pass that a change has woken has new rows.
+    if (moving && rows_.Last()->changes == changes_) rows_.Invalidate();
     const auto rows = rows_.Known();
     if (!rows) return false;  // Nothing is made while the database is away.
     if (std::exchange(changes_, (*rows)->changes) != (*rows)->changes) changed_ = now;
