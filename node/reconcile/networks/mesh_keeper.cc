@@ -91,6 +91,17 @@ auto NicFactsOf(const store::Picture& rows, const InstanceId& id, const NodeId& 
   return facts;
 }
 
+/// Whether an instance on `node` is in a network whose row has changed.
+bool HasChangedNetworkOn(const NodeId& node, const store::Picture& before,
+                         const store::Picture& after) {
+  const auto ids = after.networks.ChangedSince(before.networks);
+  const std::set<NetworkId> changed(ids.begin(), ids.end());
+  return std::ranges::any_of(after.List({.node = node}), [&changed](const Instance* instance) {
+    return std::ranges::any_of(instance->interfaces,
+                               [&](const Interface& one) { return changed.contains(one.network); });
+  });
+}
+
 /// Members fall silent so long before the grace period ends: the clocks of two nodes may differ,
 /// and the kernel needs time to load the rules.
 constexpr auto kSafety = 5s;
@@ -141,9 +152,12 @@ MeshKeeper::MeshKeeper(Options options)
 void MeshKeeper::FollowRows() {
   const auto rows = rows_.Last();
   const auto before = std::exchange(followed_, rows);
-  if (!before || before->global_changes != rows->global_changes ||
-      !rows->networks.ChangedSince(before->networks).empty())
-    return job_.Begin();
+  if (!before || before->global_changes != rows->global_changes) return job_.Begin();
+  if (!rows->networks.ChangedSince(before->networks).empty()) {
+    // The guard of this host has one table for all meshes.
+    if (Networks(*before) != Networks(*rows)) return job_.Begin();
+    if (HasChangedNetworkOn(self_, *before, *rows)) nics_job_.Begin();
+  }
   for (const InstanceId& id : rows->instances.ChangedSince(before->instances)) {
     if (NicFactsOf(*before, id, self_) == NicFactsOf(*rows, id, self_)) continue;
     nics_job_.Begin();

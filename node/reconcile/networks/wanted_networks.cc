@@ -74,6 +74,19 @@ Result<void> AddGuest(const store::Guest& guest, const std::set<std::string>& ow
   return {};
 }
 
+/// The groups that were added, changed or removed.
+std::set<GroupId> ChangedGroups(const store::Picture& before, const store::Picture& after) {
+  std::set<std::pair<GroupId, std::int64_t>> in_only_one;
+  for (const Group& group : before.groups) in_only_one.emplace(group.uuid, group.version);
+  for (const Group& group : after.groups) {
+    if (in_only_one.erase({group.uuid, group.version}) == 0)
+      in_only_one.emplace(group.uuid, group.version);
+  }
+  std::set<GroupId> changed;
+  for (const auto& [id, version] : in_only_one) changed.insert(id);
+  return changed;
+}
+
 }  // namespace
 
 std::vector<store::Guest> AvoidDeadNodes(std::vector<store::Guest> guests,
@@ -128,6 +141,12 @@ std::optional<std::set<NetworkId>> ChangedNetworks(const store::Picture& before,
   const auto rows = after.networks.ChangedSince(before.networks);
   std::set<NetworkId> changed(rows.begin(), rows.end());
   for (const auto& instance : after.InstancesChangedSince(before)) {
+    for (const Interface& interface : instance->interfaces) changed.insert(interface.network);
+  }
+  const std::set<GroupId> groups = ChangedGroups(before, after);
+  if (groups.empty()) return changed;
+  for (const auto& [id, instance] : after.instances) {
+    if (!groups.contains(instance->member.group)) continue;
     for (const Interface& interface : instance->interfaces) changed.insert(interface.network);
   }
   return changed;

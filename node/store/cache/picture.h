@@ -108,7 +108,7 @@ struct Picture {
   double as_of = 0;  ///< when they were read: seconds since the epoch, by the database's clock
   /// Increases with every change, except for heartbeats and the renewals of leases.
   std::uint64_t changes = 0;
-  /// Increases only with the changes of `nodes`, `groups` and `cluster`.
+  /// Increases only with the changes of `nodes` and `cluster`.
   std::uint64_t global_changes = 0;
 
   // These list the same objects as the stores. The pointers are valid for as long as the picture.

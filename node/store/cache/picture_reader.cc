@@ -176,9 +176,10 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   } else {
     for (const std::string& uuid : objects.instances) UpdateUse(last, InstanceId(uuid), picture);
   }
-  const bool is_global = !same_nodes || !same_groups || changes.cluster != last.cluster;
+  const bool is_global = !same_nodes || changes.cluster != last.cluster;
   if (is_global) ++picture.global_changes;
-  if (is_global || !objects.empty() || changes.tasks != last.tasks) ++picture.changes;
+  if (is_global || !same_groups || !objects.empty() || changes.tasks != last.tasks)
+    ++picture.changes;
 
   picture.cluster = std::move(changes.cluster);
   picture.tasks = std::move(changes.tasks);

@@ -135,7 +135,20 @@ TEST_CASE("Wanted networks: describing only the changed ones gives the same as d
     nic.network = network.uuid;
     nic.mac = fmt::format("02:00:00:00:00:{}", number);
     nic.ipv4 = fmt::format("10.1.0.{}", number);
-    switch (random() % 5) {
+    const GroupId group(network.uuid.value);
+    instance.member.group = group;
+    switch (random() % 7) {
+      case 5:
+        std::erase_if(rows.groups, [&](const Group& one) { return one.uuid == group; });
+        break;
+      case 6: {
+        std::erase_if(rows.groups, [&](const Group& one) { return one.uuid == group; });
+        Group& renamed = rows.groups.emplace_back();
+        renamed.uuid = group;
+        renamed.name = fmt::format("web{}", step);
+        renamed.version = step;
+        break;
+      }
       case 0:
         rows.networks[network.uuid] = std::make_shared<const store::Kept<Network>>(network);
         break;
