@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/metadata.h"
 
+#include <algorithm>
+
 #include "node/store/store.h"
 
 namespace sf::store {
@@ -9,6 +11,7 @@ namespace {
 // Limited, because the metadata is sent with every listing.
 constexpr std::size_t kMaxMetadataBytes = std::size_t{1} << 20;
 constexpr std::size_t kMaxDeletedMetadataBytes = 4096;
+constexpr std::int64_t kMaxUnusedBlobMetadataBytes = std::int64_t{16} << 20;
 
 using nlohmann::json;
 
@@ -35,6 +38,20 @@ Result<std::string> ChangedMetadata(const std::vector<Row>& rows, const Metadata
                 where.noun, object, text.size(), kMaxMetadataBytes);
   }
   return text;
+}
+
+/// A blob outlives its artifacts, and then counts for no quota.
+Result<void> CheckUnusedBlobMetadata(Session& session, const NamespaceId& holder) {
+  const auto unused = TRY(session.Query(
+      "SELECT SUM(LENGTH(m.metadata)) FROM blob_metadata m WHERE m.namespace = ? AND NOT EXISTS"
+      " (SELECT 1 FROM artifact_versions v JOIN artifacts a ON a.uuid = v.artifact_uuid"
+      " WHERE v.blob_uuid = m.blob_uuid AND a.namespace = m.namespace AND a.live = 1)",
+      holder));
+  if (unused.at(0).Integer(0) <= kMaxUnusedBlobMetadataBytes) return {};
+  return Fail(Code::kNoCapacity,
+              "namespace {} has over {} MiB of metadata on blobs without an artifact; until these "
+              "expire, within a day, a blob's metadata cannot grow past {} bytes",
+              holder, kMaxUnusedBlobMetadataBytes >> 20, kMaxDeletedMetadataBytes);
 }
 
 }  // namespace
@@ -75,6 +92,8 @@ Result<void> UpdateBlobMetadata(Store& store, const std::string& blob, const Nam
     const auto rows = TRY(session.Query("SELECT metadata FROM blob_metadata" + row, blob, holder));
     const std::string text = TRY(ChangedMetadata(rows, kBlobMetadata, blob, key, value));
     TRY(session.Execute("UPDATE blob_metadata SET metadata = ?" + row, text, blob, holder));
+    if (text.size() > std::max(kMaxDeletedMetadataBytes, rows[0].Text(0).size()))
+      TRY(CheckUnusedBlobMetadata(session, holder));
     return store.events.Add(session,
                             {.object_type = "namespace",
                              .object = holder.value,

@@ -171,6 +171,16 @@ class Busy(ThreeNodes):
                  " SELECT 'keys', LPAD(seq, 60, 'k'), '', '', 0, 1 FROM seq_1_to_20000")
         self.assertEqual(20_000, len(self.admin.call("GET", "/auth/namespaces/keys/keys")))
 
+    def test_the_metadata_of_unused_blobs_is_bounded(self) -> None:
+        def annotate(number: int, size: int) -> int:
+            upload = self.client.begin_upload(b"annotated %d" % number)
+            made = self.client.call("POST", f"/artifacts/upload/{upload}", {"upload_uuid": upload})
+            answer = self.client.request("PUT", f"/blobs/{made['blob_uuid']}/metadata/k", {"value": "x" * size})
+            self.client.call("DELETE", f"/artifacts/{made['uuid']}")
+            return answer.status
+        self.assertEqual([200] * 17 + [507], [annotate(number, 1_000_000) for number in range(18)])
+        self.assertEqual(200, annotate(18, 4000))
+
     def test_a_deleted_object_keeps_only_little_metadata(self) -> None:
         for value, kept in (("small", {"k": "small"}), ("x" * 5000, {})):
             instance = self.client.show(self.tenant.create())
