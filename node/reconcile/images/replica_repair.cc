@@ -19,6 +19,8 @@ constexpr int kWatchTicks = 2;
 constexpr int kRepairRetryTicks = 30;
 constexpr int kRequestPollTicks = 10;
 constexpr int kIdleTicks = 3600;
+constexpr int kPauseForEachListing = 500;  // times its duration
+constexpr std::chrono::seconds kMaxListingPause{30};
 
 }  // namespace
 
@@ -50,17 +52,23 @@ void ReplicaRepair::Stop() {
   stop_.request_stop();
 }
 
-// A mark and a rename both change the time of the directory, so an idle node lists no files.
+// A mark and a rename both change the time of the directory, so an idle node lists no files. Each
+// new file does so too, so a busy node limits the share of its time that it spends on listing.
 PeriodicJob::Finish ReplicaRepair::Watch() {
   std::error_code ignored;
   const std::array times = {fs::last_write_time(storage_ / "blobs", ignored),
                             fs::last_write_time(storage_ / "images", ignored)};
-  if (times == directory_times_) return [] {};
+  const auto begun = std::chrono::steady_clock::now();
+  if (times == directory_times_ || begun < next_listing_) return [] {};
   const auto damaged = shelf_.RecordDamage();
   watching_.NoteResult(damaged);
   if (!damaged) return [] {};
   directory_times_ = times;
-  if (damaged->empty() && failures().empty()) return [] {};
+  if (damaged->empty() && failures().empty()) {
+    const auto pause = kPauseForEachListing * (std::chrono::steady_clock::now() - begun);
+    next_listing_ = begun + std::min<std::chrono::nanoseconds>(pause, kMaxListingPause);
+    return [] {};
+  }
   return [this] { repairing_.Begin(); };
 }
 

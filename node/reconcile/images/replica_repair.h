@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <filesystem>
 #include <set>
 #include <stop_token>
@@ -65,6 +66,7 @@ class ReplicaRepair {
 
   PeriodicJob watching_, verifying_, repairing_;
   std::array<std::filesystem::file_time_type, 2> directory_times_ = {};  ///< at the last Watch()
+  std::chrono::steady_clock::time_point next_listing_;
   std::set<BlobId> changed_at_source_;  ///< Another download would be in vain.
   Published<std::vector<std::string>> failures_;
   std::stop_source stop_;
