@@ -5,6 +5,7 @@ sf_library(sf_model
   hardware.cc
   instance.cc
   interface.cc
+  network_advice.cc
   node_record.cc
   lan.cc)
 target_link_libraries(sf_model PUBLIC sf_base sf_types)

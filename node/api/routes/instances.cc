@@ -127,8 +127,10 @@ Result<std::vector<InterfaceView>> Interfaces(Context& api, const Call& call) {
 Result<InterfaceView> AddInterface(Context& api, const Call& call, const InterfaceAdd& request) {
   const Instance instance = TRY(Resolve(api, call));
   const bool names_model = IsGiven(call.body.at("network"), "model");
-  return View(
-      TRY(control::AddInterface(api.control, call.caller, instance, request.network, names_model)));
+  const Interface added =
+      TRY(control::AddInterface(api.control, call.caller, instance, request.network, names_model));
+  control::WarnOfNewInterface(api.control, instance, added, call.warnings);
+  return View(added);
 }
 
 Result<std::vector<EventView>> Events(Context& api, const Call& call, const EventQuery& query) {

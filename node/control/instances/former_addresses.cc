@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "node/model/network_advice.h"
 #include "node/types/error.h"
 
 namespace sf::control {
@@ -24,8 +25,9 @@ Result<Instance> CreateWithFreeAddresses(Context& context, Instance wanted,
                                          const Placement& placement, Warnings& warnings) {
   auto made = context.store.instances.Create(wanted, placement);
   while (!made && GiveUpAddress(made.error(), wanted.spec.interfaces)) {
-    warnings.push_back(fmt::format("{}, so {} gets another one, and may need new network settings",
-                                   made.error().message, wanted.spec.name));
+    warnings.push_back(fmt::format(
+        "{}, so {} gets another one, and may need new network settings; {}", made.error().message,
+        wanted.spec.name, HowToRenewNetworkSettings(wanted.spec)));
     made = context.store.instances.Create(wanted, placement);
   }
   return made;

@@ -12,6 +12,7 @@
 #include "node/control/instances/instance_from_snapshot.h"
 #include "node/control/instances/named_snapshots.h"
 #include "node/control/instances/new_instance.h"
+#include "node/model/network_advice.h"
 #include "node/store/features.h"
 #include "node/types/error.h"
 
@@ -28,9 +29,9 @@ Result<RebuiltInstance> ReturnTo(Context& context, const Request& request, const
   rebuilt.successor = TRY(MakeInstance(context, successor, request.warnings)).instance;
   for (const Interface& nic : then.interfaces) {
     if (std::ranges::count(rebuilt.successor.interfaces, nic.mac, &Interface::mac) > 0) continue;
-    request.warnings.push_back(
-        fmt::format("{} no longer has its interface {}, so its guest may need new network settings",
-                    now.spec.name, nic.mac));
+    request.warnings.push_back(fmt::format(
+        "{} no longer has its interface {}, so its guest may need new network settings; {}",
+        now.spec.name, nic.mac, HowToRenewNetworkSettings(rebuilt.successor.spec)));
   }
   return rebuilt;
 }

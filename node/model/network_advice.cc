@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/model/network_advice.h"
+
+#include <algorithm>
+
+#include "node/base/text.h"
+
+namespace sf {
+namespace {
+
+/// Until the instance is built, only the name of an image shows that it is an ISO.
+bool HasCd(const Instance& instance) {
+  const auto is_iso = [](const DiskSpec& disk) {
+    return Lowered(disk.base.value_or("")).ends_with(".iso");
+  };
+  return std::ranges::count(instance.disks, "cdrom", &InstanceDisk::type) > 0 ||
+         std::ranges::any_of(instance.spec.disks, is_iso);
+}
+
+}  // namespace
+
+std::string WarningAboutLanDhcp(const Instance& instance, const Interface& interface,
+                                const Network& network) {
+  if (!network.lan || network.any_address || interface.ipv4.empty()) return "";
+  if (instance.spec.has_config_drive() && !HasCd(instance)) return "";
+  return fmt::format(
+      "{0} is cut off from the LAN if it leases another address than {1}: use a network with "
+      "--any-address, or reserve {1} for {2} in the LAN's DHCP server; sf ssh needs that "
+      "reservation in either case",
+      instance.spec.name, interface.ipv4, interface.mac);
+}
+
+// Without these files, cloud-init reads the drive and writes the network settings again. Its other
+// steps keep their marks, so host keys stay and the user data does not run twice. Only a new QEMU
+// opens the new drive.
+std::string HowToRenewNetworkSettings(const InstanceSpec& spec) {
+  if (!spec.has_config_drive()) return "change the network settings in the guest";
+  return fmt::format(
+      "with cloud-init, run: sf instance execute {0} rm /var/lib/cloud/instance/obj.pkl "
+      "/var/lib/cloud/data/instance-id && sf instance stop {0} && sf instance poweron {0}",
+      spec.name);
+}
+
+}  // namespace sf
