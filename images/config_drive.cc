@@ -81,10 +81,33 @@ json Network(const ConfigDriveInterface& interface, const std::string& id, const
   return network;
 }
 
+/// Our advertisements send guests to DHCPv6. The type ipv6_dhcp would do so directly, but Debian
+/// 13's ifupdown fails on it, unless the image has ISC's client.
+json Ipv6Network(const std::string& id, const std::string& link) {
+  return {{"id", id}, {"link", link}, {"type", "ipv6_slaac"}};
+}
+
+/// With sysconfig, cloud-init writes the drive's name servers into resolv.conf for good, and turns
+/// off those of DHCP. So the drive names either all, or none: then copies of the guest work in
+/// other networks.
+bool NeedsNameServers(const std::vector<ConfigDriveInterface>& interfaces) {
+  return std::ranges::any_of(interfaces, [](const ConfigDriveInterface& one) {
+    return !one.dhcp && !one.ipv4.empty() && !one.dns_server.empty();
+  });
+}
+
+/// With netplan, a network that has a search domain ignores `services`, so it needs its own entry.
+void AddNameServer(const std::string& address, json& network, json& services) {
+  network["dns_nameservers"] = {address};
+  const json service = {{"type", "dns"}, {"address", address}};
+  if (std::ranges::count(services, service) == 0) services.push_back(service);
+}
+
 json NetworkData(const ConfigDriveSpec& spec) {
   json links = json::array();
   json networks = json::array();
   json services = json::array();
+  const bool names_servers = NeedsNameServers(spec.interfaces);
   int gateways = 0;
   for (std::size_t i = 0; i < spec.interfaces.size(); ++i) {
     const ConfigDriveInterface& interface = spec.interfaces[i];
@@ -96,10 +119,10 @@ json NetworkData(const ConfigDriveSpec& spec) {
     if (interface.dhcp || !interface.ipv4.empty()) {
       const bool has_first_gateway = !interface.gateway.empty() && ++gateways == 1;
       networks.push_back(Network(interface, fmt::format("network{}", i), link, has_first_gateway));
+      if (names_servers && !interface.dns_server.empty())
+        AddNameServer(interface.dns_server, networks.back(), services);
     }
-  }
-  for (const std::string& address : spec.dns_servers) {
-    services.push_back({{"type", "dns"}, {"address", address}});
+    if (interface.has_ipv6) networks.push_back(Ipv6Network(fmt::format("network{}-ipv6", i), link));
   }
   return {{"links", links}, {"networks", networks}, {"services", services}};
 }

@@ -21,8 +21,11 @@ struct ConfigDriveInterface {
   bool dhcp = true;  ///< false: the address below, or none if that is empty
   std::string ipv4;  ///< dotted quad, may be empty
   int prefix = 24;
-  std::string gateway;             ///< may be empty
-  std::string search_domain = {};  ///< may be empty; with DHCP, guests get it from there
+  // These three may be empty. With DHCP, guests get them from there.
+  std::string gateway;
+  std::string dns_server = {};
+  std::string search_domain = {};
+  bool has_ipv6 = false;  ///< The guest follows router advertisements.
 };
 
 /// An instance reads this at boot. The texts are from users: valid UTF-8 with any content.
@@ -36,7 +39,6 @@ struct ConfigDriveSpec {
   std::optional<std::string> user_data;  ///< decoded
   nlohmann::json metadata = nlohmann::json::object();
   std::vector<ConfigDriveInterface> interfaces;
-  std::vector<std::string> dns_servers;
   bool has_agent = false;     ///< Its vendor data starts images/agent/guest_agent.py.
   std::string password_hash;  ///< Its vendor data gives it to the default user; may be empty.
 };

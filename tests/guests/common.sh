@@ -9,6 +9,7 @@ guests=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 out=$(dirname "$(dirname "$guests")")/build/guests
 cache=${SF_GUESTS_CACHE:-$out/cache} # packages and finished images; worth keeping between CI runs
 began=$SECONDS
+format=qcow2 # the suffix of the result
 
 say() { printf '%4d s  %s\n' $((SECONDS - began)) "$*"; }
 die() { echo "guests: $*" >&2; exit 1; }
@@ -18,7 +19,7 @@ die() { echo "guests: $*" >&2; exit 1; }
 build() {
   local name=$1 key image; shift
   key=$(cat "$guests/common.sh" "$@" | sha256sum | cut -c1-16)
-  image=$cache/$name-$key.qcow2
+  image=$cache/$name-$key.$format
   mkdir -p "$out" "$cache"
   # One build at a time: two test runs may want the same image at once.
   exec 9>"$cache/$name.lock"
@@ -27,16 +28,16 @@ build() {
     scratch=$(mktemp -d "$cache/$name.XXXXXX")
     trap 'rm -rf --one-file-system "$scratch"' EXIT
     trap 'exit 130' INT TERM HUP
-    (cd "$scratch" && make_image image.qcow2)
-    rm -f "$cache/$name-"${key//?/?}.qcow2 # This spares longer names that begin with the same word.
-    chmod 644 "$scratch/image.qcow2"
-    mv "$scratch/image.qcow2" "$image"
+    (cd "$scratch" && make_image "image.$format")
+    rm -f "$cache/$name-"????????????????".$format" # This spares longer names that begin with the same word.
+    chmod 644 "$scratch/image.$format"
+    mv "$scratch/image.$format" "$image"
   fi
-  if ! cmp -s "$image" "$out/$name.qcow2"; then
+  if ! cmp -s "$image" "$out/$name.$format"; then
     cp "$image" "$out/$name.new"
-    mv "$out/$name.new" "$out/$name.qcow2"
+    mv "$out/$name.new" "$out/$name.$format"
   fi
-  say "$out/$name.qcow2 ($(($(stat -c %s "$image") >> 20)) MiB)"
+  say "$out/$name.$format ($(($(stat -c %s "$image") >> 20)) MiB)"
 }
 
 # The package file of the kernel that Debian ships for clouds now, for this machine. Sets $kernel_package.

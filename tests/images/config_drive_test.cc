@@ -126,9 +126,9 @@ TEST_CASE("ConfigDrive: each NIC has its MAC address, and DHCP, an address or ne
        .ipv4 = "10.1.0.4",
        .prefix = 22,
        .gateway = "10.1.0.1",
+       .dns_server = "192.0.2.53",
        .search_domain = "sf.internal"},
       {.mac = "02:00:00:00:00:03", .dhcp = false, .ipv4 = {}, .gateway = {}}};
-  spec.dns_servers = {"192.0.2.53"};
   const json network = json::parse(Drive(spec).Read("network_data.json"));
   CHECK(network["links"].size() == 3);
   CHECK(network["links"][1] == json({{"id", "nic1"},
@@ -142,6 +142,7 @@ TEST_CASE("ConfigDrive: each NIC has its MAC address, and DHCP, an address or ne
   CHECK(network["networks"][1]["netmask"] == "255.255.252.0");
   CHECK(network["networks"][1]["routes"][0]["gateway"] == "10.1.0.1");
   CHECK(network["networks"][1]["gateway"] == "10.1.0.1");
+  CHECK(network["networks"][1]["dns_nameservers"] == json::array({"192.0.2.53"}));
   CHECK(network["networks"][1]["dns_search"] == json::array({"sf.internal"}));
   CHECK(network["services"] == json::array({{{"type", "dns"}, {"address", "192.0.2.53"}}}));
 }

@@ -21,6 +21,7 @@
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
 #include "node/model/machine.h"
+#include "node/model/network_advice.h"
 #include "node/protocols/tcp_port.h"
 #include "node/reconcile/instances/nvram.h"
 #include "node/types/side_channels.h"
@@ -49,9 +50,16 @@ Result<void> MakePrivate(const std::filesystem::path& file) {
   return {};
 }
 
+/// Empty for a mesh without DNS and NAT.
+std::string DnsServerOf(const Network& network, const std::string& outside) {
+  if (network.lan) return ToString(network.lan->dns_server);
+  if (network.HasResolver()) return ToString(network.netblock.gateway());
+  return network.provide_nat ? outside : "";
+}
+
 /// The configuration of `interface` for its guest. DHCP gives the same.
 images::ConfigDriveInterface ToDriveInterface(const Interface& interface, const Network& network,
-                                              int mtu) {
+                                              int mtu, const std::string& outside_dns_server) {
   images::ConfigDriveInterface drive;
   drive.mac = interface.mac;
   drive.mtu = mtu;
@@ -60,15 +68,10 @@ images::ConfigDriveInterface ToDriveInterface(const Interface& interface, const 
   drive.prefix = network.netblock.prefix_length();
   if (network.provide_nat) drive.gateway = ToString(network.netblock.gateway());
   if (network.lan) drive.gateway = ToString(network.lan->router);
+  drive.dns_server = DnsServerOf(network, outside_dns_server);
   if (network.HasResolver()) drive.search_domain = kGuestDomain;
+  drive.has_ipv6 = Ipv6Of(interface).has_value();
   return drive;
-}
-
-/// Empty for a mesh without DNS and NAT.
-std::string DnsServerOf(const Network& network, const std::string& outside) {
-  if (network.lan) return ToString(network.lan->dns_server);
-  if (network.HasResolver()) return ToString(network.netblock.gateway());
-  return network.provide_nat ? outside : "";
 }
 
 }  // namespace
@@ -165,6 +168,14 @@ Result<void> InstanceBuilder::MakeAndStart(Instance& instance, const Images& ima
   const auto nics = TRY(steps.Run("mesh", [&] { return JoinMeshes(instance); }));
   if (instance.spec.has_config_drive()) {
     TRY(steps.Run("config_drive", [&] { return WriteConfigDrive(instance, nics); }));
+  }
+  // Only now is it known which images are CDs.
+  for (const Nic& nic : nics) {
+    const std::string warning = WarningAboutLanDhcp(instance, nic.interface, nic.network);
+    if (warning.empty()) continue;
+    TRY(store_.events.Add({.object_type = "instance",
+                           .object = instance.uuid.value,
+                           .message = "warning: " + warning}));
   }
   if (!instance.power_wanted) {
     const compute::DomainSpec domain = TRY(ToDomainSpec(instance, nics));
@@ -292,11 +303,8 @@ Result<void> InstanceBuilder::WriteConfigDrive(const Instance& instance,
   drive.password_hash = instance.spec.password_hash;
   drive.metadata = instance.metadata;
   for (const Nic& nic : nics) {
-    drive.interfaces.push_back(ToDriveInterface(nic.interface, nic.network, nic.end.mtu));
-    const std::string dns = DnsServerOf(nic.network, settings_.dns_server);
-    if (!dns.empty() && std::ranges::find(drive.dns_servers, dns) == drive.dns_servers.end()) {
-      drive.dns_servers.push_back(dns);
-    }
+    drive.interfaces.push_back(
+        ToDriveInterface(nic.interface, nic.network, nic.end.mtu, settings_.dns_server));
   }
   const std::filesystem::path path = FilesOf(instance.uuid).config_drive();
   TRY(images::WriteConfigDrive(path, drive));

@@ -22,6 +22,7 @@ COPIED = 100 << 20 if LONG else 5 << 20
 
 class Debian13(DebianTest):
     login_shell, other_shell = "/usr/bin/fish", "/usr/bin/tcsh"
+    takes_domain_from_dhcp = False  # The manual says so of systemd-networkd.
 
     @classmethod
     def setUpClass(cls):
@@ -106,9 +107,10 @@ class Debian13(DebianTest):
         self.assertEqual("alice\n", self.shell("sf ssh box id -un", home="runner"))
         self.assertEqual("alice\n", self.shell("sf instance ssh -l alice nobody@box id -un"))
 
-    def test_names_resolve_with_and_without_their_domain(self):
-        said = self.shell("sf instance execute box getent hosts peer peer.sf.internal")
-        self.assertEqual([["10.3.0.77", "peer.sf.internal"]] * 2, [line.split()[:2] for line in said.splitlines()])
+    def test_full_names_resolve_and_short_ones_with_the_domain_of_dhcp(self):
+        for name, resolves in (("peer.sf.internal", True), ("peer", self.takes_domain_from_dhcp)):
+            said = self.shell(f"sf instance execute box getent hosts {name}", status=0 if resolves else 2)
+            self.assertEqual(["10.3.0.77", "peer.sf.internal"] if resolves else [], said.split()[:2])
 
     def test_a_refused_login_is_no_status_of_a_command(self):
         said = self.shell("sf cp root@box:/etc/hostname .", status=1)
@@ -168,6 +170,7 @@ class Debian13(DebianTest):
 class Debian12(Debian13):
     release = 12
     login_shell, other_shell = "/bin/bash", "/bin/sh"
+    takes_domain_from_dhcp = True
 
 
 @slow

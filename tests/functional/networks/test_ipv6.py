@@ -19,6 +19,10 @@ for attempt in $(seq 120); do (: </dev/tcp/six.example/{PORT}) && out=yes && bre
 echo "REPORT out=$out failed=$(systemctl --failed --plain --no-legend | wc -l)" \\
   $(ip -6 -o address show scope global | awk '{{print $4}}') >/dev/ttyS0
 """
+IFUPDOWN_REPORT = """#!/bin/sh
+systemd-analyze blame | grep networking >/dev/ttyS0
+echo REPORT $(systemctl is-active networking) $(ip -4 -o address show eth0 | awk '{print $4}') >/dev/ttyS0
+"""
 
 
 class OnALan(DualStack):
@@ -110,6 +114,15 @@ class OnALan(DualStack):
         left = [address_of(node.host) for node in self.nodes if node is not lost]
         wait_for(lambda: self.call(self.inside("six"), SERVER)[0] in left, 30, "it gets out by another node")
         self.wait_seen([f"{LAN}:254"] * 2, ("infra",), *left, port=PUBLIC)
+
+    @slow
+    def test_ifupdown_is_not_held_up(self) -> None:
+        image = cluster().images.offer("/six/debian12.qcow2", guest("debian12"))
+        made = self.client.create("ifupdown", image, memory=512, network=[{"network_uuid": "lab"}],
+                                  user_data=base64.b64encode(IFUPDOWN_REPORT.encode()).decode())
+        self.addCleanup(self.client.call, "DELETE", "/instances/ifupdown")
+        self.assertEqual(f"active {made['interfaces'][0]['ipv4']}/24",
+                         self.client.wait_console(made["uuid"], "REPORT (.*)", BOOT_SECONDS)[1].strip())
 
     @slow
     def test_debian_needs_no_setting(self) -> None:

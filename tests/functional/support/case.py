@@ -83,6 +83,12 @@ def guest(name):
     return path.read_bytes()
 
 
+def cloud_init_archive():
+    """The path of a tar file with the real cloud-init and its Python."""
+    subprocess.run([ROOT / "tests/guests/cloud-init"], check=True, timeout=3600)
+    return GUESTS / "cloud-init.tar"
+
+
 def user_data(script):
     """A script in the format of the API."""
     return base64.b64encode(script.encode()).decode()
