@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 sf_library(sf_net
   services/dnsmasq_client.cc
+  arp_probe.cc
   checksums.cc
   docker.cc
   docker_chain.cc

@@ -15,6 +15,7 @@
 #include <string>
 #include <system_error>
 
+#include "node/base/stream_errors.h"
 #include "node/protocols/socket_stream.h"
 
 namespace sf::net {
@@ -149,6 +150,7 @@ class PortProbe {
     if (arrival && *arrival != ByteStream::Arrival::kEnd) return;
     if (heard_ == kOpen) answer_ = PortState::kOpen;
     if (heard_ == kClosed) answer_ = PortState::kRefused;
+    if (!arrival && arrival.error().message.ends_with(kNoWayToLan)) answer_ = PortState::kNoRoute;
     door_.reset();
   }
 

@@ -90,6 +90,7 @@ enum class PortState : std::uint8_t {
   kOpen,
   kRefused,
   kTimedOut,
+  kNoRoute,  ///< see kNoWayToLan
 };
 
 /// Whether each of these ports accepts connections within a second. `folder`: that of the services.

@@ -103,6 +103,9 @@ Result<Rules> RulesOf(const std::string& cluster_id, const GuestNic& nic,
                  {"mac_digits", WithoutColons(nic.mac)}, {"mark", ""},
                  {"speaks", !nic.addresses.empty()},     {"addresses", json::array()}};
   for (const IpAddress address : nic.addresses) values["addresses"].push_back(ToString(address));
+  values["any_address"] = !nic.reserved.empty();
+  values["reserved"] = json::array();
+  for (const Netblock& block : nic.reserved) values["reserved"].push_back(ToString(block));
   const char* const file = TemplateFor(nic);
   values["gateway"] = ToString(nic.gateway.value_or(IpAddress()));
   values["gateway_mac"] = fmt::format("{:02x}", fmt::join(kGatewayMac, ":"));

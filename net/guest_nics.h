@@ -36,6 +36,9 @@ struct GuestNic {
   bool has_ipv6 = false;                  ///< whether its network has
   std::optional<Ipv6Address> address6 = {};
   std::string lan_bridge = {};  ///< The tap joins this bridge of the operator instead of a mesh.
+  /// On a LAN with any_address: it may use all addresses outside these blocks, which do not
+  /// overlap.
+  std::set<Netblock> reserved = {};
   auto operator<=>(const GuestNic&) const = default;
 };
 

@@ -5,6 +5,8 @@
 #include <optional>
 
 #include "net/netlink.h"
+#include "net/nftables.h"
+#include "net/sysctl.h"
 #include "node/base/file.h"
 
 namespace sf::net {
@@ -46,14 +48,37 @@ int LanPortMtu(const std::map<std::string, Link>& links, const Link& bridge) {
   return std::max(bridge.mtu, lowest.value_or(0));
 }
 
-Result<std::map<std::string, std::string>> ReadLanBridges() {
+Mac LanServiceMac(std::uint32_t vni) {
+  const auto byte = [vni](int shift) { return static_cast<std::uint8_t>(vni >> shift); };
+  return {0x06, 0x53, 0x46, byte(16), byte(8), byte(0)};
+}
+
+Result<std::vector<LanBridge>> ReadLanBridges() {
+  Netlink netlink = TRY(Netlink::Open());
   std::map<std::string, Link> links;
-  for (const Link& link : TRY(TRY(Netlink::Open()).Links())) links[link.name] = link;
-  std::map<std::string, std::string> bridges;
+  for (const Link& link : TRY(netlink.Links())) links[link.name] = link;
+  const std::vector<LinkAddress> addresses = TRY(netlink.Addresses());
+  std::vector<LanBridge> bridges;
   for (const auto& [name, link] : links) {
-    if (link.kind == "bridge" && IsOfOperator(link)) bridges[name] = LanBridgeProblem(links, name);
+    if (link.kind != "bridge" || !IsOfOperator(link)) continue;
+    bridges.push_back({name, LanBridgeProblem(links, name)});
+    for (const LinkAddress& own : addresses) {
+      if (own.link == link.index) bridges.back().addresses.push_back(own.address);
+    }
   }
   return bridges;
+}
+
+Result<std::optional<Rejection>> FindBridgeFilter(const std::string& bridge,
+                                                  const Netblock& netblock) {
+  constexpr Range kAllPorts = {1, 65535};
+  if (ReadSysctl("bridge/bridge-nf-call-iptables") != "1") return std::nullopt;
+  return FindRejection(TRY(TRY(Nftables::Open()).Run("list ruleset")), {.hook = "forward",
+                                                                        .in = bridge,
+                                                                        .out = bridge,
+                                                                        .from = Range::Of(netblock),
+                                                                        .to = Range::Of(netblock),
+                                                                        .ports = kAllPorts});
 }
 
 }  // namespace sf::net

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "net/link.h"
+#include "net/packet_filter.h"
 #include "node/base/result.h"
 
 // The operator's bridges lead to a LAN, and may carry the host's own address. A bridge takes the
@@ -25,7 +29,22 @@ std::string LanBridgeProblem(const std::map<std::string, Link>& links, const std
 /// of its other ports.
 int LanPortMtu(const std::map<std::string, Link>& links, const Link& bridge);
 
-/// Returns the bridges that we did not make, each with the reason why guests cannot use it, if any.
-Result<std::map<std::string, std::string>> ReadLanBridges();
+/// The MAC address of the network node on a LAN. Several networks may share a LAN, so each has its
+/// own, the same on every node.
+Mac LanServiceMac(std::uint32_t vni);
+
+struct LanBridge {
+  std::string name;
+  std::string problem;                    ///< see LanBridgeProblem()
+  std::vector<IpAddress> addresses = {};  ///< of the host
+};
+
+/// Returns the bridges that we did not make.
+Result<std::vector<LanBridge>> ReadLanBridges();
+
+/// Returns the rule of the host's firewall that drops packets which only cross `bridge`, if there
+/// is one. The kernel shows them to the firewall while bridge-nf-call-iptables is set.
+Result<std::optional<Rejection>> FindBridgeFilter(const std::string& bridge,
+                                                  const Netblock& netblock);
 
 }  // namespace sf::net

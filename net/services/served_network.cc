@@ -26,6 +26,7 @@
 #include "node/base/file.h"
 #include "node/base/host_name.h"
 #include "node/base/log.h"
+#include "node/base/stream_errors.h"
 #include "node/protocols/socket_stream.h"
 #include "node/protocols/tcp_port.h"
 
@@ -34,6 +35,8 @@ namespace {
 
 const Netblock kEverything = Netblock::Parse("0.0.0.0/0").value();
 constexpr int kLoopback = 1;
+// A default route may not lead to the LAN, so errors say which path was taken.
+constexpr char kRoutedToLan[] = "routed, because the network node lacks the LAN's bridge";
 // Otherwise the gateway would take the routes that guests advertise.
 constexpr char kWithoutIpv6[] =
     "table ip6 guard { chain shut { type filter hook prerouting priority raw; policy drop; }; }";
@@ -101,15 +104,10 @@ struct LegSpec {
   std::optional<Mac> port_mac = {};
 };
 
-/// Several networks may share a LAN, so each has its own MAC address, the same on every node.
 LegSpec LegOnLan(const std::map<std::string, Link>& links, const WantedNetwork& wanted) {
   const auto bridge = FindLanBridge(links, wanted.lan_bridge);
   if (!bridge) return {};
-  const auto byte = [&wanted](int shift) { return static_cast<std::uint8_t>(wanted.vni >> shift); };
-  return {bridge->index,
-          LanPortMtu(links, *bridge),
-          {0x06, 0x53, 0x46, byte(16), byte(8), byte(0)},
-          kLanPortMac};
+  return {bridge->index, LanPortMtu(links, *bridge), LanServiceMac(wanted.vni), kLanPortMac};
 }
 
 /// Connects the namespace to the host, for traffic that leaves the network.
@@ -244,13 +242,17 @@ void ServedNetwork::Connect(const Host& host, GuestDoor::Request request) {
     return ConnectTcp(ToString(request.address), request.port);
   };
   auto socket = connect();
+  const bool is_routed = !is_mesh() && bridge_ == 0;
+  // Without a route, connect() fails at once.
+  if (!socket && is_routed && socket.error().code == Code::kUnavailable)
+    return (void)request.daemon->End(kNoWayToLan);
   if (!socket) return (void)request.daemon->End(socket.error().message);
   if (!tunnels_) tunnels_ = std::make_unique<Tunnels>();
   std::unique_ptr<ByteStream> guest;
   if (request.probe) {
     guest = AnswerProbe(*std::move(socket));
   } else {
-    guest = std::make_unique<SocketStream>(*std::move(socket), std::string());
+    guest = std::make_unique<SocketStream>(*std::move(socket), is_routed ? kRoutedToLan : "");
   }
   tunnels_->Add(std::move(request.daemon), std::move(guest));
 }

@@ -89,6 +89,8 @@ void AddNetworkFindings(const NetworkParts& networks, health::Findings& findings
     findings.push_back({&health::kNoIpv6, why});
   if (const std::string why = networks.meshes.LanProblem(); !why.empty())
     findings.push_back({&health::kLanBridgeMissing, "its guests are cut off from a LAN", why});
+  if (const std::string why = networks.lans.FilterProblem(); !why.empty())
+    findings.push_back({&health::kLanFiltered, "its firewall cuts guests off from a LAN", why});
 }
 
 void AddInstanceFindings(const GuestParts& guests, health::Findings& findings) {

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <utility>
+#include <vector>
 
 #include "compute/domain_xml.h"
 #include "compute/tpm.h"
@@ -30,8 +30,13 @@ Hardware HostHardware::Describe(double ram_ratio) const {
   for (PciDevice& device : hardware.devices) {
     if (device.problem.empty()) device.problem = lack_for_devices_;
   }
-  if (auto bridges = net::ReadLanBridges()) hardware.bridges = *std::move(bridges);
-  std::erase_if(hardware.bridges, [](const auto& one) { return !CheckBridgeName(one.first); });
+  for (const net::LanBridge& bridge :
+       net::ReadLanBridges().value_or(std::vector<net::LanBridge>())) {
+    if (!CheckBridgeName(bridge.name)) continue;
+    hardware.bridges[bridge.name] = bridge.problem;
+    for (const IpAddress address : bridge.addresses)
+      hardware.bridge_addresses[bridge.name].push_back(ToString(address));
+  }
   return hardware;
 }
 

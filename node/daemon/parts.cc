@@ -114,6 +114,7 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
             .egress_nic = core.config.node_egress_nic,
             .metrics = core.metrics}),
       database(core.config, core.loop, core.workers, core.rows, core.view),
+      lans(core.loop, core.workers, core.rows, core.store->events, core.self),
       meshes({.self = core.self,
               .loop = core.loop,
               .workers = core.workers,
@@ -127,6 +128,7 @@ NetworkParts::NetworkParts(Core& core, const api::Wake& wake)
                     public_ports.Wake();
                     ipv6.Wake();
                     database.Wake();
+                    lans.Wake();
                   }}),
       voice(meshes, core.rows, core.config.node_lost_grace),
       connections(core.loop, core.workers, core.rows, core.self, core.cluster_id),

@@ -23,6 +23,7 @@
 #include "node/reconcile/images/replica_repair.h"
 #include "node/reconcile/networks/connection_keeper.h"
 #include "node/reconcile/networks/ipv6_keeper.h"
+#include "node/reconcile/networks/lan_watch.h"
 #include "node/reconcile/networks/mesh_keeper.h"
 #include "node/reconcile/networks/public_port_keeper.h"
 #include "node/reconcile/reconciler.h"
@@ -95,6 +96,7 @@ struct NetworkParts {
   reconcile::PublicPortKeeper public_ports;
   reconcile::Ipv6Keeper ipv6;
   DatabaseGuard database;
+  reconcile::LanWatch lans;
   reconcile::MeshKeeper meshes;
   reconcile::MemberVoice voice;
   reconcile::ConnectionKeeper connections;

@@ -56,6 +56,7 @@ void Daemon::AddKeepers() {
             {.tick = [this] { networks_.connections.Tick(); }});
   jobs_.Add(networks_.public_ports.job(), {.name = "public ports"},
             TickAndStop(networks_.public_ports));
+  jobs_.Add(networks_.lans.job(), {.name = "LANs"}, OnlyStop(networks_.lans));
   jobs_.Add(networks_.ipv6.job(), {.name = "IPv6"}, OnlyStop(networks_.ipv6));
   jobs_.Add(networks_.database.job(), {.name = "database firewall"},
             TickAndStop(networks_.database));

@@ -22,6 +22,7 @@ constexpr const Condition* kConditions[] = {
     &kMeshLosesFrames,
     &kPacketLoss,
     &kLanBridgeMissing,
+    &kLanFiltered,
     &kPublicPortClosed,
     &kNoIpv6,
     &kIpv4Only,

@@ -101,6 +101,12 @@ inline constexpr Condition kLanBridgeMissing{
         "Create the bridge there, or set it up: see docs/lan.md. The guests rejoin it by "
         "themselves."};
 
+inline constexpr Condition kLanFiltered{
+    .name = "LanFiltered",
+    .remedy =
+        "Run `sudo sysctl net.bridge.bridge-nf-call-iptables=0` there, and keep that setting in "
+        "/etc/sysctl.d."};
+
 inline constexpr Condition kPublicPortClosed{
     .name = "PublicPortClosed",
     .remedy =

@@ -50,6 +50,7 @@ std::string ToString(const Hardware& hardware) {
   return AsText({{"architecture", ToString(hardware.architecture)},
                  {"devices", Encoded(hardware.devices)},
                  {"bridges", hardware.bridges},
+                 {"bridge_addresses", hardware.bridge_addresses},
                  {"windows_problem", hardware.windows_problem},
                  {"memory_percent", hardware.memory_percent},
                  {"cpus", hardware.cpus}});
@@ -64,6 +65,9 @@ Result<void> FromText(std::string_view text, Hardware& hardware) {
   const json bridges = stored.value("bridges", json::object());
   for (const auto& bridge : bridges.items())
     TRY(DecodeInto(bridge.value(), hardware.bridges[bridge.key()], "bridges"));
+  const json addresses = stored.value("bridge_addresses", json::object());
+  for (const auto& bridge : addresses.items())
+    TRY(DecodeInto(bridge.value(), hardware.bridge_addresses[bridge.key()], "bridge_addresses"));
   hardware.windows_problem = TextAt(stored, "windows_problem");
   TRY(DecodeInto(stored.value("cpus", json(0U)), hardware.cpus, "cpus"));
   return DecodeInto(stored.value("memory_percent", json(100U)), hardware.memory_percent,

@@ -28,6 +28,8 @@ struct Hardware {
   bool HasFewerCpusThan(std::int64_t wanted) const { return cpus > 0 && cpus < wanted; }
   /// The bridges of the operator, each with the reason why guests cannot join it, if there is one.
   std::map<std::string, std::string> bridges = {};
+  /// The host's own IPv4 addresses on those bridges that have any.
+  std::map<std::string, std::vector<std::string>> bridge_addresses = {};
 
   /// Returns words like "has no bridge br0", or none if guests can join that bridge.
   std::string LacksBridge(const std::string& name) const;

@@ -22,6 +22,7 @@ sf_library(sf_reconcile
   instances/nvram.cc
   job_places.cc
   lost_nodes.cc
+  networks/lan_watch.cc
   networks/mesh_encryption.cc
   networks/mesh_keeper.cc
   networks/mesh_peers.cc

@@ -51,5 +51,7 @@ inline constexpr int kStoppedRestoreSchema = 44;
 inline constexpr int kCompactSchema = 45;
 /// Nodes run agent operations with inline files, input and time limits.
 inline constexpr int kInlineSchema = 46;
+/// Networks on a LAN with any_address.
+inline constexpr int kLanAnyAddressSchema = 47;
 
 }  // namespace sf::store

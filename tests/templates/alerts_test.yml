@@ -502,6 +502,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="ShakenFistLanBridgeMissing"}', value: 1}
 
+  - name: the firewall of a node drops bridged packets
+    interval: 1m
+    input_series:
+      - {series: 'shakenfist_condition{instance="n1", name="LanFiltered"}', values: '1x10'}
+      - {series: 'shakenfist_condition{instance="n2", name="LanFiltered"}', values: '0x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="ShakenFistLanFiltered"}', value: 1}
+
   - name: a job waits for a member of a group
     interval: 30s
     input_series:

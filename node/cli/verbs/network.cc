@@ -138,7 +138,7 @@ std::vector<Parameter> NetworkParameters() {
       {"--reach LIST", kReachHelp, &NetworkCreate::reach, Type::kReach},
       {"--any-address",
        "guests may use any address, MAC address and IPv6 among themselves, as for keepalived "
-       "or Kubernetes",
+       "or Kubernetes; with --bridge, they may use addresses from the LAN's DHCP server",
        &NetworkCreate::any_address, Type::kSwitch},
       {"--bridge",
        "put guests on the LAN of this bridge, which you made on the nodes (administrators only)",

@@ -10,6 +10,7 @@
 #include "node/control/instances/replacement.h"
 #include "node/control/instances/successor.h"
 #include "node/control/instances/upgrade_check.h"
+#include "node/control/networks/lans.h"
 
 namespace sf::control {
 namespace {
@@ -131,6 +132,10 @@ Result<PlacedInstance> MakeInstance(Context& context, const NewInstance& request
   }
   TRY(AddOriginEvent(context, request, row.uuid));
   WarnOfFewCpus(context, placed.instance, warnings);
+  if (std::holds_alternative<NewGuest>(request.identity)) {
+    for (const Interface& interface : placed.instance.interfaces)
+      WarnOfLanDhcp(context, placed.instance, interface, warnings);
+  }
   if (replacement) replacement->WarnOfOldInstance(warnings);
   return placed;
 }

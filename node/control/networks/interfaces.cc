@@ -7,6 +7,7 @@
 #include "node/control/instances/instance_request.h"
 #include "node/control/networks/lans.h"
 #include "node/control/networks/networks.h"
+#include "node/model/network_advice.h"
 #include "node/store/features.h"
 #include "node/types/error.h"
 
@@ -55,6 +56,14 @@ Result<Interface> AddInterface(Context& context, const Caller& caller, const Ins
   context.wake(instance.node);
   WakeHolder(context);
   return made;
+}
+
+void WarnOfNewInterface(const Context& context, const Instance& instance, const Interface& added,
+                        std::vector<std::string>& warnings) {
+  WarnOfLanDhcp(context, instance, added, warnings);
+  if (added.ipv4.empty() || !instance.spec.has_config_drive()) return;
+  warnings.push_back(fmt::format("{} may not configure the new interface by itself; {}",
+                                 instance.spec.name, HowToRenewNetworkSettings(instance.spec)));
 }
 
 Result<void> FloatInterface(Context& context, const InterfaceId& id,

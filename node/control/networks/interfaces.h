@@ -15,6 +15,10 @@ namespace sf::control {
 Result<Interface> AddInterface(Context& context, const Caller& caller, const Instance& instance,
                                const InterfaceCreate& wanted, bool names_model);
 
+/// Says what the guest of `instance` needs before it uses the interface that was `added`.
+void WarnOfNewInterface(const Context& context, const Instance& instance, const Interface& added,
+                        std::vector<std::string>& warnings);
+
 /// An empty list of `open_ports` opens all ports. Without a list, they stay as they are.
 Result<void> FloatInterface(Context& context, const InterfaceId& id,
                             const std::optional<std::vector<int>>& open_ports);

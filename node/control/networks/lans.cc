@@ -2,18 +2,38 @@
 #include "node/control/networks/lans.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "node/model/network_advice.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/types/error.h"
 
 namespace sf::control {
 namespace {
 
-/// The bridge of a network never changes, so cached rows of any age will do.
+/// Neither the bridge of a network nor any_address ever changes, so cached rows of any age will do.
 Result<Network> CachedNetwork(const Context& context, const NetworkId& id) {
   const auto rows = context.rows.Last();
   const auto known = rows->networks.find(id);
   return known == rows->networks.end() ? context.store.networks.Find(id) : *known->second;
+}
+
+/// A bridge may have addresses in several subnets, so one in the netblock is enough.
+std::string WarningAboutNetblock(const std::vector<NodeRecord>& nodes, const Netblock& netblock,
+                                 const std::string& bridge) {
+  std::string warning;
+  for (const NodeRecord& node : nodes) {
+    const auto found = node.hardware.bridge_addresses.find(bridge);
+    if (found == node.hardware.bridge_addresses.end()) continue;
+    for (const std::string& text : found->second) {
+      if (const auto address = IpAddress::Parse(text); address && netblock.Contains(*address))
+        return "";
+      if (!warning.empty()) continue;
+      warning = fmt::format("netblock {} may be wrong: the address of node {} on {} is {}",
+                            ToString(netblock), node.name, bridge, text);
+    }
+  }
+  return warning;
 }
 
 }  // namespace
@@ -57,15 +77,28 @@ Result<std::vector<std::string>> BridgesFor(const Context& context, const Instan
   return bridges;
 }
 
-Result<void> WarnOfMissingBridges(const Context& context, const Request& request, const Lan& lan) {
+Result<void> WarnOfBridges(const Context& context, const Request& request, const Network& network) {
   constexpr std::size_t kMaxWarnings = 5;
-  for (const NodeRecord& node : TRY(context.store.nodes.List())) {
-    const std::string lack = node.hardware.LacksBridge(lan.bridge);
+  if (!network.lan) return {};
+  const std::string& bridge = network.lan->bridge;
+  const std::vector<NodeRecord> nodes = TRY(context.store.nodes.List());
+  if (std::string warning = WarningAboutNetblock(nodes, network.netblock, bridge); !warning.empty())
+    request.warnings.push_back(std::move(warning));
+  for (const NodeRecord& node : nodes) {
+    const std::string lack = node.hardware.LacksBridge(bridge);
     if (lack.empty() || request.warnings.size() >= kMaxWarnings) continue;
     request.warnings.push_back(
         fmt::format("node {} gets no instances of this network: it {}", node.name, lack));
   }
   return {};
+}
+
+// The interface is committed, so a failed lookup must not fail the request.
+void WarnOfLanDhcp(const Context& context, const Instance& instance, const Interface& interface,
+                   std::vector<std::string>& warnings) {
+  const auto network = CachedNetwork(context, interface.network);
+  std::string warning = network ? WarningAboutLanDhcp(instance, interface, *network) : "";
+  if (!warning.empty()) warnings.push_back(std::move(warning));
 }
 
 Result<void> WarnIfMeshResemblesLan(const Context& context, const Request& request,

@@ -26,8 +26,13 @@ Result<void> CheckMayChooseMacs(const Context& context, const Caller& caller,
 /// The bridges that the node of this instance must have.
 Result<std::vector<std::string>> BridgesFor(const Context& context, const InstanceSpec& spec);
 
-/// Warns of the nodes that cannot run the guests of `lan`.
-Result<void> WarnOfMissingBridges(const Context& context, const Request& request, const Lan& lan);
+/// For a network on a LAN, warns of the nodes that cannot run its guests, and of a netblock that
+/// does not fit the nodes' addresses on the bridge.
+Result<void> WarnOfBridges(const Context& context, const Request& request, const Network& network);
+
+/// See WarningAboutLanDhcp().
+void WarnOfLanDhcp(const Context& context, const Instance& instance, const Interface& interface,
+                   std::vector<std::string>& warnings);
 
 /// An older sf exports a network on a LAN as a mesh without DHCP and NAT. Warns if `network` is
 /// such a mesh, and a node has an address in its netblock.

@@ -69,8 +69,7 @@ Result<void> CheckFitsLan(const json& body, const Network& network) {
         {"provide_dhcp", asks("provide_dhcp"), "it would answer other hosts of the LAN"},
         {"dns", !network.dns_records.empty(), "guests use the LAN's name server"},
         {"provide_dns", network.provide_dns, "guests use the LAN's name server"},
-        {"ipv6", asks("ipv6"), "IPv6 comes from the LAN's router"},
-        {"any_address", network.any_address, "guests could take the addresses of other hosts"}}) {
+        {"ipv6", asks("ipv6"), "IPv6 comes from the LAN's router"}}) {
     if (is_asked) return WrongField(field, "cannot be combined with bridge: {}", why);
   }
   return {};

@@ -84,6 +84,8 @@ Result<void> CheckNodesCarryIpv6(const Context& context) {
 Result<Network> MakeNetwork(Context& context, Network wanted, bool takes_the_place = false) {
   if (wanted.any_address) TRY(context.store.nodes.CheckAllKnow(store::kReachSchema));
   if (wanted.lan) TRY(context.store.nodes.CheckAllKnow(store::kLanSchema));
+  if (wanted.lan && wanted.any_address)
+    TRY(context.store.nodes.CheckAllKnow(store::kLanAnyAddressSchema));
   if (wanted.netblock6) TRY(CheckNodesCarryIpv6(context));
   TRY(CheckAllObey(context, wanted.reach));
   wanted.uuid = NetworkId(MakeUuid());
@@ -253,7 +255,7 @@ Result<Network> CreateNetwork(Context& context, const Request& request) {
   const Network wanted = TRY(ParseNetworkRequest(request.body, request.caller));
   TRY(CheckMayChange(request.caller, wanted));
   TRY(CheckHasNoLookAlike(context, request, wanted));
-  if (wanted.lan) TRY(WarnOfMissingBridges(context, request, *wanted.lan));
+  TRY(WarnOfBridges(context, request, wanted));
   TRY(WarnIfMeshResemblesLan(context, request, wanted));
   WarnIfSiteLacksIpv6(context, request, wanted);
   return MakeNetwork(context, wanted);
@@ -275,11 +277,13 @@ Result<ChangeView> ChangeNetwork(Context& context, const Request& request, const
                                   "bridge and range, or delete the network to get a mesh",
                                   network.name, network.lan->bridge));
   }
-  if (wanted.lan != network.lan || wanted.netblock != network.netblock)
+  if (wanted.lan != network.lan || wanted.netblock != network.netblock ||
+      wanted.any_address != network.any_address)
     TRY(CheckMayChange(request.caller, wanted));
   ChangeView change = VerdictOn(network.uuid.value, CompareNetworks(network, wanted));
   if (change.verdict == ChangeVerdict::kUnchanged) return change;
   TRY(CheckMayReplace(change, request.body));
+  if (change.verdict != ChangeVerdict::kInPlace) TRY(WarnOfBridges(context, request, wanted));
   WarnIfSiteLacksIpv6(context, request, wanted);
 
   TRY(Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {

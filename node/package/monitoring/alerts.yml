@@ -382,6 +382,15 @@ groups:
           description: "Create the bridge there, or set it up. The guests rejoin it by themselves."
           row: "the bridge of a LAN is missing or down"
 
+      - alert: ShakenFistLanFiltered
+        expr: shakenfist_condition{name="LanFiltered"} == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "the firewall of {{ $labels.instance }} cuts guests off from a LAN"
+          description: "Set net.bridge.bridge-nf-call-iptables=0 there."
+          row: "a node's firewall drops bridged packets"
+
       - alert: ShakenFistFewFloatingAddresses
         expr: max(shakenfist_condition{name="FewFloatingAddresses"}) == 1
         for: 15m

@@ -8,6 +8,7 @@
 
 #include "node/base/log.h"
 #include "node/base/request_scope.h"
+#include "node/base/stream_errors.h"
 #include "node/types/error.h"
 
 namespace sf::reconcile {
@@ -34,16 +35,34 @@ std::optional<net::GuestPort> PortOf(const Instance& member, int port) {
   return std::nullopt;
 }
 
+/// Whether the health check of `member` depends on the routes of the network node.
+bool IsProbedByRoute(const Group& group, const Instance& member, const store::Picture& rows) {
+  const auto port = ReadyPort(group.ready) ? PortOf(member, 0) : std::nullopt;
+  if (!port) return false;
+  const auto network = rows.networks.find(port->network);
+  const auto node = std::ranges::find(rows.nodes, rows.cluster.role_holder, &NodeRecord::name);
+  if (network == rows.networks.end() || node == rows.nodes.end()) return false;
+  const std::optional<Lan>& lan = network->second->lan;
+  return lan && !node->hardware.LacksBridge(lan->bridge).empty();
+}
+
 /// Why the group waits for a member, if that may last. Empty otherwise.
-std::string LastingWait(const Group& group, const std::vector<Instance>& members, double now) {
+std::string LastingWait(const Group& group, const std::vector<Instance>& members,
+                        const store::Picture& rows, const PortHealth& ports, double now) {
   constexpr double kSlowStart = 300;
   const std::string mark = MarkOf(group.wanted);
   for (const Instance& member : members) {
     if (member.state != InstanceState::kCreated || Serves(member) ||
         member.member.made_from != mark)
       continue;
-    if (member.power_state != "on" || now > member.created_at + kSlowStart)
-      return WhyNotServing(group, member);
+    if (member.power_state != "on") return WhyNotServing(group, member);
+    if (ports.LacksRouteTo(member))
+      return fmt::format("{} cannot be checked: {}", member.spec.name, kNoWayToLan);
+    if (now <= member.created_at + kSlowStart) continue;
+    return WhyNotServing(group, member) +
+           (IsProbedByRoute(group, member, rows)
+                ? ", or the network node, which lacks the LAN's bridge, has no working route to it"
+                : "");
   }
   return "";
 }
@@ -168,7 +187,7 @@ GroupKeeper::Outcome GroupKeeper::Keep(const Group& group, const store::Picture&
     pause.until = Clock::now() + pause.length;
     pause.problem = done.error().message;
   }
-  std::string problem = LastingWait(group, members, now);
+  std::string problem = LastingWait(group, members, rows, ports_, now);
   if (problem.empty()) problem = pause.problem;
   if ((!problem.empty() || waits_for_jobs) && problem != group.problem)
     log::IfFailed("recording a group's problem", store_.groups.SetProblem(group, problem));
@@ -215,7 +234,10 @@ Result<void> GroupKeeper::AdoptPort(const Group& group, const std::vector<Instan
     }
     const auto open = steps_.are_open(ports);
     const bool answers = std::ranges::count(open, net::PortState::kOpen) > 0;
-    if (!answers && std::ranges::count(open, net::PortState::kUnknown) == 0) continue;
+    const auto is_unknown = [](net::PortState state) {
+      return state == net::PortState::kUnknown || state == net::PortState::kNoRoute;
+    };
+    if (!answers && std::ranges::none_of(open, is_unknown)) continue;
     if (answers) {
       TRY(store_.groups.AdoptPort(group.uuid, published.to));
       steps_.redirect();

@@ -20,6 +20,9 @@ class PortHealth {
   void Record(const std::map<InstanceId, net::PortState>& probes);
   /// Nothing if `member`, one of the `members` of a group, stays as it is.
   std::optional<bool> IsOpen(const Instance& member, const std::vector<Instance>& members) const;
+  bool LacksRouteTo(const Instance& member) const {
+    return HistoryOf(member.uuid).last == net::PortState::kNoRoute;
+  }
 
  private:
   struct History {

@@ -38,19 +38,49 @@ std::string FindLanProblem(const std::vector<net::GuestNic>& nics, const net::Ke
   return "";
 }
 
-/// `instance`: that of the interface; null if its row is not known yet.
-Result<net::GuestNic> ToGuestNic(const Instance* instance, const Interface& interface,
+/// The addresses that no guest on `lan` may use. It is empty if `rows` were never read.
+std::set<Netblock> ReservedOn(const Lan& lan, const store::Picture& rows) {
+  const auto floating = rows.networks.find(kFloatingNetwork);
+  if (floating == rows.networks.end()) return {};
+  const Netblock& floating_block = floating->second->netblock;
+  std::set<Netblock> reserved = {floating_block};
+  const auto reserve = [&](const Result<IpAddress>& address) {
+    if (address && !floating_block.Contains(*address)) reserved.insert(Netblock::Of(*address));
+  };
+  const auto reserve_for = [&reserve](const Lan& one) {
+    reserve(one.router);
+    reserve(one.service_address());
+  };
+  reserve_for(lan);
+  for (const auto& [id, network] : rows.networks) {
+    if (network->lan && network->lan->bridge == lan.bridge) reserve_for(*network->lan);
+  }
+  for (const NodeRecord& node : rows.nodes) {
+    reserve(IpAddress::Parse(node.ip));
+    reserve(IpAddress::Parse(node.public_ip));
+    // These include PUBLISH_ADDRESS.
+    for (const std::string& address : node.addresses4) reserve(IpAddress::Parse(address));
+  }
+  return reserved;
+}
+
+Result<net::GuestNic> ToGuestNic(const store::Picture& rows, const Interface& interface,
                                  const Network& network, int mesh_mtu, const net::Kernel& kernel) {
+  // The row of the instance may not be known yet.
+  const auto instance = rows.instances.find(interface.instance);
+  const bool is_member =
+      instance != rows.instances.end() && !instance->second->member.group.empty();
   net::GuestNic nic{.interface = interface.uuid,
                     .instance = interface.instance,
                     .vni = network.vni,
                     .mtu = network.lan ? LanMtu(*network.lan, kernel) : mesh_mtu,
                     .mac = interface.mac,
-                    .timed = instance != nullptr && !instance->member.group.empty()};
+                    .timed = is_member};
   if (network.lan) nic.lan_bridge = network.lan->bridge;
   nic.has_ipv6 = network.netblock6.has_value();
   nic.address6 = Ipv6Of(interface);
-  if (network.any_address) nic.gateway = network.netblock.gateway();
+  if (network.any_address && network.lan) nic.reserved = ReservedOn(*network.lan, rows);
+  if (network.any_address && !network.lan) nic.gateway = network.netblock.gateway();
   if (!interface.ipv4.empty()) nic.addresses.insert(TRY(IpAddress::Parse(interface.ipv4)));
   for (const std::string& routed : network.routed) {
     nic.addresses.insert(TRY(IpAddress::Parse(routed)));
@@ -315,7 +345,7 @@ Result<std::vector<net::GuestNic>> MeshKeeper::Nics(const store::Picture& rows,
       const auto network = rows.networks.find(interface.network);
       // libvirt has refused it, or its network is newer than the list.
       if (interface.state == "error" || network == rows.networks.end()) continue;
-      nics.push_back(TRY(ToGuestNic(instance, interface, *network->second, mtu, kernel)));
+      nics.push_back(TRY(ToGuestNic(rows, interface, *network->second, mtu, kernel)));
     }
   }
   return nics;
@@ -364,10 +394,7 @@ Result<MeshEnd> MeshKeeper::Join(const Network& network, const Interface& interf
     if (error != outcome.errors.end()) return tl::unexpected(error->second);
     TRY(guard_.Cover(network.vni, Senders(kernel)));
   }
-  const auto last = rows_.Last();
-  const auto row = last->instances.find(interface.instance);
-  const Instance* const instance = row == last->instances.end() ? nullptr : row->second.get();
-  const net::GuestNic nic = TRY(ToGuestNic(instance, interface, network, mtu, kernel));
+  const net::GuestNic nic = TRY(ToGuestNic(*rows_.Last(), interface, network, mtu, kernel));
   TRY(nics_.Make({&nic, 1}));
   const int overhead = encrypted && !network.lan ? net::kWireGuardOverhead : 0;
   return MeshEnd{net::TapName(interface.uuid), nic.mtu - overhead};

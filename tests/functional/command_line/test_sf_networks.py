@@ -76,7 +76,10 @@ class Networks(SfTest):
         uuid = self.client.create("plugged", self.empty)["uuid"]
         self.client.wait(uuid, "created")
         self.fails(USAGE, "instance", "add-interface", "plugged")
-        added = self.sf("instance", "add-interface", "plugged", "-n", "wide@10.5.0.9")
+        done = self.run_sf("instance", "add-interface", "plugged", "-n", "wide@10.5.0.9")
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stderr, "may not configure the new interface.* sf instance poweron plugged\n$")
+        added = done.stdout
         self.assertRegex(added, r"(?m)^Address: +10\.5\.0\.9$")
         interface = re.search(r"(?m)^UUID: +(\S+)$", added)[1]
         self.sf("interface", "set-metadata", interface, "role", "uplink")

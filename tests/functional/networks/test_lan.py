@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Networks on a bridge of the operator: rights, refusals, the filter, and the bridge itself. No guest boots."""
 
+import contextlib
 import json
 import pathlib
+import re
 import tempfile
+from collections.abc import Iterator
 
-from support import lan_frames, stand_ins
+from support import lan_frames, manual, stand_ins
 from support.cluster import slow, wait_for
 from support.lan import LAN, MTU, REQUEST, ROUTER, LanNodes, address_of, tap_of
 from support.sf_program import REFUSED, SfCommands
@@ -49,6 +52,119 @@ class Lan(SfCommands, LanNodes):
         self.clean()
         wait_for(lambda: self.ports("h1") == {"lan0"}, 30, "our ports are gone")
         self.assert_bridge_is_unchanged()
+
+    def test_any_address_allows_only_the_addresses_of_other_hosts(self) -> None:
+        self.network(any_address=True)
+        self.network(namespace="strangers", range=f"{LAN}.20-{LAN}.30", router=f"{LAN}.254")
+        interface = self.free_tap()
+        frames = lan_frames.frames_of(interface, f"{LAN}.99") | lan_frames.claims_of(interface, {
+            name: f"{LAN}.{number}" for name, number in (
+                ("leased", 120), ("later", 77), ("router", 1), ("second_router", 254), ("node", 11), ("far_node", 13),
+                ("service", 219), ("floating", 230))})
+        allowed = {name for name in frames if name.startswith(("own_", "leased_")) and not name.endswith("_offer")}
+        allowed |= {"other_udp", "other_tcp", "other_arp"}
+        later = {"later_udp", "later_tcp", "later_arp", "later_renewal"}
+        with stand_ins.running(self.bed, "h1", "python3", "-Sc", lan_frames.SEND, tap_of(interface),
+                               *(frame.hex() for frame in frames.values())):
+            def heard() -> set[str]:
+                return set(self.bed.run("infra", "python3", "-Sc", lan_frames.HEAR, "lan-h1").split())
+
+            self.assertEqual(allowed | later, heard())
+            third = self.nodes[2]
+            third.stop()
+            third.start({"PUBLISH_ADDRESS": f"{LAN}.77"})
+            self.addCleanup(third.stop)
+            wait_for(lambda: heard() == allowed, 30, "the filter knows PUBLISH_ADDRESS", heard)
+
+    def test_a_guest_that_will_ask_dhcp_gets_a_warning(self) -> None:
+        self.network()
+        self.network(name="open", range=f"{LAN}.20-{LAN}.30", any_address=True)
+        cd = {"disk": [{"size": 1}, {"size": 1, "type": "cdrom"}]}
+        bare = {"configdrive": "none"}
+        for name, network, fields, is_warned in (("cd", "lan", cd, True), ("bare", "lan", bare, True),
+                                                 ("cloud", "lan", {}, False), ("free", "open", cd, False)):
+            answer = self.client.request("POST", "/instances", {**instance(name, network_uuid=network), **fields})
+            nic, = answer.json["interfaces"]
+            remedies = f"--any-address, or reserve {nic['ipv4']} for {nic['macaddr']}"
+            self.assertEqual(is_warned, remedies in answer.warning, name)
+            self.client.wait(name, "created")
+            self.assertEqual(is_warned, remedies in str(self.client.events(name)), name)
+        self.assertIn("--any-address", self.client.request("POST", "/instances/free/interfaces",
+                                                           {"network": {"network_uuid": "lan"}}).warning)
+
+    def test_an_address_of_another_host_and_a_wrong_netblock_are_reported(self) -> None:
+        self.give_role_to(self.node)
+        for number in (201, 219):
+            self.on("infra", f"ip address add {LAN}.{number}/32 dev lan")
+            self.addCleanup(self.on, "infra", f"ip address del {LAN}.{number}/32 dev lan")
+        made = self.admin.request("POST", "/networks", {**REQUEST, "namespace": "team"})
+        self.assertNotIn("may be wrong", made.warning)
+        warning = f"warning: another host on the LAN (02:00:91:00:00:01) already uses {LAN}."
+        wait_for(lambda: f"{warning}219" in str(self.client.events("lan", "networks")), 20, "the network is warned")
+        for name in ("alone", "twin"):
+            self.client.call("POST", "/instances", {**instance(name), "placed_on": self.node.name})
+        wait_for(lambda: f"{warning}201" in str(self.client.events("twin")), 20, "the instance is warned")
+        self.assertNotIn("warning", str(self.client.events("alone")))
+        typo = {"name": "typo", "netblock": "192.168.19.0/24", "bridge": "br0", "range": "192.168.19.8-192.168.19.9"}
+        self.assertIn(f"192.168.19.0/24 may be wrong: the address of node lan-1 on br0 is {address_of('h1')}",
+                      self.admin.request("POST", "/networks", typo).warning)
+
+    @contextlib.contextmanager
+    def vlan(self) -> Iterator[None]:
+        """Gives h1 the bridge br20 without an address. The namespace `guest` is a host behind it."""
+        self.on("h1", """ip link add br20 up address 02:00:91:00:00:20 type bridge; ip netns add guest
+            ip link add port20 up master br20 type veth peer eth0 netns guest
+            ip -n guest address add 192.168.20.9/24 dev eth0; ip -n guest link set eth0 up""")
+        try:
+            yield
+        finally:
+            self.on("h1", "ip link del br20; ip link del port20; ip netns del guest")
+
+    def test_the_manual_keeps_a_vlan_away_from_the_node(self) -> None:
+        def accepts_ping() -> bool:
+            count = "nstat -asz IcmpInEchos | awk '/Icmp/ { print $2 }'"
+            before, after = self.on("h1", f"""{count}
+                ip netns exec guest ping -c2 -i0.2 -W1 {address_of('h1')} >/dev/null || true; {count}""").split()
+            return before != after
+
+        self.enterContext(self.vlan())
+        filtered = self.on("h1", "sysctl -n net.ipv4.conf.all.rp_filter").strip()
+        self.addCleanup(self.on, "h1", f"sysctl -qw net.ipv4.conf.all.rp_filter={filtered}")
+        self.on("h1", """sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.br20.rp_filter=0
+            ip -n guest route add default dev eth0""")
+        wait_for(accepts_ping, 10, "the node accepts a ping without the rules")
+        rules, = re.findall(r"(?s)```text\n(.*?)```", manual.section("Keeping guests away from the nodes"))
+        self.on("h1", f"nft -f - <<'END'\n{rules}END")
+        self.addCleanup(self.on, "h1", "nft delete table inet guest_vlan")
+        self.assertFalse(accepts_ping())
+
+    def test_a_network_node_without_bridge_and_route_is_named(self) -> None:
+        self.give_role_to(self.nodes[2])
+        self.enterContext(self.vlan())
+        self.addCleanup(self.clean)
+        self.on("h3", "ip route add unreachable 192.168.20.0/24")
+        self.addCleanup(self.on, "h3", "ip route del unreachable 192.168.20.0/24")
+        self.network(bridge="br20", netblock="192.168.20.0/24", range="192.168.20.100-192.168.20.110")
+        wait_for(lambda: self.client.request("POST", "/instances", instance()).status == 200, 20, "it can be used")
+        cause = "the network node has neither the LAN's bridge nor a route to it"
+        self.assertIn(cause, self.fails(255, "ssh", "box", "true"))
+        self.client.call("POST", "/groups", {"name": "web", "keep": 1, "ready": "tcp/80",
+                                             "instance": {**MACHINE, "network": [{"network_uuid": "lan"}]}})
+        self.addCleanup(self.client.call, "DELETE", "/groups/web")
+        wait_for(lambda: cause in (self.client.call("GET", "/groups/web")["problem"] or ""), 30, "the group names it",
+                 lambda: self.client.call("GET", "/groups/web"))
+
+    def test_a_firewall_that_sees_bridged_packets_is_a_problem(self) -> None:
+        if not pathlib.Path("/proc/sys/net/bridge").exists():
+            self.skipTest("the kernel has no br_netfilter")
+        setting = "sysctl -qw net.bridge.bridge-nf-call-iptables"
+        self.network()
+        self.free_tap()
+        self.addCleanup(self.on, "h1", f"{setting}=0; iptables -P FORWARD ACCEPT")
+        self.on("h1", f"{setting}=1; iptables -P FORWARD DROP")  # Docker does both.
+        self.node.wait_problem("bridge-nf-call-iptables is 1, so ip filter FORWARD drops their packets on br0")
+        self.on("h1", f"{setting}=0")
+        wait_for(lambda: "LAN" not in self.node.status()[1], 30, "the problem ends")
 
     def test_a_bridge_follows_the_mtu_of_its_port_and_its_loss_is_a_problem(self) -> None:
         self.give_role_to(self.node)
@@ -109,8 +225,8 @@ class Lan(SfCommands, LanNodes):
         self.client.refused(403, "PUT", "/networks/mesh", {**REQUEST, "name": "mesh", "replace": True})
         self.network()
         self.client.refused(403, "DELETE", "/networks/lan")
-        for change in ({"range": f"{LAN}.20-{LAN}.30"}, {"netblock": "192.168.0.0/16", "router": ROUTER,
-                                                         "dns_server": ROUTER}):
+        for change in ({"range": f"{LAN}.20-{LAN}.30"}, {"any_address": True},
+                       {"netblock": "192.168.0.0/16", "router": ROUTER, "dns_server": ROUTER}):
             self.client.refused(403, "PUT", "/networks/lan", {**REQUEST, **change, "replace": True})
         self.client.call("DELETE", "/networks", {"confirm": True})
         self.assertEqual(["lan"], [one["name"] for one in self.client.call("GET", "/networks")])
@@ -205,3 +321,6 @@ class Lan(SfCommands, LanNodes):
         self.nodes[2].stop()
         self.bed.sql(self.database, "UPDATE nodes SET knows_schema = 39 WHERE name = 'lan-3'")
         self.assertIn("older release", self.admin.refused(409, "POST", "/networks", REQUEST))
+        self.bed.sql(self.database, "UPDATE nodes SET knows_schema = 44 WHERE name = 'lan-3'")
+        self.assertIn("older release", self.admin.refused(409, "POST", "/networks", {**REQUEST, "any_address": True}))
+        self.network()

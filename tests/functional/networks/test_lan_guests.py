@@ -8,7 +8,7 @@ from support import stand_ins
 from support.case import guest
 from support.cluster import BOOT, SF, cluster, slow, wait_for
 from support.debian_case import BOOT_SECONDS
-from support.lan import LAN, LAN6, MTU, ROUTER, LanNodes
+from support.lan import LAN, LAN6, MTU, REQUEST, RESERVED, ROUTER, LanNodes
 from support.sf_program import SfCommands
 
 # This program sends one echo request at a time to each address, until its input ends. It fails if one is lost.
@@ -96,8 +96,23 @@ class LanGuests(SfCommands, LanNodes):
         self.addCleanup(self.nodes[1].thaw)
         wait_for(lambda: not any(self.answers(f"{LAN}.210") for _ in range(3)), 40, "the member falls silent")
 
+    def test_a_guest_without_a_config_drive_needs_any_address_or_a_reservation(self) -> None:
+        def lease(name: str, **nic: str) -> str:
+            made = self.admin.create(name, self.tiny, namespace="team", memory=128, configdrive="none", network=[nic])
+            return self.client.wait_console(made["uuid"], r"TINY IP=([\d.]+)/24 .* via=dhcp", BOOT)[1]
+
+        self.admin.call("POST", "/networks", {**REQUEST, "namespace": "team", "name": "appliances",
+                                              "range": f"{LAN}.20-{LAN}.30", "any_address": True})
+        leased = lease("free", network_uuid="appliances")
+        self.assertIn(int(leased.rpartition(".")[2]), range(100, 151))
+        wait_for(lambda: "hostname=tiny" in self.on("infra", f"curl -s -m5 http://{leased}/ || true"), BOOT,
+                 "it answers at its lease")
+        self.assertEqual(RESERVED["address"], lease("reserved", network_uuid="lan", **RESERVED))
+        wait_for(lambda: self.answers(RESERVED["address"]), 10, "it answers at its reservation")
+        self.assertFalse(self.answers(lease("cut-off", network_uuid="lan")))
+
     def test_debian_has_the_address_of_the_api(self) -> None:
-        debian = cluster().images.offer("/lan/debian13.qcow2", guest("debian13-resolvconf"))
+        debian = cluster().images.offer("/lan/debian13.qcow2", guest("debian13"))
         self.output("instance", "create", "nas", debian, "-n", "lan")
         self.assert_is_on_lan("nas", f"{LAN}.200")
         self.assertEqual([ROUTER, "router.example"], self.output("ssh", "nas", "getent hosts router.example").split())

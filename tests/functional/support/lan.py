@@ -12,6 +12,8 @@ LAN, LAN6 = "192.168.91", "2001:db8:91:"
 ROUTER = f"{LAN}.1"
 REQUEST = {"name": "lan", "netblock": f"{LAN}.0/24", "bridge": "br0", "range": f"{LAN}.200-{LAN}.219"}
 MTU = 4000
+# The LAN's DHCP server has a reservation for this interface.
+RESERVED = {"macaddress": "02:00:91:00:00:77", "address": f"{LAN}.215"}
 
 
 def address_of(host: str) -> str:
@@ -41,6 +43,7 @@ class LanNodes(ThreeNodes):
             cls.bed, "infra", *"dnsmasq -k -C /dev/null -u root --pid-file= --no-resolv --no-hosts".split(),
             "--bind-dynamic", "--interface=lan", "--except-interface=lo", "--leasefile-ro", "--local=/example/",
             f"--dhcp-range={LAN}.100,{LAN}.150", f"--dhcp-range={LAN6}:,ra-only",
+            f"--dhcp-host={RESERVED['macaddress']},{RESERVED['address']}",
             f"--host-record=router.example,{ROUTER}"))
         super().setUpClass()
         cls.make_team()

@@ -52,6 +52,16 @@ def arp(mac: bytes, address: str) -> bytes:
     return struct.pack("!HHHBBH6s4s10x", 0x806, 1, 0x800, 6, 4, 1, mac, socket.inet_aton(address))
 
 
+def claims_of(interface: dict, addresses: dict[str, str]) -> dict[str, bytes]:
+    """Frames in which the guest uses these addresses. Their names begin with the keys."""
+    mac = bytes.fromhex(interface["macaddr"].replace(":", ""))
+    packets = {f"{name}_{kind}": packet for name, address in addresses.items() for kind, packet in (
+        ("udp", ipv4(address, 17, udp(9, 9))), ("tcp", ipv4(address, 6, bytes(20))), ("arp", arp(mac, address)),
+        ("renewal", ipv4(address, 17, udp(68, 67, dhcp(1, mac)))),
+        ("offer", ipv4(address, 17, udp(67, 68, dhcp(2, mac)))))}
+    return {name: ALL + mac + packet + f"<{name}>".encode() for name, packet in packets.items()}
+
+
 def frames_of(interface: dict, other: str) -> dict[str, bytes]:
     """Only frames whose names begin with own_ may pass. `other` is the address of another host."""
     mac, own = bytes.fromhex(interface["macaddr"].replace(":", "")), interface["ipv4"]

@@ -60,7 +60,6 @@ TEST_CASE("LAN: a refusal names its field") {
       {"provide_dhcp", true},
       {"provide_dns", true},
       {"ipv6", true},
-      {"any_address", true},
       {"reach", json::array()},
       {"reach", json::array({"example.com"})}};
   for (const auto& mistake : mistakes) {

@@ -1,0 +1,2 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- No table changes. Nodes that know this step obey any_address on a LAN.
