@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/ssh/guest_login.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "node/base/stream_errors.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/ssh/ssh_keys.h"
@@ -17,46 +19,70 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kLongestBoot = 1h;
+constexpr auto kLongestPenalty = 11min;
 constexpr auto kConsolePeriod = 1s;
 constexpr int kComparedBytes = 1024;
 
 /// Waits for an SSH server, and for the end of a boot that is known to be under way.
 class ServerWatch {
  public:
+  explicit ServerWatch(std::chrono::seconds patience) : patience_(patience) {}
+
   Result<bool> IsReady(ApiClient& client, Guest& guest) {
     const BootState boot = guest.login.boot;
     if (boot == BootState::kStopping || (guest.server.stream && Age() > kLongestIdle))
       guest.server = {};
     if (boot == BootState::kConfiguring || boot == BootState::kStopping) return false;
     if (!guest.server.stream && !TRY(Greet(client, guest))) return false;
-    // cirros starts its SSH server before its console shows the first sign of a boot.
-    return !was_missing_ || guest.login.user || boot != BootState::kUnknown || Age() > kSignDelay;
+    return !guest.login.host_keys.empty() || Age() >= std::min(TimeForKeys(guest), patience_);
   }
+
+  bool is_penalised() const { return is_penalised_; }
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr auto kSignDelay = 10s;
   /// A server closes a connection on which nobody logs in.
   static constexpr auto kLongestIdle = 30s;
+  /// Each refusal adds an event to the instance.
+  static constexpr auto kPauseAfterPenalty = 3s;
 
-  Clock::duration Age() const { return Clock::now() - greeted_; }
+  Clock::duration Age() const { return Clock::now() - tried_; }
 
-  Result<bool> Greet(ApiClient& client, Guest& guest) {
-    auto server = GreetSshServer(client, guest.instance.uuid);
-    if (!server) {
-      const Code code = server.error().code;
-      if (code != Code::kNotReady && code != Code::kUnavailable)
-        return tl::unexpected(server.error());
-      was_missing_ = true;
-      return false;
-    }
-    guest.server = *std::move(server);
-    greeted_ = Clock::now();
-    return true;
+  /// A server starts before its keys reach the console, and the node reads that a moment later.
+  /// Some guests never show their keys, so only one that seems to boot gets much time.
+  std::chrono::seconds TimeForKeys(const Guest& guest) const {
+    const bool boots =
+        guest.login.boot == BootState::kUnknown && (was_missing_ || guest.login.user);
+    return boots ? 20s : 2s;
   }
 
+  Result<bool> Greet(ApiClient& client, Guest& guest) {
+    if (is_penalised_ && Age() < kPauseAfterPenalty) return false;
+    const auto begun = Clock::now();
+    auto server = GreetSshServer(client, guest.instance.uuid);
+    tried_ = Clock::now();
+    // A guest that comes up during the attempt answers only a repeated SYN.
+    was_missing_ = was_missing_ || !server || tried_ - begun >= 1s;
+    if (server) {
+      guest.server = *std::move(server);
+      is_penalised_ = false;
+      return true;
+    }
+    const Error& error = server.error();
+    if (error.code != Code::kNotReady && error.code != Code::kUnavailable)
+      return tl::unexpected(error);
+    if (error.message.ends_with(kNoWayToLan))
+      return Fail(Code::kConflict, "cannot reach {}: {}", guest.instance.name, kNoWayToLan);
+    const bool was_penalised = std::exchange(is_penalised_, error.message == kSshPenalty);
+    if (is_penalised_ && !was_penalised && patience_ > 0s)
+      Warn(fmt::format("waiting for {}: {}", guest.instance.name, kSshPenalty));
+    return false;
+  }
+
+  const std::chrono::seconds patience_;
   bool was_missing_ = false;
-  Clock::time_point greeted_;
+  bool is_penalised_ = false;
+  Clock::time_point tried_;
 };
 
 std::string StateInWords(const Guest& guest) {
@@ -110,7 +136,7 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
   const std::string name = guest.instance.name;
 
   Progress progress;
-  ServerWatch server;
+  ServerWatch server(silence);
   std::string console;
   Elapsed changed{};
   Elapsed looked{};
@@ -135,6 +161,12 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
       std::string text = ConsoleEnd(client, guest, kComparedBytes);
       if (text != console) changed = looked;
       console = std::move(text);
+    }
+    // A server that refuses is up, and writes nothing to the console.
+    if (server.is_penalised()) {
+      if (silence == 0s || waited > kLongestPenalty)
+        return Fail(Code::kNotReady, "{}: {}", name, kSshPenalty);
+      changed = waited;
     }
     if (waited - changed >= silence) {
       return Fail(Code::kNotReady, "{} has not come up, and its console has been silent for {} s",

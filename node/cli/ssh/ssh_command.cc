@@ -27,6 +27,7 @@ namespace {
 std::vector<std::string> TunnelOptions(const LocalPort& port, const std::string& uuid) {
   return {fmt::format("-p{}", port.port()),
           "-oHostName=127.0.0.1",
+          "-oAddressFamily=any",
           "-oHostKeyAlias=" + uuid,
           "-oProxyJump=none",
           "-oProxyCommand=none",
@@ -50,7 +51,7 @@ Result<int> RunSsh(const std::vector<std::string>& words) {
 Result<bool> RefusesAllKeys(std::vector<std::string> words, const std::string& host) {
   const SecretFile log_file = TRY(SecretFile::Make());
   words.insert(words.begin() + 1, {"-E" + log_file.path(), "-oLogLevel=DEBUG1", "-oBatchMode=yes",
-                                   "-oClearAllForwardings=yes", "-T"});
+                                   "-oClearAllForwardings=yes", "-oRemoteCommand=none", "-T"});
   words.insert(words.end(), {"--", host, "true"});
   const auto ssh = TRY(Program::Start(words, NoInput(), STDERR_FILENO));
   if (TRY(ssh->Wait()) != kSshFailed) return false;
@@ -114,6 +115,8 @@ Result<int> LogIn(ApiClient& client, const Arguments& given, const InstanceView&
   if (!has_identity && user == guest.login.user) TRY(OfferKey(client, guest, words));
   for (const std::string& forward : All(given, "forward")) words.push_back("-L" + forward);
   if (Has(given, "no-command")) words.emplace_back("-N");
+  // ssh refuses a command beside a RemoteCommand, which is meant for a login.
+  if (Has(given, "command") || Has(given, "no-command")) words.emplace_back("-oRemoteCommand=none");
   if (Has(given, "tty")) words.emplace_back("-tt");
   words.insert(words.end(), {"--", instance.name});
   for (const std::string& word : All(given, "command")) words.push_back(word);

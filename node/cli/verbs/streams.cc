@@ -263,6 +263,8 @@ Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& insta
   for (int look = 0; look < kLooks; ++look) {
     const auto arrival = server.stream->Read(server.greeting);
     if (!arrival) return Fail(Code::kNotReady, "{}", arrival.error().message);
+    if (server.greeting.starts_with("Not allowed at this time"))
+      return Fail(Code::kNotReady, "{}", kSshPenalty);
     if (!server.greeting.empty()) return server;
     if (*arrival == ByteStream::Arrival::kEnd) break;
     TRY(HeldInterruption::Check());

@@ -63,7 +63,12 @@ struct GreetedStream {
   std::string greeting;
 };
 
-/// Connects to port 22 of an instance. kNotReady: no server answers there.
+/// OpenSSH 9.8 and later penalise an address, and all streams come from the same one.
+inline constexpr std::string_view kSshPenalty =
+    "its SSH server refuses connections for now, probably after failed logins; that usually ends "
+    "within a minute, and at most after ten";
+
+/// Connects to port 22 of an instance. kNotReady: no server answers there, or kSshPenalty.
 Result<GreetedStream> GreetSshServer(ApiClient& client, const std::string& instance);
 
 /// Prints the greeting, and connects standard input and output to the stream until it ends.

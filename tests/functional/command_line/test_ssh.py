@@ -179,6 +179,18 @@ class AsALocalCommand(ShellTest):
                          {one["uuid"] for one in self.client.call("GET", "/instances", {"all": True})})
 
 
+class Tiny(ShellTest):
+    def test_the_first_login_knows_the_host_key_and_a_new_password_is_set(self):
+        make_key(self.home / ".ssh/id_ed25519")
+        self.assertEqual((0, ""), self.shell(
+            f"sf instance create box {self.tiny} --memory 128 >/dev/null; sf ssh box true"))
+        self.assertFalse((self.tools / "known_hosts").exists(), "ssh has trusted an unknown key")
+        status, password = self.shell("sf instance password box")
+        self.assertEqual(0, status, password)
+        hashed = self.shell("sf ssh box grep ^root: /etc/shadow")[1].split(":")[1]
+        self.assertEqual((0, hashed + "\n"), self.shell(f"openssl passwd -6 -salt {hashed.split('$')[2]} {password}"))
+
+
 class SilentGuest(ShellTest):
     def test_ssh_and_cp_say_why_they_stop_waiting(self):
         make_key(self.home / ".ssh/id_ed25519")

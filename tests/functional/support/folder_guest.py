@@ -47,7 +47,9 @@ class Cluster(http.server.BaseHTTPRequestHandler):
         if key := self.headers.get("Sec-WebSocket-Key"):
             accept = base64.b64encode(hashlib.sha1(f"{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11".encode()).digest())
             self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                             b"Sec-WebSocket-Accept: %s\r\n\r\n\x82\x04SSH-" % accept)
+                             b"Sec-WebSocket-Accept: %s\r\n\r\n" % accept)
+            greeting = self.server.greet()
+            self.wfile.write(bytes([0x82, len(greeting)]) + greeting)
         elif self.path.endswith("/data"):  # A download that never ends.
             self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 200000\r\n\r\n" + bytes(100_000))
             self.rfile.read(1)
@@ -90,6 +92,7 @@ class FolderGuestTest(unittest.TestCase):
 
     def setUp(self):
         self.server.instance = INSTANCE
+        self.server.greet = lambda: b"SSH-"
         self.here, self.there = self.top / "here", self.top / "there"
         self.empty(self.here, self.there)
 
