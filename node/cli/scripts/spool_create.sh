@@ -12,6 +12,8 @@
 sf_outputs=$2 sf_name=$3-$$
 
 make_files() {
+  echo >taken && dd if=/dev/null 1<>taken
+  if test -s taken; then sf_dd_truncates=; else sf_dd_truncates=yes; fi
   for sf_output in $sf_outputs; do zeros 4 >$sf_output.piece && echo >$sf_output.step || return; done
   echo >taken && echo >status && echo >signalled && printf %65536s . >input &&
     printf '%-10s %s\n' $$ "$PWD" >login && mkfifo 1 2 0.orders 1.orders 2.orders
@@ -41,6 +43,11 @@ enlarge_piece() {
   if zeros 64; then reads=256; else dd if=/dev/null of=/proc/self/fd/6 bs=64k seek=4; fi
 }
 
+# copy_reads COUNT: with conv=notrunc, the dd of uutils would hold bytes back. So a pipe keeps it away from the file.
+copy_reads() {
+  if test -z "$sf_dd_truncates"; then dd bs=16k count=$1; else dd bs=16k count=$1 | cat; fi
+}
+
 # spool N: fills one piece of an output, and begins the next when sf has read it. An empty piece is the end.
 # dd ends a piece after a number of reads. Unlike head, it holds no byte back, and reads none too many.
 # Only a long output gets large pieces, and only if there is space.
@@ -48,7 +55,7 @@ spool() {
   exec 4<>$1.orders 6<$1.piece 8<$1.step 7<$1
   piece=0 reads=16
   while exec 3<>/proc/self/fd/6 && note 8 $((2 * piece)) &&
-    dd bs=16k count=$reads <&7 >&3 && note 8 $((2 * piece + 1)); do
+    copy_reads $reads <&7 >&3 && note 8 $((2 * piece + 1)); do
     await $piece
     piece=$((piece + 1))
     read -r _ size </proc/self/fdinfo/3

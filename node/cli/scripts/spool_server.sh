@@ -28,8 +28,12 @@ exec 2>/dev/null
 
 greet() { printf '\n%s%s' "$*" "$sf_begun"; }
 
+# The dd of uutils truncates a file that is its standard output. Small BusyBoxes do not know this operand.
+sf_notrunc=conv=notrunc
+dd if=/dev/null $sf_notrunc >/dev/null || sf_notrunc=
+
 # zeros BLOCKS: prints blocks of 64 KiB.
-zeros() { dd if=/dev/zero bs=64k count=$1; }
+zeros() { dd $sf_notrunc if=/dev/zero bs=64k count=$1; }
 
 # serve LEADER PROCESS_1 PROCESS_2 DIRECTORY: these arguments are the address. PROCESS_2 is a dash if standard error is
 # a part of standard output.
@@ -92,7 +96,7 @@ write_input() {
 # reserve_input BLOCKS: responds with "yes" if a piece may now have so many blocks of 64 KiB. Otherwise it truncates
 # the file again, so that the file system does not stay full.
 reserve_input() {
-  write_input dd if=/dev/zero bs=64k count=$1 && answer=yes
+  write_input dd $sf_notrunc if=/dev/zero bs=64k count=$1 && answer=yes
   test -n "$answer" || write_input dd if=/dev/null of=$files/7 bs=64k seek=1
   dd if=/dev/null iflag=fullblock,count_bytes && has_fullblock=yes
 }
@@ -101,7 +105,7 @@ reserve_input() {
 # After a failure the server ends, because it must not take the remaining bytes for requests.
 store_input() {
   case $has_fullblock in
-    yes) write_input dd bs=64k count=$1 iflag=fullblock,count_bytes ;;
+    yes) write_input dd $sf_notrunc bs=64k count=$1 iflag=fullblock,count_bytes ;;
     *) write_input head -c $1 ;;
   esac || { test $? != 1 || echo failed 1<>$files/5; exit; }
 }

@@ -105,6 +105,24 @@ class AtAnyByte(FolderGuestTest):
                     self.assertEqual([True, True],
                                      [(self.here / name).read_bytes() == data for name in ("out", "errors")])
 
+    def test_a_job_may_print_before_it_fills_that_file_system(self) -> None:
+        self.empty(self.top / "uutils")
+        for tool in ("cat", "dd", "head"):
+            (self.top / "uutils" / tool).symlink_to("/usr/bin/coreutils")
+        self.assertTrue((self.top / "uutils/dd").exists(), "the package rust-coreutils is missing")
+        self.guests = {**self.guests, "uutils": f"{self.top}/uutils:/usr/bin:/bin"}
+        job = """shown() {
+              for _ in $(seq 300); do grep -qx $1 $XDG_RUNTIME_DIR/../here/out && return; sleep 0.1; done; exit 9
+            }
+            echo first; shown first; seq 30000; shown 30000
+            cat /dev/zero >$XDG_RUNTIME_DIR/full 2>/dev/null; seq 30001 200000; exit 7"""
+        for guest in self.guests:
+            with self.subTest(guest):
+                self.assertEqual((7, ""), self.broken("""unshare -m sh -ec '
+                    mount -t tmpfs -o size=2m spools "$XDG_RUNTIME_DIR"
+                    sf run image sh -c "$JOB" >out'""", [], guest=guest, JOB=job))
+                self.assertEqual((0, ""), self.shell("(echo first; seq 200000) | cmp - out"))
+
     @slow
     def test_a_spool_that_cannot_grow_leaves_the_space_to_the_job(self) -> None:
         (self.here / "in").write_bytes(random.Random(0).randbytes(2 << 20))
