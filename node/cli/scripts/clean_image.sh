@@ -17,6 +17,9 @@ if command -v cloud-init >/dev/null && test -d /run/cloud-init; then
   cloud-init clean --logs
   if test -d $aside; then rm -rf $scripts; mv $aside $scripts; fi
   rm -f /etc/ssh/ssh_host_*
+  # On Red Hat's systems, cloud-init only adds to this file, and tells NetworkManager to leave it alone.
+  if test ! -h /etc/resolv.conf && grep -qs '^[;#] Created by cloud-init' /etc/resolv.conf; then : >/etc/resolv.conf; fi
+  rm -f /etc/NetworkManager/conf.d/99-cloud-init.conf
 fi
 
 cut -d: -f6 /etc/passwd | sort -u | while read -r home; do
@@ -30,6 +33,8 @@ done
 
 rm -f /var/lib/systemd/random-seed /var/lib/systemd/credential.secret /var/lib/dhcp/*.leases \
   /var/lib/dhcpcd/*.lease /var/lib/dhcpcd/duid /var/lib/dhcpcd/secret /etc/dropbear/*_host_key
+# With these, systemd would catch up on daily jobs such as upgrades soon after each boot of an old image.
+rm -f /var/lib/systemd/timers/stamp-*
 test -h /var/lib/dbus/machine-id || rm -f /var/lib/dbus/machine-id
 if test -s /etc/machine-id; then
   rm -rf "/var/log/journal/$(cat /etc/machine-id)"

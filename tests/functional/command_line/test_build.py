@@ -19,6 +19,12 @@ WITH_BOOT_SCRIPT = """mkdir -p /run/cloud-init /var/lib /boot/cloud/scripts/per-
 ln -s /boot/cloud /var/lib/cloud; touch /run/cloud-init/result.json /var/lib/cloud/scripts/per-boot/mine
 echo 'rm -rf /var/lib/cloud/*' >/bin/cloud-init; chmod +x /bin/cloud-init
 """
+# cloud-init leaves these on Red Hat's systems, and systemd the stamp. Only /boot lasts in the tiny guest.
+WITH_LEFTOVERS = """mkdir -p /boot/left/conf.d /boot/left/timers; ln -s /boot/left /etc/NetworkManager
+ln -s /boot/left /var/lib/systemd; cd /boot/left; touch conf.d/99-cloud-init.conf conf.d/mine timers/stamp-apt.timer
+printf '; Created by cloud-init automatically, do not edit.\\nnameserver 10.0.0.1\\n' >resolv.conf
+touch /etc/resolv.conf; mount --bind resolv.conf /etc/resolv.conf
+"""
 
 
 class BuildTest(RunTest):
@@ -61,13 +67,14 @@ class Build(BuildTest):
         self.sf("image", "add", "mine", str(self.here / "disk.qcow2"))
         (self.here / "setup").mkdir()
         script = self.here / "setup/install.sh"
-        script.write_text(WITH_BOOT_SCRIPT + "echo ${#TOKEN} >/boot/installed")
+        script.write_text(WITH_BOOT_SCRIPT + WITH_LEFTOVERS + "echo ${#TOKEN} >/boot/installed")
         status, said = self.outcome(*BUILD)
         self.assertRegex(f"{status} {said}", r"\A0 ci is built; it has \d+ MiB\n\Z")
         built = self.image()
         self.assertEqual("built from mine", built["origin"])
-        self.assertEqual((0, b"8\nscripts scripts/per-boot/mine\n", ""), self.job(
-            "ci", "--memory", "128", "sh", "-c", "cat /boot/installed; cd /boot/cloud; echo * */*/*"))
+        self.assertEqual((0, b"8\nscripts scripts/per-boot/mine\nconf.d/mine\n", ""), self.job(
+            "ci", "--memory", "128", "sh", "-c",
+            "cat /boot/installed; cd /boot/cloud; echo * */*/*; cd ../left; cat resolv.conf; echo */*"))
         self.sf("image", "download", "ci", str(self.here / "result"))
         self.assertNotIn(b"secret-1", (self.here / "result").read_bytes())
 
@@ -128,7 +135,12 @@ class WithDebian(DebianTest):
         identity = "cat /etc/machine-id /etc/ssh/ssh_host_ed25519_key.pub"
         (self.folder / "owner/setup").mkdir(parents=True)
         (self.folder / "owner/disk.qcow2").write_bytes(guest("debian13"))
-        (self.folder / "owner/setup/install.sh").write_text(f"""sudo tee /usr/local/bin/make >/dev/null <<'END'
+        mask, = manual.examples("Upgrades during a job")
+        (self.folder / "owner/setup/install.sh").write_text(f"""set -e
+sudo touch -d '2 days ago' /var/lib/systemd/timers/stamp-*
+test -e /var/lib/systemd/timers/stamp-apt-daily-upgrade.timer
+{mask}
+sudo tee /usr/local/bin/make >/dev/null <<'END'
 #!/bin/sh
 {identity} | cut -d' ' -f2 | grep -cFf - /srv/builder
 cut -d' ' -f2 /srv/builder | grep -cFf - ~/.ssh/authorized_keys
@@ -142,4 +154,6 @@ sudo chmod +x /usr/local/bin/make; {identity} ~/.ssh/authorized_keys | sudo tee 
         self.assertEqual("0\n0\nMakefile\n", self.shell(
             f"touch Makefile; {run.replace(' -- ', ' -u ../config --name job --keep -- ')} 2>/dev/null", home="runner"))
         self.shell("sf ssh job test -e user-data-has-run", home="runner")
+        self.assertEqual("masked\n", self.shell("""sf ssh job 'find /var/lib/systemd/timers -name "stamp-*" -mtime +0
+            systemctl show -P LoadState apt-daily-upgrade.timer'""", home="runner"))
         self.assertRegex(self.shell(listing), r"(?m)^ci .* instance job +built from mine$")
