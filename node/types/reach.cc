@@ -2,7 +2,9 @@
 #include "node/types/reach.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
+#include <sstream>
 
 #include "node/base/host_name.h"
 #include "node/base/ipv6.h"
@@ -49,6 +51,9 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
     std::string entry = Lowered(Trimmed(typed));
     if (entry.starts_with("*.")) entry.erase(0, 2);
     if (entry.ends_with('.')) entry.pop_back();
+    if (entry == "all")
+      return Fail(Code::kInvalid,
+                  "reach: 'all' cannot be part of a list; to allow all, give no list");
     if (IpAddress::Parse(entry)) entry += "/32";
     if (Ipv6Address::Parse(entry)) entry += "/128";
     if (const auto block = Ipv6Netblock::Parse(entry)) {
@@ -62,6 +67,15 @@ Result<Reach> ParseReach(const nlohmann::json& list) {
     entries.insert(entry);
   }
   return Shortest(entries);
+}
+
+nlohmann::json ReachOfWords(std::string text) {
+  std::ranges::replace(text, ',', ' ');
+  std::istringstream stream(Lowered(text));
+  std::vector<std::string> words(std::istream_iterator<std::string>(stream), {});
+  if (words == std::vector<std::string>{"all"}) return nullptr;
+  std::erase(words, "none");
+  return words;
 }
 
 bool IsIpv6Entry(const std::string& entry) { return entry.find(':') != std::string::npos; }

@@ -16,6 +16,8 @@ inline constexpr const char* kNoReach = "-";
 
 /// Reads null or a list of texts, and puts it in order. kInvalid names the entry.
 Result<Reach> ParseReach(const nlohmann::json& list);
+/// Returns the list for a text as people type it: entries with commas, or all, or none.
+nlohmann::json ReachOfWords(std::string text);
 
 /// Whether this entry of a Reach is an IPv6 netblock.
 bool IsIpv6Entry(const std::string& entry);

@@ -15,6 +15,7 @@
 #include "node/base/typed_value.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/event.h"
+#include "node/types/reach.h"
 #include "node/types/scope.h"
 
 namespace sf::cli {
@@ -219,15 +220,6 @@ Result<std::int64_t> Seconds(std::string_view what, std::string_view text) {
   return *seconds;
 }
 
-static json ReachList(std::string text) {
-  std::ranges::replace(text, ',', ' ');
-  std::istringstream stream(Lowered(text));
-  std::vector<std::string> words(std::istream_iterator<std::string>(stream), {});
-  if (words == std::vector<std::string>{"all"}) return nullptr;
-  std::erase(words, "none");
-  return words;
-}
-
 Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
   constexpr std::pair<const char*, const char*> kOverridden[] = {
       {"sshkey", "sshkeydata"}, {"userdata", "encodeduserdata"},
@@ -250,7 +242,7 @@ Result<json> BodyOf(const Verb& verb, const Arguments& arguments) {
       case Type::kSeconds: field = TRY(Seconds(key, Text(arguments, key))); break;
       case Type::kMegabytes: field = TRY(Size(key, Text(arguments, key), kMegabyte)); break;
       case Type::kSwitch: field = !off; break;
-      case Type::kReach: field = ReachList(Text(arguments, key)); break;
+      case Type::kReach: field = ReachOfWords(Text(arguments, key)); break;
       case Type::kCommand:
       case Type::kVariable:
       case Type::kMany: field = All(arguments, key); break;

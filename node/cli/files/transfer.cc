@@ -38,6 +38,25 @@ Result<FileTree> PackFolder(const std::string& folder, const std::vector<fs::pat
   return sent;
 }
 
+bool IsOneFile(const std::string& source) {
+  std::error_code ignored;
+  return fs::is_regular_file(source, ignored);
+}
+
+/// A link is sent under its own name, with the content of its target.
+Result<FileTree> PackFile(const fs::path& source, const ByteSink& send) {
+  std::error_code error;
+  const fs::path target = fs::canonical(source, error);
+  const fs::perms mode = error ? fs::perms::none : fs::status(target, error).permissions();
+  if (error) return Fail(Code::kConflict, "{}", error.message());
+  Packer packer(send, Packer::HardLinks::kCopied);
+  const FileFacts facts =
+      TRY(packer.Add(target, "./" + source.filename().string(),
+                     static_cast<unsigned>(mode & fs::perms::all), /*with_digest=*/true));
+  TRY(packer.Finish());
+  return FileTree{{source.filename(), facts}};
+}
+
 /// Reads what `print_roots` prints, and no byte of the archive behind it.
 std::vector<fs::path> ReadRoots(int descriptor) {
   constexpr int kMaxBytes = 16 << 10;
@@ -63,16 +82,24 @@ Result<void> CheckHasTar(int status) {
   return Fail(Code::kConflict, "the guest has no program tar; install it in the image");
 }
 
-Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& script,
-                            const std::vector<fs::path>& digested) {
+Result<FileTree> ReadFilesToSend(const std::string& source) {
+  if (IsOneFile(source)) return PackFile(source, [](std::string_view) { return Result<void>(); });
+  FileTree files;
+  TRY(ReadFileTree(source, ".", files));
+  return files;
+}
+
+Result<FileTree> SendFiles(SshSession& ssh, const std::string& source, const std::string& script,
+                           const std::vector<fs::path>& digested) {
   constexpr char kNotCopied[] = "it could not be copied";
   Pipe pipe = TRY(MakePipe());
   auto packed = std::async(std::launch::async, [&, to = std::move(pipe.to)]() mutable {
     const FileDescriptor archive = std::move(to);
-    return PackFolder(folder, digested, [&](std::string_view bytes) -> Result<void> {
+    const auto send = [&](std::string_view bytes) -> Result<void> {
       if (WriteAll(archive.get(), bytes)) return {};
       return Fail(Code::kConflict, "{}", kNotCopied);
-    });
+    };
+    return IsOneFile(source) ? PackFile(source, send) : PackFolder(source, digested, send);
   });
   const auto unpacked = ssh.Run(script, {.input = pipe.from.get(), .output = STDERR_FILENO});
   pipe.from = FileDescriptor();

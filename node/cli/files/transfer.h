@@ -14,10 +14,12 @@ namespace sf::cli {
 /// Takes the exit status of a script that uses node/cli/scripts/tar.sh.
 Result<void> CheckHasTar(int status);
 
-/// Sends the content of `folder` with its exact modes to `script`, which calls `unpack`. Returns
-/// what was sent. Only the files at or below `digested` have digests there.
-Result<FileTree> SendFolder(SshSession& ssh, const std::string& folder, const std::string& script,
-                            const std::vector<std::filesystem::path>& digested);
+/// Sends the content of a directory, or one file, with the exact modes to `script`, which calls
+/// `unpack`. Returns what was sent. Only the files at or below `digested` have digests there.
+Result<FileTree> SendFiles(SshSession& ssh, const std::string& source, const std::string& script,
+                           const std::vector<std::filesystem::path>& digested);
+/// Returns what SendFiles() would send, with all digests.
+Result<FileTree> ReadFilesToSend(const std::string& source);
 
 /// Unpacks the archive that `script` writes with `print_roots` and `pack`. Returns kNotFound if it
 /// writes nothing.

@@ -20,6 +20,7 @@
 #include "node/types/group.h"
 #include "node/types/instance.h"
 #include "node/types/network.h"
+#include "node/types/reach.h"
 
 namespace sf::cli {
 namespace {
@@ -146,6 +147,7 @@ struct ShortForms {
       json& network = file.root[at];
       if (IsWord(network)) network = {{"name", network}};
       if (network.is_object() && !network.contains("netblock")) network["netblock"] = kAnyNetblock;
+      if (!TextAt(network, "reach").empty()) network["reach"] = ReachOfWords(network["reach"]);
     }
     for (const Pointer& at : EntriesOf(Pointer("/instances"))) {
       TRY(ExpandMachine(at));

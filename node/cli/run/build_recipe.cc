@@ -11,6 +11,7 @@
 #include "node/base/text.h"
 #include "node/base/uuid.h"
 #include "node/cli/files/file_tree.h"
+#include "node/cli/files/transfer.h"
 #include "node/cli/run/fresh_machine.h"
 #include "node/cli/run/take_member.h"
 #include "node/cli/verbs/stored_images.h"
@@ -92,11 +93,7 @@ Result<BuildRecipe> BuildRecipe::Read(ApiClient& client, const Job& job) {
   for (const char* const flag : {"command", "login", "reach"})
     recipe.parts_[flag] =
         EncodeBase64(fmt::to_string(fmt::join(All(job.given, flag), std::string(1, '\0'))));
-  if (Has(job.given, "in")) {
-    FileTree files;
-    TRY(ReadFileTree(Text(job.given, "in"), ".", files));
-    recipe.UseFiles(files);
-  }
+  if (Has(job.given, "in")) recipe.UseFiles(TRY(ReadFilesToSend(Text(job.given, "in"))));
   recipe.parts_["variables"] = TRY(KeyedDigestOf(job.variables, client.settings()));
   return recipe;
 }

@@ -27,6 +27,12 @@ using namespace std::chrono_literals;
 /// After a failure or a signal, sf waits only until another node can have taken over the networks.
 constexpr auto kCopyOutPatience = 20s;
 
+Result<void> CheckInPath(const std::string& typed) {
+  std::error_code ignored;
+  if (fs::is_directory(typed, ignored) || fs::is_regular_file(typed, ignored)) return {};
+  return Fail(Code::kInvalid, "--in {} is not a directory or a regular file", typed);
+}
+
 Result<fs::path> ReadOutPath(const std::string& typed) {
   fs::path path = fs::path(typed).lexically_normal();
   if (!path.has_filename()) path = path.parent_path();
@@ -41,7 +47,9 @@ Result<fs::path> ReadOutPath(const std::string& typed) {
 /// Returns whether the results come back into the folder that was sent.
 bool IsRoundTrip(const Job& job) {
   std::error_code ignored;
-  return Has(job.given, "in") && fs::equivalent(Text(job.given, "in"), ".", ignored);
+  if (!Has(job.given, "in")) return false;
+  const fs::path sent = fs::absolute(Text(job.given, "in"), ignored);
+  return fs::equivalent(fs::is_directory(sent, ignored) ? sent : sent.parent_path(), ".", ignored);
 }
 
 /// `variables` is the script that exports them, or the FIFO that brings it.
@@ -138,7 +146,7 @@ Result<FileTree> CopyIn(SshSession& ssh, const Job& job) {
   int attempt = 0;
   auto sent = RepeatBrokenCopy([&] {
     const std::string script = Script("job_copy_in.sh", {std::to_string(++attempt)});
-    return SendFolder(ssh, Text(job.given, "in"), script, digested);
+    return SendFiles(ssh, Text(job.given, "in"), script, digested);
   });
   if (sent || sent.error().code != Code::kConflict) return sent;
   return Fail(Code::kConflict, "--in {}: {}", Text(job.given, "in"), sent.error().message);
@@ -155,7 +163,7 @@ std::vector<Parameter> JobParameters() {
   std::vector<Parameter> parameters = {
       {"[image]", "a name of sf image list, a URL, or a file such as ./disk.qcow2"},
       {"[command]", "to run instead of a shell", {}, Type::kCommand},
-      {"--in DIR", "copy this directory to the machine, and run the command in it"},
+      {"--in PATH", "copy this file, or the content of this directory, to the working directory"},
       {"--out PATH", "relative path to copy back, also after a failure", {}, Type::kMany},
       {"-e,--env", "NAME=VALUE for the command, or NAME for its value here", {}, Type::kVariable},
       {"--env-file", "file with one NAME=VALUE a line", {}, Type::kMany},
@@ -190,8 +198,7 @@ Result<Job> ReadJob(const Arguments& given, const std::string& prefix) {
     return Fail(Code::kInvalid,
                 "--reach makes a network for the machine; for another one, see sf network reach");
   if (has("rm") && job.keep) return Fail(Code::kInvalid, "--rm contradicts --keep");
-  if (std::error_code ignored; has("in") && !fs::is_directory(Text(given, "in"), ignored))
-    return Fail(Code::kInvalid, "--in {} is not a directory", Text(given, "in"));
+  if (has("in")) TRY(CheckInPath(Text(given, "in")));
   for (const std::string& typed : All(given, "out")) job.out.push_back(TRY(ReadOutPath(typed)));
   if (has("boot-timeout"))
     job.silence = std::chrono::seconds(TRY(Seconds("--boot-timeout", Text(given, "boot-timeout"))));

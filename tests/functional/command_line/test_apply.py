@@ -85,6 +85,11 @@ class Apply(ApplyTest):
                          (self.apply(lab), {name for name, _ in self.uuids().items() - before.items()}))
         self.assertEqual([{"name": "db.internal", "value": "10.8.0.8"}], self.client.call("GET", "/networks/front/dns"))
 
+        for words, reach in (("none", []), ("a.org, b.org", ["a.org", "b.org"]), ("all", None)):
+            lab["networks"][0]["reach"] = words
+            self.assertEqual(["change network front: reach"], self.apply(lab))
+            self.assertEqual(reach, self.client.call("GET", "/networks/front")["reach"])
+
         lab["instances"][0]["memory"] = lab["groups"][0]["instance"]["memory"] = 96
         lab["instances"][1]["disk"] = [{"size": "2G"}]
         self.assertIn("add --yes", self.fails(REFUSED, "apply", self.save(lab)))

@@ -114,6 +114,14 @@ class Job(FolderGuestTest):
         self.assertRegex(self.shell("sf run image --env-file env printenv A")[1],
                          r'\Asf: warning: line 1 of env: the quote is not closed.*\n"k1=v1\n\Z')
 
+    def test_one_file_arrives_under_its_name(self):
+        self.assertEqual((0, "it ran\n750 ./-job\nit ran\nlink\n"), self.shell("""mkdir deep
+            echo 'echo it ran' >deep/-job; chmod 750 deep/-job; touch deep/other; ln -s deep/-job link
+            sf run image --in deep/-job -- sh -c './-job; stat -c "%a %n" ./*; rm ./*'
+            sf run image --in link -- sh -c 'test ! -h link && ./link && ls'"""))
+        self.assertEqual((125, "sf: --in /dev/null is not a directory or a regular file\n"),
+                         self.shell("sf run image --in /dev/null true"))
+
     def test_a_signal_runs_the_trap_whose_results_come_back(self):
         for guest in self.guests:
             self.empty(self.here, self.there)
@@ -148,6 +156,10 @@ class Job(FolderGuestTest):
                          {str(path.relative_to(self.here)): path.read_text()
                           for path in self.here.rglob("*") if path.is_file()})
         self.assertTrue(os.access(self.here / "tool", os.X_OK))
+
+    def test_one_file_that_the_guest_has_not_changed_does_not_come_back(self):
+        self.assertEqual((0, "own\n"), self.shell("""echo old >a
+            sf run image --in a --out a sh -c 'echo own >../../here/a'; cat a"""))
 
     def test_results_replace_those_of_an_earlier_job(self):
         self.assertEqual((0, "a\nb\nc\n400\n"), self.shell("""mkdir out; touch out/a; chmod 400 out/a; ln out/a out/b

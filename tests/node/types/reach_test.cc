@@ -16,7 +16,7 @@ TEST_CASE("ParseReach: a list is put in order, as people type it") {
   CHECK(sf::ReachView(Of("null")).is_null());
   CHECK(sf::ReachView(Of("[]")) == json::array());
   for (const char* wrong :
-       {"https://a.org", "a.org:443", "192.0.2.1/24", "a/#", "-", "", "a b", "#"})
+       {"https://a.org", "a.org:443", "192.0.2.1/24", "a/#", "-", "", "a b", "#", "All"})
     CHECK_FALSE(sf::ParseReach({wrong}));
   CHECK_FALSE(sf::ParseReach("a.org"));
 }
