@@ -12,6 +12,7 @@ sf_library(sf_api
   units.cc
   views.cc
   auth/auth.cc
+  auth/key_uses.cc
   auth/login_limit.cc
   auth/node_token.cc
   auth/sealed_claims.cc

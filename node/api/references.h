@@ -16,23 +16,36 @@ namespace sf::api {
 using control::ByReference;
 using control::OnlyOne;
 
+template <class Record>
+const NamespaceId& OwnerOf(const Record& record) {
+  if constexpr (requires { record.spec; }) {
+    return record.spec.name_space;
+  } else {
+    return record.name_space;
+  }
+}
+
 /// The caller's records in `table` with the UUID, name or NAMESPACE/NAME {ref}. If the body names a
-/// namespace, only those in it. Never those of others, so that nobody learns of them.
+/// namespace, only those in it. Never those of others, so that nobody learns of them. A bare name
+/// never means the record of a child.
 template <class Filter, class Table>
 auto FindAllOwn(const Call& call, const Table& table) -> decltype(table.List(Filter())) {
-  auto filter = ByReference<Filter>(call.names.at(0));
-  if (!call.caller.IsAdmin()) filter.name_space = call.caller.name_space;
-  if (const auto only = TRY(ReadRequest<Scope>(call.body)).name_space) {
-    const NamespaceId name_space(*only);
-    if (!call.caller.Owns(name_space)) return {};
-    filter.name_space = name_space;
+  const Caller& caller = call.caller;
+  const std::string& ref = call.names.at(0);
+  const auto only = TRY(ReadRequest<Scope>(call.body)).name_space;
+  if (only && !caller.Owns(NamespaceId(*only))) return {};
+  auto filter = ByReference<Filter>(ref);
+  if (only) {
+    filter.name_space.emplace(*only);
+  } else if (!filter.uuid || caller.children.empty()) {
+    filter.name_space = caller.DefaultScope();
   }
   auto found = TRY(ListRows(call, table, filter));
-  const std::string& ref = call.names.at(0);
+  std::erase_if(found, [&](const auto& record) { return !caller.Owns(OwnerOf(record)); });
   const std::size_t slash = ref.find('/');
   if (!found.empty() || slash == std::string::npos) return found;
   const NamespaceId owner(ref.substr(0, slash));
-  if (filter.name_space.value_or(owner) != owner) return found;
+  if (!caller.Owns(owner) || only.value_or(owner.value) != owner.value) return found;
   filter.name_space = owner;
   filter.name = WithoutBlankEnd(ref.substr(slash + 1));
   return ListRows(call, table, filter);

@@ -5,11 +5,14 @@
 
 namespace sf::api {
 
-Result<std::optional<NamespaceId>> ListedNamespace(const Call& call,
-                                                   const std::optional<std::string>& named) {
-  if (!named) return call.caller.IsAdmin() ? std::nullopt : std::optional(call.caller.name_space);
-  if (call.caller.Owns(NamespaceId(*named))) return NamespaceId(*named);
-  return Fail(Code::kNotFound, "namespace {:.63} not found", *named);
+Result<Owners> ListedOwners(const Call& call, const ListScope& scope) {
+  const std::optional<NamespaceId> owner =
+      scope.name_space ? NamespaceId(*scope.name_space) : call.caller.DefaultScope();
+  if (owner && !call.caller.Owns(*owner))
+    return Fail(Code::kNotFound, "namespace {:.63} not found", *owner);
+  if (!owner || !scope.children) return Owners{owner};
+  const std::vector<NamespaceId> family = call.rows.picture->WithChildren(*owner);
+  return Owners(family.begin(), family.end());
 }
 
 }  // namespace sf::api

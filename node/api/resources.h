@@ -25,10 +25,8 @@ Result<std::vector<EventView>> EventsOf(const store::EventStore& events, const C
                                         const EventQuery& query, std::string_view object_type,
                                         const std::string& object);
 
-/// Returns the namespace whose objects a list shows. Nothing means all namespaces, which only
-/// administrators get.
-Result<std::optional<NamespaceId>> ListedNamespace(const Call& call,
-                                                   const std::optional<std::string>& named);
+/// Returns the namespaces whose objects a list shows. Only for reads.
+Result<Owners> ListedOwners(const Call& call, const ListScope& scope);
 
 /// Calls `body`. In a dry run, all changes of `body` are rolled back.
 template <class T>

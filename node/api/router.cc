@@ -62,7 +62,7 @@ std::optional<std::vector<std::string>> Match(const std::vector<std::string>& pa
 bool HasLostKey(const Caller& caller, const store::Picture& rows) {
   if (caller.key_nonce.empty()) return false;
   const NamespaceKey* const key = rows.FindKey(caller.name_space, caller.key_name);
-  return key == nullptr || key->nonce != caller.key_nonce;
+  return key == nullptr || key->nonce != caller.key_nonce || Auth::HasExpired(*key);
 }
 
 /// Returns the caller as the events of this call record it.
@@ -239,7 +239,7 @@ Result<store::CurrentPicture::Rows> Router::RowsToAdmit(const Route& route,
   const auto rows = rows_.Fresh();
   if (!rows) return Fail(Code::kUnauthorized, "{}", rows.error().message);
   if (HasLostKey(caller, **rows))
-    return Fail(Code::kUnauthorized, "the key was deleted or replaced");
+    return Fail(Code::kUnauthorized, "the key was deleted or replaced, or has expired");
   return rows->picture();
 }
 
@@ -249,15 +249,18 @@ Result<Caller> Router::Admit(const Route& route, const http::Request& request,
   if (access == Access::kPublic || request.from_root) return caller;
   const auto picture = TRY(RowsToAdmit(route, caller));
   if (caller.via.empty() && HasLostKey(caller, *picture)) caller = TRY(Identify(access, request));
-  if (const auto trust = picture->trusted_by.find(caller.name_space);
-      trust != picture->trusted_by.end()) {
-    caller.trusted_by = trust->second;
+  // The token of another node names the key, but not its rights.
+  if (const NamespaceKey* const key = picture->FindKey(caller.name_space, caller.key_name);
+      key != nullptr && key->nonce == caller.key_nonce) {
+    caller.UseKey(*key);
   }
+  caller = picture->WithRelations(std::move(caller));
   if (caller.read_only && (request.method != "GET" || access == Access::kControl)) {
     return Fail(Code::kForbidden, "the key {} can only read", caller.key_name);
   }
   // 401 and not 403, because clients expect that here.
-  if (access == Access::kAdmin && !caller.IsAdmin()) {
+  if ((access == Access::kAdmin && !caller.IsAdmin()) ||
+      (access == Access::kParent && !caller.MayCreateNamespaces())) {
     return Fail(Code::kUnauthorized, "only the namespace system may do this");
   }
   return caller;

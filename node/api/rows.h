@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
+#include <iterator>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,6 +45,21 @@ auto ListRows(const Call& call, const Table& table, const Filter& filter)
   return found;
 }
 
+/// The namespaces of a list. An unset one means all, as in a filter.
+using Owners = std::vector<std::optional<NamespaceId>>;
+
+/// The same for each of `owners` in turn.
+template <class Table, class Filter>
+auto ListRows(const Call& call, const Table& table, Filter filter, const Owners& owners)
+    -> decltype(table.List(filter)) {
+  typename decltype(table.List(filter))::value_type all;
+  for (const std::optional<NamespaceId>& owner : owners) {
+    filter.name_space = owner;
+    std::ranges::move(TRY(ListRows(call, table, filter)), std::back_inserter(all));
+  }
+  return all;
+}
+
 /// Returns a 200 with the list of `texts`, which the picture of `call` owns.
 http::Response FromTexts(const Call& call, std::vector<const std::string*> texts);
 
@@ -57,16 +75,19 @@ const std::string& ViewText(const store::Kept<Record>& kept) {
   return kept.Text([](const Record& record) { return JsonText(ToApi(View(record))); });
 }
 
-/// A 200 with the list of matching records in `table`.
+/// A 200 with the list of matching records of `owners` in `table`.
 template <class Table, class Filter>
-Result<http::Response> AnswerWithAll(const Call& call, const Table& table, const Filter& filter) {
-  if (!AreInPicture(call, filter)) return FromRows(call, ToApi(ViewAll(TRY(table.List(filter)))));
+Result<http::Response> AnswerWithAll(const Call& call, const Table& table, Filter filter,
+                                     const Owners& owners) {
+  if (!AreInPicture(call, filter))
+    return FromRows(call, ToApi(ViewAll(TRY(ListRows(call, table, filter, owners)))));
   const std::string tag = TagOf(call);
   if (call.request.HasCached(tag)) return NotModified(tag);
-  const auto found = call.rows.picture->List(filter);
   std::vector<const std::string*> texts;
-  texts.reserve(found.size());
-  for (const auto* kept : found) texts.push_back(&ViewText(*kept));
+  for (const std::optional<NamespaceId>& owner : owners) {
+    filter.name_space = owner;
+    for (const auto* kept : call.rows.picture->List(filter)) texts.push_back(&ViewText(*kept));
+  }
   http::Response response = FromTexts(call, std::move(texts));
   if (!tag.empty()) response.headers.emplace_back("ETag", tag);
   return response;

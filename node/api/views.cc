@@ -20,6 +20,12 @@ RoomView RoomOf(const Room& room) {
           static_cast<std::int64_t>(room.disk_gb)};
 }
 
+std::optional<GrantorView> ViewOfGrantor(const Grantor& by, const Caller& reader) {
+  if (by.name_space.empty()) return std::nullopt;
+  return GrantorView{by.name_space.value,
+                     reader.Manages(by.name_space) ? std::optional(by.key_name) : std::nullopt};
+}
+
 /// The findings of a witness, and the paths that it used.
 EvidenceView WitnessView(const gossip::Witness& witness) {
   const auto view = [&witness](const char* found, const char* paths) {
@@ -200,6 +206,7 @@ ArtifactView View(const Artifact& artifact) {
       .state = FromName<ArtifactState>(artifact.state).value_or(ArtifactState::kError),
       .error_message = IfSet(artifact.error_message),
       .shared = artifact.shared,
+      .shared_with_children = artifact.shared_with_children,
       .max_versions = artifact.max_versions,
       .index = artifact.index,
       .fetching = artifact.is_fetching,
@@ -264,11 +271,33 @@ NamespaceView View(const Namespace& space) {
                      .limits = space.limits,
                      .reach = ReachView(space.reach),
                      .public_ports = IfSet(space.public_ports),
+                     .parent = IfSet(space.parent.value),
                      .metadata = space.metadata,
                      .version = space.version};
+  if (!space.budget.empty()) view.budget = space.budget;
   for (const NamespaceId& other : space.trusted) view.trust.full.push_back(other.value);
   for (const NamespaceKey& key : space.lesser_keys)
     view.lesser_keys[key.name] = {key.read_only, IfSet(key.expires_at)};
+  return view;
+}
+
+KeyView View(const KeyHistory& history, const Caller& reader) {
+  return {.name_space = history.name_space.value,
+          .name = history.key.name,
+          .read_only = history.key.read_only,
+          .expires_at = IfSet(history.key.expires_at),
+          .set_at = IfSet(history.set_at),
+          .set_by = ViewOfGrantor(history.set_by, reader),
+          .last_used_at = IfSet(history.last_used_at)};
+}
+
+KeyGrantsView View(const KeyGrants& grants, const Caller& reader) {
+  KeyGrantsView view{.untraced_keys = grants.untraced_keys};
+  for (const KeyHistory& key : grants.keys) view.keys.push_back(View(key, reader));
+  for (const TrustHistory& trust : grants.trusts) {
+    view.trusts.push_back(
+        {trust.name_space.value, trust.trusted.value, ViewOfGrantor(trust.set_by, reader)});
+  }
   return view;
 }
 

@@ -9,6 +9,7 @@
 #include "node/model/agent_operation.h"
 #include "node/model/artifact.h"
 #include "node/model/blob.h"
+#include "node/model/caller.h"
 #include "node/model/event.h"
 #include "node/model/group.h"
 #include "node/model/instance.h"
@@ -24,6 +25,7 @@
 #include "node/types/disk_snapshot.h"
 #include "node/types/event.h"
 #include "node/types/instance_view.h"
+#include "node/types/key_history.h"
 #include "node/types/namespace.h"
 #include "node/types/node.h"
 #include "node/types/upload.h"
@@ -43,6 +45,9 @@ SnapshotView View(const Snapshot& snapshot);
 UploadView View(const Upload& upload);
 AgentOperationView View(const AgentOperation& operation);
 NamespaceView View(const Namespace& space);
+/// These hide the names of keys in namespaces that `reader` does not manage.
+KeyView View(const KeyHistory& history, const Caller& reader);
+KeyGrantsView View(const KeyGrants& grants, const Caller& reader);
 NodeView View(const NodeRecord& node, const ClusterView& cluster, const store::ClusterRows& rows);
 GossipView View(const MemberView& member, const ClusterView& cluster);
 EventView View(const Event& event);

@@ -100,6 +100,9 @@ void Daemon::AddDatabaseJobs() {
                 if (TRY(files_.fetcher.RecoverFetches())) WakeNode(core_.self);
                 return {};
               });
+  api::KeyUses& key_uses = front_.api.context.auth.uses();
+  jobs_.Every(10s, {.name = "use of keys", .when = [&key_uses] { return key_uses.HasUnsaved(); }},
+              [this, &key_uses] { return key_uses.Save(core_.store->grants); });
   jobs_.Every(10s, {.name = "saving the rows"},
               [this] { return saved_rows_.Save(*core_.rows.Last()); });
   jobs_.Every(kMaintenancePeriod, {.name = "daily backup", .condition = &health::kBackupMissing},

@@ -52,7 +52,8 @@ struct Artifact {
   std::string source_url;
   std::string state = "initial";
   std::string error_message;
-  bool shared = false;
+  bool shared = false;                ///< with all namespaces
+  bool shared_with_children = false;  ///< of its namespace
   std::int64_t max_versions = 3;
   std::int64_t index = 0;          ///< of the newest version; 0 before the first
   bool is_fetching = false;        ///< A node has yet to answer POST /artifacts for it.

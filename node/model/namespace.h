@@ -22,6 +22,9 @@ inline const NamespaceId kSystemNamespace{"system"};
 inline constexpr const char* kLimited[] = {"cpus",      "memory",   "disk",   "instances",
                                            "addresses", "networks", "devices"};
 
+/// A budget limits the number of children by this name.
+inline constexpr const char* kChildCount = "namespaces";
+
 /// A key as it is stored: only the hash of the secret. Every token made with the key contains the
 /// nonce, so replacing or deleting the key ends its tokens.
 struct NamespaceKey {
@@ -33,6 +36,35 @@ struct NamespaceKey {
 
   /// Whether it may do less than other keys. Then it also cannot make or delete keys.
   bool IsLesser() const { return read_only || expires_at != 0; }
+};
+
+/// The key that sets another key, or adds trust. It is empty for a command on a node's machine.
+struct Grantor {
+  NamespaceId name_space = {};
+  std::string key_name = {};
+  std::string nonce = {};
+};
+
+/// A key without its hash, and what is known of its past. Times are seconds since the epoch, or 0.
+struct KeyHistory {
+  NamespaceId name_space;
+  NamespaceKey key;
+  std::int64_t set_at = 0;
+  Grantor set_by = {};
+  std::int64_t last_used_at = 0;
+};
+
+struct TrustHistory {
+  NamespaceId name_space;
+  NamespaceId trusted;
+  Grantor set_by = {};
+};
+
+/// The keys and trusts that a key has set, directly or through others, and that still exist.
+struct KeyGrants {
+  std::vector<KeyHistory> keys;
+  std::vector<TrustHistory> trusts;
+  std::vector<std::string> untraced_keys;  ///< others of its namespace, with an unknown grantor
 };
 
 struct Namespace {
@@ -48,6 +80,8 @@ struct Namespace {
   std::string public_ports = {};  ///< that it may make public, as PortRanges reads them
   /// In seconds since the epoch, by name. Keys of older releases have no entry.
   std::map<std::string, std::int64_t> keys_created_at = {};
+  NamespaceId parent = {};  ///< empty: none
+  Limits budget = {};       ///< for the quotas of its children; empty: it can have none
 };
 
 }  // namespace sf

@@ -6,6 +6,8 @@ sf_compile_schema(${CMAKE_CURRENT_BINARY_DIR}/generated ${schema_sql})
 
 sf_library(sf_store
   access/apply_lock_store.cc
+  access/budgets.cc
+  access/grant_store.cc
   access/leftovers.cc
   access/namespace_limits.cc
   access/namespace_store.cc

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "node/base/json_text.h"
 #include "node/base/periodic_job.h"
 #include "node/base/request_scope.h"
 #include "node/base/text.h"
@@ -22,6 +23,12 @@ namespace {
 
 constexpr std::size_t kMaxUncompressedBytes = 2048;
 constexpr std::int64_t kTrimBatch = 2000;
+
+std::string PresentActor() {
+  const Actor& by = ActorScope::Current();
+  if (!by.part.empty()) return JsonText({{"part", by.part}});
+  return JsonText({{"namespace", by.name_space}, {"key", by.key}, {"address", by.address}});
+}
 
 json ScalarsOf(const json& object) {
   json scalars = json::object();
@@ -72,20 +79,13 @@ Result<void> EventStore::Add(Session& session, const Event& event) {
        "artifacts WHERE uuid = ?"},
       {"namespace", "name AS namespace, name FROM namespaces WHERE name = ?"},
       {"node", "'' AS namespace, name FROM nodes WHERE name = ?"}};
-  const auto text = [](const json& value) {
-    return value.dump(-1, ' ', false, json::error_handler_t::replace);
-  };
   json extra = event.extra;
   if (!RequestScope::Id().empty()) extra["request_id"] = RequestScope::Id();
-  const Actor& by = ActorScope::Current();
-  const json actor =
-      by.part.empty() ? json{{"namespace", by.name_space}, {"key", by.key}, {"address", by.address}}
-                      : json{{"part", by.part}};
   // The reasons for a placement repeat each node many times.
-  std::string plain = text(extra);
+  std::string plain = JsonText(extra);
   Parameter to_compress = nullptr;
   if (plain.size() > kMaxUncompressedBytes && TRY(NodesOlderThan(session, kCompactSchema)).empty())
-    to_compress = std::exchange(plain, text(ScalarsOf(extra)));
+    to_compress = std::exchange(plain, JsonText(ScalarsOf(extra)));
   TRY(session.Execute(
       fmt::format(
           "INSERT INTO events (object_type, object, timestamp, type, node, duration, message, "
@@ -97,7 +97,7 @@ Result<void> EventStore::Add(Session& session, const Event& event) {
           kOwners.at(event.object_type)),
       event.object_type, event.object, event.type, self_,
       event.duration_s ? Parameter(*event.duration_s) : Parameter(nullptr), Storable(event.message),
-      plain, to_compress, text(actor), event.object));
+      plain, to_compress, PresentActor(), event.object));
   return {};
 }
 
@@ -168,6 +168,15 @@ Result<std::int64_t> EventStore::Prune(double age_s, int limit) {
       "DELETE FROM events WHERE timestamp < UNIX_TIMESTAMP(NOW(6)) - ?"
       " ORDER BY timestamp LIMIT ?",
       age_s, limit);
+}
+
+Result<bool> WasJustAdded(Session& session, const Event& event, double age_s) {
+  const auto rows = TRY(session.Query(
+      "SELECT timestamp > UNIX_TIMESTAMP(NOW(6)) - ? FROM events FORCE INDEX (by_object)"
+      " WHERE object_type = ? AND object = ? AND message = ? AND actor = ? ORDER BY id DESC LIMIT "
+      "1",
+      age_s, event.object_type, event.object, Storable(event.message), PresentActor()));
+  return !rows.empty() && rows[0].Integer(0) != 0;
 }
 
 std::string Storable(std::string_view message) {

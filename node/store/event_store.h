@@ -48,6 +48,9 @@ class EventStore {
   std::int64_t trimmed_at_ = 0;  ///< the highest id at the last Trim()
 };
 
+/// Returns whether the present actor has caused the same event in the last `age_s` seconds.
+Result<bool> WasJustAdded(Session& session, const Event& event, double age_s);
+
 /// Makes `message` fit a column of messages, because it may quote any bytes from outside: replaces
 /// invalid UTF-8 and limits its length. If the database refused a message, the failure that it
 /// describes would not be recorded.

@@ -53,5 +53,7 @@ inline constexpr int kCompactSchema = 45;
 inline constexpr int kInlineSchema = 46;
 /// Networks on a LAN with any_address.
 inline constexpr int kLanAnyAddressSchema = 47;
+/// Namespaces with a budget and children.
+inline constexpr int kDelegationSchema = 48;
 
 }  // namespace sf::store

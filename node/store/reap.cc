@@ -46,6 +46,7 @@ Result<void> Reap(Store& store, int event_days, std::chrono::seconds budget) {
       {"reaping instances", [&](int limit) { return store.instances.Reap(kDeletedAge, limit); }},
       {"reaping networks", [&](int limit) { return store.networks.Reap(kDeletedAge, limit); }},
       {"reaping artifacts", [&](int limit) { return store.artifacts.Reap(kDeletedAge, limit); }},
+      {"reaping grants", [&](int limit) { return store.grants.Reap(kDeletedAge, limit); }},
       {"reaping sources", [&](int limit) { return store.image_sources.Reap(limit); }},
       {"reaping tombstones",
        [&](int limit) { return PruneTombstones(store.database, kTombstoneAge, limit); }},

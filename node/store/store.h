@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/store/access/apply_lock_store.h"
+#include "node/store/access/grant_store.h"
 #include "node/store/access/namespace_store.h"
 #include "node/store/event_store.h"
 #include "node/store/groups/group_store.h"
@@ -45,6 +46,7 @@ struct Store {
   NodeStore nodes{database, events};
   RoleStore role{database};
   NamespaceStore namespaces{database, events};
+  GrantStore grants{database};
   NetworkStore networks{database, events};
   InterfaceStore interfaces{database, events};
   InstanceStore instances{database, events, ports};

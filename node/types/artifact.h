@@ -95,6 +95,7 @@ struct ArtifactView {
   ArtifactState state = ArtifactState::kInitial;
   std::optional<std::string> error_message = {};
   bool shared = false;
+  bool shared_with_children = false;
   std::int64_t max_versions = 0;
   std::int64_t index = 0;
   std::optional<std::string> blob_uuid = {};
@@ -113,6 +114,8 @@ void ListApiFields(ArtifactView& view, auto field) {
   field("state", view.state, {});
   field("error_message", view.error_message, {});
   field("shared", view.shared, {});
+  field("shared_with_children", view.shared_with_children,
+        {.about = "Whether the children of its namespace may use it"});
   field("max_versions", view.max_versions, {});
   field("index", view.index, {.about = "The number of the newest version; 0 if there is none"});
   field("blob_uuid", view.blob_uuid, {.about = "The blob of the newest version"});
@@ -179,12 +182,12 @@ void ListApiFields(BlobView& view, auto field) {
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
 }
 
-struct ArtifactQuery : Scope {
+struct ArtifactQuery : ListScope {
   std::optional<std::string> node = {};
 };
 
 void ListApiFields(ArtifactQuery& request, auto field) {
-  ListApiFields(static_cast<Scope&>(request), field);
+  ListApiFields(static_cast<ListScope&>(request), field);
   field("node", request.node, {.about = "Its name"});
 }
 

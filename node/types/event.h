@@ -29,6 +29,7 @@ struct AllEventsQuery : EventQuery {
   std::optional<std::string> name_space = {};
   std::optional<std::int64_t> since = {};
   std::optional<std::int64_t> before = {};
+  bool children = false;
 };
 
 void ListApiFields(AllEventsQuery& request, auto field) {
@@ -36,7 +37,8 @@ void ListApiFields(AllEventsQuery& request, auto field) {
   field("name", request.name,
         {.about = "Only those of objects with this name or UUID", .is_name = true});
   field("namespace", request.name_space,
-        {.about = "For administrators: only this one", .is_name = true});
+        {.about = "Only those of this namespace", .is_name = true});
+  field("children", request.children, {.about = "Include the children of the namespace"});
   field("since", request.since, {.about = "Seconds since the epoch", .least = 0});
   field("before", request.before,
         {.about = "The id of the last event of the previous page", .least = 0});

@@ -44,6 +44,7 @@ struct ImageView {
   std::string origin;
   std::optional<std::string> name_space;
   bool shared = false;
+  bool shared_with_children = false;
   std::optional<std::string> artifact_uuid;
   std::optional<std::string> blob_uuid;
   std::optional<std::int64_t> size;
@@ -68,6 +69,8 @@ void ListApiFields(ImageView& image, auto field) {
   field("origin", image.origin, {.about = "Where it came from, for people"});
   field("namespace", image.name_space, {.about = "That of its artifact"});
   field("shared", image.shared, {.about = "Whether all namespaces may use it"});
+  field("shared_with_children", image.shared_with_children,
+        {.about = "Whether the children of its namespace may use it"});
   field("artifact_uuid", image.artifact_uuid,
         {.about = "Null for a short name that is not cached"});
   field("blob_uuid", image.blob_uuid, {.about = "Its newest version"});

@@ -53,6 +53,7 @@ struct SessionView {
   std::string key_name = {};
   bool read_only = false;
   bool manages_keys = false;
+  bool has_budget = false;
 };
 
 void ListApiFields(SessionView& view, auto field) {
@@ -69,6 +70,7 @@ void ListApiFields(SessionView& view, auto field) {
   field("key_name", view.key_name, {});
   field("read_only", view.read_only, {.about = "The key can change nothing"});
   field("manages_keys", view.manages_keys, {.about = "The key can make and delete keys"});
+  field("has_budget", view.has_budget, {.about = "The namespace can have children"});
 }
 
 struct LesserKeyView {
@@ -111,6 +113,10 @@ struct NamespaceView {
   nlohmann::json reach = {};
   std::optional<std::string> public_ports = {};
   std::optional<Limits> used = {};
+  std::optional<std::string> parent = {};
+  std::optional<Limits> budget = {};
+  std::optional<Limits> effective_budget = {};
+  std::optional<Limits> assigned = {};
   nlohmann::json metadata = nlohmann::json::object();
   std::int64_t version = 0;
 };
@@ -132,6 +138,16 @@ void ListApiFields(NamespaceView& view, auto field) {
         {.about = "The ports that it may make public; system may use all that the nodes offer"});
   field("used", view.used,
         {.about = "What it takes now; only when one namespace is asked for or changed",
+         .omitted_if_unset = true});
+  field("parent", view.parent, {.about = "The namespace whose child it is"});
+  field("budget", view.budget,
+        {.about = "For the quotas of its children together; null: it can have no children"});
+  field("effective_budget", view.effective_budget,
+        {.about = "The budget, and its own limits where that has none; only beside used",
+         .omitted_if_unset = true});
+  field("assigned", view.assigned,
+        {.about = "What its children count for, each with the larger of its quota and its use; "
+                  "only beside used",
          .omitted_if_unset = true});
   field("metadata", view.metadata, {}, DescribedAs<MetadataView>());
   field("version", view.version, {});
@@ -175,6 +191,10 @@ void ListApiFields(NamedKeyRequest& request, auto field) {
   field("key_name", request.key_name, {.required = true});
 }
 
+inline constexpr FieldRules kParentField = {
+    .about = "Make a new namespace the child of this one. Default: your own, except for system",
+    .is_name = true};
+
 struct NamespaceCreate : KeyRights {
   static constexpr std::string_view kExample =
       R"({"namespace": "team1", "key_name": "deploy", "key": "a long secret"})";
@@ -182,6 +202,7 @@ struct NamespaceCreate : KeyRights {
   std::string name_space = {};
   std::optional<std::string> key_name = {};
   std::optional<std::string> key = {};
+  std::optional<std::string> parent = {};
 };
 
 void ListApiFields(NamespaceCreate& request, auto field) {
@@ -189,22 +210,20 @@ void ListApiFields(NamespaceCreate& request, auto field) {
   field("namespace", request.name_space, {.required = true});
   field("key_name", request.key_name, {});
   field("key", request.key, {});
+  field("parent", request.parent, kParentField);
 }
 
-struct LimitsRequest {
-  static constexpr std::string_view kExample =
-      R"({"cpus": 1000, "memory": 64000000, "disk": 500000, "instances": null})";
-
+/// A parent can hand these resources on to its children.
+struct Amounts {
   std::optional<std::int64_t> cpus = {};
   std::optional<std::int64_t> memory = {};
   std::optional<std::int64_t> disk = {};
   std::optional<std::int64_t> instances = {};
   std::optional<std::int64_t> addresses = {};
   std::optional<std::int64_t> networks = {};
-  std::optional<std::int64_t> devices = {};
 };
 
-void ListApiFields(LimitsRequest& request, auto field) {
+void ListApiFields(Amounts& request, auto field) {
   field("cpus", request.cpus, {.least = 0, .most = kLargestLimit});
   field("memory", request.memory, {.about = "In MB", .least = 0, .most = kLargestLimit});
   field("disk", request.disk,
@@ -215,10 +234,34 @@ void ListApiFields(LimitsRequest& request, auto field) {
   field("addresses", request.addresses,
         {.about = "Floating and routed ones", .least = 0, .most = kLargestLimit});
   field("networks", request.networks, {.least = 0, .most = kLargestLimit});
+}
+
+struct LimitsRequest : Amounts {
+  static constexpr std::string_view kExample =
+      R"({"cpus": 1000, "memory": 64000000, "disk": 500000, "instances": null})";
+
+  std::optional<std::int64_t> devices = {};
+};
+
+void ListApiFields(LimitsRequest& request, auto field) {
+  ListApiFields(static_cast<Amounts&>(request), field);
   field("devices", request.devices,
         {.about = "PCI devices. Without this limit, only system gets any",
          .least = 0,
          .most = kLargestLimit});
+}
+
+struct BudgetRequest : Amounts {
+  static constexpr std::string_view kExample =
+      R"({"cpus": 60, "memory": 122880, "disk": 1000, "namespaces": 40})";
+
+  std::optional<std::int64_t> namespaces = {};
+};
+
+void ListApiFields(BudgetRequest& request, auto field) {
+  ListApiFields(static_cast<Amounts&>(request), field);
+  field("namespaces", request.namespaces,
+        {.about = "The number of children", .least = 0, .most = kLargestLimit});
 }
 
 struct PublicPortsRequest {
@@ -246,6 +289,7 @@ struct InvitationRequest : KeyRights {
 
   std::optional<std::string> key_name = {};
   std::optional<LimitsRequest> limits = {};
+  std::optional<std::string> parent = {};
 };
 
 void ListApiFields(InvitationRequest& request, auto field) {
@@ -256,6 +300,7 @@ void ListApiFields(InvitationRequest& request, auto field) {
   field(
       "limits", request.limits,
       {.about = "The quota of a new namespace. With this field, a namespace that exists is a 409"});
+  field("parent", request.parent, kParentField);
 }
 
 struct InvitationView {
@@ -283,12 +328,16 @@ void ListApiFields(InvitationView& view, auto field) {
 
 struct CleanRequest : DeleteAllRequest {
   bool with_namespace = false;
+  bool children = false;
 };
 
 void ListApiFields(CleanRequest& request, auto field) {
   ListApiFields(static_cast<DeleteAllRequest&>(request), field);
-  field("with_namespace", request.with_namespace,
-        {.about = "Delete the namespace, too, as soon as it is empty; for administrators"});
+  field(
+      "with_namespace", request.with_namespace,
+      {.about =
+           "Delete the namespace, too, as soon as it is empty; for administrators and its parent"});
+  field("children", request.children, {.about = "Do the same to the children of the namespace"});
 }
 
 struct CleanView {

@@ -61,12 +61,12 @@ inline constexpr char kAboutFlushed[] =
 inline constexpr char kNotFlushed[] =
     "may lack the last writes, because no agent has flushed the guest's file systems";
 
-struct NamedSnapshotQuery : Scope {
+struct NamedSnapshotQuery : ListScope {
   std::optional<std::string> instance = {};
 };
 
 void ListApiFields(NamedSnapshotQuery& request, auto field) {
-  ListApiFields(static_cast<Scope&>(request), field);
+  ListApiFields(static_cast<ListScope&>(request), field);
   field("instance", request.instance,
         {.about = "Only those of the instance with this name or UUID, which may be deleted"});
 }

@@ -10,7 +10,7 @@
 
 namespace sf {
 
-/// Administrators see all namespaces, unless they name one.
+/// Without a name, administrators see all namespaces, and others only their own.
 struct Scope {
   static constexpr std::string_view kExample = R"({"namespace": "team1"})";
 
@@ -21,12 +21,21 @@ void ListApiFields(Scope& request, auto field) {
   field("namespace", request.name_space, {.about = "Look in this namespace only", .is_name = true});
 }
 
-struct ListQuery : Scope {
+struct ListScope : Scope {
+  bool children = false;
+};
+
+void ListApiFields(ListScope& request, auto field) {
+  ListApiFields(static_cast<Scope&>(request), field);
+  field("children", request.children, {.about = "Include the children of the namespace"});
+}
+
+struct ListQuery : ListScope {
   bool all = false;
 };
 
 void ListApiFields(ListQuery& request, auto field) {
-  ListApiFields(static_cast<Scope&>(request), field);
+  ListApiFields(static_cast<ListScope&>(request), field);
   field("all", request.all, {.about = "Include those deleted in the last hour"});
 }
 

@@ -13,6 +13,26 @@ using namespace sf::test;
 const NamespaceId kLab{"lab"};
 const NamespaceKey kKey{"deploy", "$argon2id$'hash'", "0123456789abcdef0123456789abcdef"};
 
+TEST_CASE("GrantStore: the reaper keeps an ended grant while it leads to a live one", "[host]") {
+  TestStore store;
+  constexpr int kLinks = 150;  // A search needs several batches for them.
+  REQUIRE(store.namespaces.PutKey(store.web, {"ann", "hash", "ann"}));
+  for (int i = 0; i < kLinks; ++i) {
+    const std::string link = fmt::format("link{}", i);
+    REQUIRE(store.namespaces.PutKey(store.web, {link, "hash", link}, {store.web, "ann", "ann"}));
+    REQUIRE(store.namespaces.PutKey(store.web, {"of-" + link, "hash", "of-" + link},
+                                    {store.web, link, link}));
+    REQUIRE(store.namespaces.DeleteKey(store.web, link));
+  }
+  const auto reap = [&store] { return store.grants.Reap(/*age_s=*/-1, 1000).value(); };
+  CHECK(reap() == 0);
+  CHECK(store.grants.FindGrantsOf(store.web, "ann", {})->keys.size() == kLinks);
+  REQUIRE(store.namespaces.Delete(store.web));
+  CHECK(reap() == kLinks);
+  CHECK(reap() == kLinks);
+  CHECK(reap() == 1);
+}
+
 TEST_CASE("NamespaceStore: a name is unique, and free again after deletion", "[host]") {
   TestStore store;
   const auto made = Race(8, [&](int) { return store.namespaces.Create(kLab, kKey); });

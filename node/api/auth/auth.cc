@@ -40,16 +40,6 @@ std::chrono::system_clock::time_point EndOf(const NamespaceKey& key) {
   return Clock::time_point(std::chrono::seconds(key.expires_at));
 }
 
-bool HasExpired(const NamespaceKey& key) { return EndOf(key) <= std::chrono::system_clock::now(); }
-
-Caller CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
-  Caller caller{name_space, key.name};
-  caller.key_nonce = key.nonce;
-  caller.read_only = key.read_only;
-  caller.has_lesser_key = key.IsLesser();
-  return caller;
-}
-
 bool IsSameSecret(std::string_view given, std::string_view known) {
   return given.size() == known.size() &&
          sodium_memcmp(given.data(), known.data(), known.size()) == 0;
@@ -73,6 +63,17 @@ std::string SignatureOf(std::string_view content, const std::string& secret) {
 }
 
 }  // namespace
+
+bool Auth::HasExpired(const NamespaceKey& key) {
+  return EndOf(key) <= std::chrono::system_clock::now();
+}
+
+Caller Auth::CallerOf(const NamespaceId& name_space, const NamespaceKey& key) {
+  uses_.Note(name_space, key, EpochSeconds(std::chrono::system_clock::now()));
+  Caller caller{name_space};
+  caller.UseKey(key);
+  return caller;
+}
 
 // Ignores a line end after `secret`, which comes from a file. Older releases have stored keys with
 // a line end, and those stay valid.
@@ -118,7 +119,7 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
     const auto known = std::ranges::find_if(keys->second, is_known);
     if (known != keys->second.end()) found = *known;
   }
-  if (!found && !hashes_.try_acquire_for(kHashPatience)) {
+  if (!found && !hashes_.Take(name_space, kHashPatience)) {
     found = Fail(Code::kUnavailable, "too many log-ins at once");
   } else if (!found) {
     std::set<std::string> tried;  // The picture and the database mostly have the same keys.
@@ -130,7 +131,7 @@ Result<NamespaceKey> Auth::FindSecret(const NamespaceId& name_space, const std::
           return tried.insert(one.hash).second && (is_known(one) || Matches(one, key));
         },
         kRefusal);
-    hashes_.release();
+    hashes_.GiveBack(name_space);
   }
   if (found) known_.Remember(found->hash, key);
   const bool wrong = !found && found.error().code == Code::kUnauthorized;

@@ -5,11 +5,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <semaphore>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "node/api/auth/hash_slots.h"
+#include "node/api/auth/key_uses.h"
 #include "node/api/auth/known_keys.h"
 #include "node/api/auth/login_limit.h"
 #include "node/base/id.h"
@@ -43,8 +44,7 @@ class Auth {
         namespaces_(namespaces),
         local_token_(std::move(local_token)),
         zone_(std::move(zone)),
-        limit_(login_failures),
-        hashes_(kHashesAtOnce) {
+        limit_(login_failures) {
     UseSecret({std::move(secret)});
   }
 
@@ -72,6 +72,7 @@ class Auth {
     std::atomic<std::uint64_t> refused = 0;  ///< without checking the key
   };
   const Figures& figures() const { return figures_; }
+  KeyUses& uses() { return uses_; }
 
   /// The caller according to an Authorization header: "Bearer" with a token, or "Basic" with a
   /// namespace and its key, for clients that cannot log in. `source`: the client's address.
@@ -80,19 +81,19 @@ class Auth {
 
   bool HasLocalToken(std::string_view authorization) const;
 
+  static bool HasExpired(const NamespaceKey& key);
   /// Whether `secret` is that of `key`.
   static bool Matches(const NamespaceKey& key, const std::string& secret);
 
  private:
-  // More hashes at once would only wait for processors and take memory.
-  static constexpr std::ptrdiff_t kHashesAtOnce = 4;
-
   struct Claims {
     NamespaceId name_space;
     std::string key_name;
     std::string nonce;
   };
 
+  /// Also notes the use of the key.
+  Caller CallerOf(const NamespaceId& name_space, const NamespaceKey& key);
   Result<Caller> AuthenticateByKey(std::string_view credentials, const std::string& source);
   Result<NamespaceKey> FindSecret(const NamespaceId& name_space, const std::string& key,
                                   const std::string& source);
@@ -109,7 +110,8 @@ class Auth {
   const std::string zone_;
   LoginLimit limit_;
   KnownKeys known_;
-  std::counting_semaphore<> hashes_;
+  HashSlots hashes_;
+  KeyUses uses_;
   Figures figures_;
 };
 

@@ -22,11 +22,28 @@ std::vector<std::string> SourcesCalled(const std::string& ref, const NamespaceId
   return {"sf://upload/" + path, "sf://label/" + path};
 }
 
+bool NamesOwner(const std::string& source, const NamespaceId& owner) {
+  return source.starts_with(fmt::format("sf://upload/{}/", owner)) ||
+         source.starts_with(fmt::format("sf://label/{}/", owner));
+}
+
+store::ArtifactFilter VisibleTo(const Caller& caller, store::ArtifactFilter filter) {
+  filter.visible_to = caller.Managed();
+  filter.parent = caller.parent;
+  return filter;
+}
+
 Result<std::vector<ArtifactView>> List(Context& api, const Call& call, const ArtifactQuery& query) {
-  store::ArtifactFilter filter{.with_users = true};
-  if (!call.caller.IsAdmin()) filter.visible_to = call.caller.Managed();
-  if (const auto only = TRY(ListedNamespace(call, query.name_space)); only && query.name_space)
-    filter.visible_to = std::vector{*only};
+  auto filter = VisibleTo(call.caller, {.with_users = true});
+  const Owners owners = TRY(ListedOwners(call, query));
+  if (query.name_space) {
+    filter.visible_to.clear();
+    for (const auto& owner : owners) filter.visible_to.push_back(owner.value_or(NamespaceId()));
+    filter.parent = call.rows.picture->ParentOf(filter.visible_to.front());
+  } else if (!query.children) {
+    std::erase_if(filter.visible_to,
+                  [&](const NamespaceId& one) { return call.caller.children.contains(one); });
+  }
   if (query.node) filter.on = NodeId(*query.node);
   return ViewAll(TRY(api.store.artifacts.List(filter)));
 }
@@ -41,11 +58,10 @@ Result<ArtifactView> Cache(Context& api, const Call& call, const CacheRequest& r
 Result<Artifact> Resolve(Context& api, const Call& call, bool to_change, bool with_users = false) {
   const std::string& ref = call.names.at(0);
   const auto find = [&](store::ArtifactFilter filter) -> Result<std::vector<Artifact>> {
-    if (!call.caller.IsAdmin()) filter.visible_to = call.caller.Managed();
     filter.with_users = with_users;
-    auto found = TRY(api.store.artifacts.List(filter));
+    auto found = TRY(api.store.artifacts.List(VisibleTo(call.caller, std::move(filter))));
     std::erase_if(found, [&](const Artifact& artifact) {
-      return !call.caller.Manages(artifact.name_space) && (to_change || !artifact.shared);
+      return to_change && !call.caller.Manages(artifact.name_space);
     });
     return found;
   };
@@ -55,6 +71,12 @@ Result<Artifact> Resolve(Context& api, const Call& call, bool to_change, bool wi
       TRY(ReadRequest<Scope>(call.body)).name_space.value_or(call.caller.name_space.value));
   for (const std::string& source : SourcesCalled(ref, own)) {
     found = TRY(find({.source_url = source}));
+    // A child chooses the sources of its artifacts, so it could pass one off as its parent's.
+    std::erase_if(found, [&](const Artifact& one) {
+      const bool is_named = one.name_space == own || NamesOwner(source, one.name_space);
+      return !is_named &&
+             (call.caller.children.contains(one.name_space) || call.caller.children.contains(own));
+    });
     if (!found.empty()) break;
   }
   return OnlyOne(std::move(found), "artifact", ref);
@@ -118,8 +140,7 @@ Result<Annotated> FindMetadata(Context& api, const Call& call) {
 }  // namespace
 
 Result<ArtifactView> Describe(Context& api, const Call& call, const ArtifactId& id) {
-  store::ArtifactFilter filter{.uuid = id, .with_users = true};
-  if (!call.caller.IsAdmin()) filter.visible_to = call.caller.Managed();
+  const auto filter = VisibleTo(call.caller, {.uuid = id, .with_users = true});
   return View(TRY(OnlyOne(TRY(api.store.artifacts.List(filter)), "artifact", id.value)));
 }
 

@@ -26,14 +26,21 @@ void HideKeyAndAddress(Event& event) {
 }
 
 Result<std::vector<EventView>> AnswerEvents(const store::EventStore& events, const Call& call,
-                                            const EventQuery& query, store::EventFilter filter) {
+                                            const EventQuery& query, store::EventFilter filter,
+                                            const Owners& owners = {std::nullopt}) {
   filter.limit = query.limit;
   filter.type = query.event_type;
   if (filter.type && std::ranges::count(kEventTypes, *filter.type) == 0) {
     call.warnings.push_back(fmt::format("no event has the type {:.40}; the types are {}",
                                         *filter.type, fmt::join(kEventTypes, ", ")));
   }
-  auto found = TRY(events.List(filter));
+  std::vector<Event> found;
+  for (const std::optional<NamespaceId>& owner : owners) {
+    filter.name_space = owner;
+    std::ranges::move(TRY(events.List(filter)), std::back_inserter(found));
+    std::ranges::sort(found, std::greater(), &Event::id);
+    if (std::ssize(found) > query.limit) found.resize(static_cast<std::size_t>(query.limit));
+  }
   for (Event& event : found) {
     // The caller must not see the keys and addresses of other namespaces.
     if (event.actor.contains("key") &&
@@ -45,13 +52,13 @@ Result<std::vector<EventView>> AnswerEvents(const store::EventStore& events, con
 
 Result<std::vector<EventView>> ListEvents(Context& api, const Call& call,
                                           const AllEventsQuery& query) {
-  const auto name_space = TRY(ListedNamespace(call, query.name_space));
+  const Owners owners = TRY(ListedOwners(call, {{query.name_space}, query.children}));
   return AnswerEvents(api.store.events, call, query,
                       {.name = query.name,
-                       .name_space = name_space,
-                       .also_deleted = call.caller.IsAdmin(),
+                       .also_deleted = !call.caller.DefaultScope(),
                        .since = query.since,
-                       .before = query.before});
+                       .before = query.before},
+                      owners);
 }
 
 }  // namespace

@@ -69,11 +69,10 @@ Result<GroupView> Describe(Context& api, const Call& call, const Group& group) {
   return view;
 }
 
-Result<std::vector<GroupView>> List(Context& api, const Call& call, const Scope& scope) {
-  store::GroupFilter filter;
-  filter.name_space = TRY(ListedNamespace(call, scope.name_space));
+Result<std::vector<GroupView>> List(Context& api, const Call& call, const ListScope& scope) {
+  const Owners owners = TRY(ListedOwners(call, scope));
   std::vector<GroupView> list;
-  for (const Group& group : TRY(ListRows(call, api.store.groups, filter)))
+  for (const Group& group : TRY(ListRows(call, api.store.groups, store::GroupFilter(), owners)))
     list.push_back(TRY(Describe(api, call, group)));
   return list;
 }

@@ -66,13 +66,13 @@ bool HasTag(const Instance& instance, const json& tag) {
 Answer List(Context& api, const Call& call, const InstanceQuery& query) {
   store::InstanceFilter filter;
   filter.with_deleted = query.all;
-  filter.name_space = TRY(ListedNamespace(call, query.name_space));
+  const Owners owners = TRY(ListedOwners(call, query));
   if (!query.tag) {
     filter.name = query.name;
-    return AnswerWithAll(call, api.store.instances, filter);
+    return AnswerWithAll(call, api.store.instances, filter, owners);
   }
   // With the name in its filter, ListRows() would need the database if no instance has that name.
-  auto found = TRY(ListRows(call, api.store.instances, filter));
+  auto found = TRY(ListRows(call, api.store.instances, filter, owners));
   std::erase_if(found, [&](const Instance& one) {
     return !HasTag(one, *query.tag) || (query.name && one.spec.name != *query.name);
   });

@@ -33,7 +33,8 @@ Answer Welcome(Context& api, const Call& call, const Auth::Token& token) {
                       .reasons = true,
                       .key_name = token.caller.key_name,
                       .read_only = token.caller.read_only,
-                      .manages_keys = !token.caller.has_lesser_key};
+                      .manages_keys = !token.caller.HasLesserKey(),
+                      .has_budget = api.rows.Last()->children.contains(token.caller.name_space)};
   const auto cluster = api.cluster();
   for (const MemberView& member : cluster->members) {
     if (const auto url = ApiUrlOf(*cluster, member.name)) session.nodes.push_back(*url);
@@ -56,9 +57,7 @@ Answer LogIn(Context& api, const Call& call, const LoginRequest& request) {
 }
 
 Result<std::vector<NamespaceView>> List(Context& api, const Call& call) {
-  const bool all = call.caller.IsAdmin();
-  return ViewAll(
-      TRY(api.store.namespaces.List(all ? std::vector<NamespaceId>() : call.caller.Managed())));
+  return ViewAll(TRY(api.store.namespaces.List(call.caller.Managed())));
 }
 
 Result<NamespaceView> Create(Context& api, const Call& call, const NamespaceCreate& request) {
@@ -74,6 +73,10 @@ Result<NamespaceView> Show(Context& api, const Call& call) {
   const NamespaceId name = TRY(control::ManagedNamespace(call.caller, call.names.at(0)));
   NamespaceView view = View(TRY(api.store.namespaces.Find(name)));
   view.used = TRY(api.store.namespaces.Use(name));
+  if (view.budget) {
+    view.effective_budget = TRY(api.store.namespaces.EffectiveBudget(name));
+    view.assigned = TRY(api.store.namespaces.Assigned(name));
+  }
   return view;
 }
 
@@ -90,8 +93,26 @@ Result<std::vector<std::string>> ListKeys(Context& api, const Call& call) {
   return TRY(Resolve(api, call)).key_names;
 }
 
+Result<std::vector<KeyView>> ListKeyHistory(Context& api, const Call& call) {
+  std::vector<KeyView> views;
+  for (const KeyHistory& key : TRY(api.store.grants.ListKeys(TRY(Resolve(api, call)).name)))
+    views.push_back(View(key, call.caller));
+  return views;
+}
+
+Result<KeyGrantsView> ShowKeyGrants(Context& api, const Call& call) {
+  const NamespaceId name = TRY(Resolve(api, call)).name;
+  return View(TRY(api.store.grants.FindGrantsOf(name, call.names.at(1), call.caller.Managed())),
+              call.caller);
+}
+
+Result<NamespaceView> SetBudget(Context& api, const Call& call) {
+  TRY(control::SetBudget(api.control, TRY(Resolve(api, call)).name, call.body));
+  return Show(api, call);
+}
+
 Result<NamespaceView> SetLimits(Context& api, const Call& call) {
-  TRY(control::SetLimits(api.control, TRY(Resolve(api, call)), call.body));
+  TRY(control::SetLimits(api.control, call.ToRequest(), call.names.at(0)));
   return Show(api, call);
 }
 
@@ -119,9 +140,10 @@ Result<std::string> ReplaceNamedKey(Context& api, const Call& call, const KeyReq
   return ReplaceKey(api, call, {request, call.names.at(1)});
 }
 
-Result<Empty> DeleteKey(Context& api, const Call& call) {
-  TRY(control::DeleteKey(api.control, call.caller, TRY(Resolve(api, call)).name, call.names.at(1)));
-  return Empty();
+Result<KeyGrantsView> DeleteKey(Context& api, const Call& call) {
+  const Namespace space = TRY(Resolve(api, call));
+  return View(TRY(control::DeleteKey(api.control, call.caller, space, call.names.at(1))),
+              call.caller);
 }
 
 /// Prefers a node that is up.
@@ -146,13 +168,13 @@ Result<InvitationView> Invite(Context& api, const Call& call, const InvitationRe
 
 Result<NamespaceView> Trust(Context& api, const Call& call, const TrustRequest& request) {
   const NamespaceId other(request.external_namespace);
-  TRY(control::AddTrust(api.control, call.caller, TRY(Resolve(api, call)).name, other));
+  TRY(control::AddTrust(api.control, call.caller, TRY(Resolve(api, call)), other));
   return Show(api, call);
 }
 
 Result<NamespaceView> EndTrust(Context& api, const Call& call) {
   const NamespaceId other(call.names.at(1));
-  TRY(control::EndTrust(api.control, call.caller, TRY(Resolve(api, call)).name, other));
+  TRY(control::EndTrust(api.control, call.caller, TRY(Resolve(api, call)), other));
   return Show(api, call);
 }
 
@@ -171,12 +193,15 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kDeleteNamespace, Delete);
   table.AddDelegable(endpoints::kCleanNamespace, Clean);
   table.Add(endpoints::kListKeys, ListKeys);
+  table.Add(endpoints::kListKeyHistory, ListKeyHistory);
+  table.Add(endpoints::kGetKeyGrants, ShowKeyGrants);
   table.Add(endpoints::kAddKey, AddKey);
   table.Add(endpoints::kReplaceKey, ReplaceKey);
   table.Add(endpoints::kReplaceNamedKey, ReplaceNamedKey);
   table.Add(endpoints::kDeleteKey, DeleteKey);
   table.Add(endpoints::kInvite, Invite);
   table.Add(endpoints::kSetLimits, SetLimits);
+  table.Add(endpoints::kSetBudget, SetBudget);
   table.Add(endpoints::kSetNamespaceReach, SetReach);
   table.Add(endpoints::kSetNamespacePublicPorts, SetPublicPorts);
   table.Add(endpoints::kAddTrust, Trust);

@@ -24,8 +24,7 @@ Result<NetworkView> Create(Context& api, const Call& call) {
 Answer List(Context& api, const Call& call, const ListQuery& query) {
   store::NetworkFilter filter;
   filter.with_deleted = query.all;
-  filter.name_space = TRY(ListedNamespace(call, query.name_space));
-  return AnswerWithAll(call, api.store.networks, filter);
+  return AnswerWithAll(call, api.store.networks, filter, TRY(ListedOwners(call, query)));
 }
 
 /// The caller's network {ref}, a UUID or a name. Of several with one name, those in state

@@ -33,10 +33,22 @@ Answer Restore(Context& api, const Call& call, const InstanceRestore& request) {
   });
 }
 
+// As in a path, a UUID or NAMESPACE/NAME may mean the instance of a child.
 Result<std::vector<NamedSnapshotView>> Search(Context& api, const Call& call,
                                               const NamedSnapshotQuery& query) {
-  return control::SearchNamedSnapshots(
-      api.control, call.caller, TRY(ListedNamespace(call, query.name_space)), query.instance);
+  NamedSnapshotQuery meant = query;
+  const std::string ref = query.instance.value_or("");
+  if (IsUuid(ref)) meant.children = meant.children || !query.name_space;
+  if (const std::size_t slash = ref.find('/'); slash != std::string::npos) {
+    const std::string owner = ref.substr(0, slash);
+    if (query.name_space.value_or(owner) == owner && call.caller.Owns(NamespaceId(owner))) {
+      meant.name_space = owner;
+      meant.children = false;
+      meant.instance = ref.substr(slash + 1);
+    }
+  }
+  return control::SearchNamedSnapshots(api.control, call.caller, TRY(ListedOwners(call, meant)),
+                                       meant.instance);
 }
 
 Answer RestoreByUuid(Context& api, const Call& call, const SnapshotRestore& request) {

@@ -72,7 +72,7 @@ StatusView ShowCluster(Context& api, const Call& call) {
 }
 
 Result<StatusView> Show(Context& api, const Call& call, const Scope& scope) {
-  const auto only = TRY(ListedNamespace(call, scope.name_space));
+  const auto only = TRY(ListedOwners(call, {scope})).front();
   return only ? ShowNamespace(api, call, *only) : ShowCluster(api, call);
 }
 

@@ -35,8 +35,7 @@ Answer Create(Context& api, const Call& call, const UploadCreate& request) {
 }
 
 Result<std::vector<UploadView>> List(Context& api, const Call& call) {
-  const auto whose = call.caller.IsAdmin() ? std::optional<NamespaceId>() : call.caller.name_space;
-  return ViewAll(TRY(api.store.uploads.List(whose)));
+  return ViewAll(TRY(api.store.uploads.List(call.caller.DefaultScope())));
 }
 
 Result<Upload> Resolve(Context& api, const Call& call) {

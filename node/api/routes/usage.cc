@@ -84,7 +84,7 @@ Answer NodeMetrics(Context& api, const Call&) {
 /// For the caller's instances on this node.
 Answer InstanceMetrics(Context& api, const Call& call) {
   store::InstanceFilter filter{.node = api.self};
-  if (!call.caller.IsAdmin()) filter.name_space = call.caller.name_space;
+  filter.name_space = call.caller.DefaultScope();
   const auto instances = TRY(ListRows(call, api.store.instances, filter));
   return http::Response{.body = UsageMetrics(instances, api.usage.latest()),
                         .content_type = kMetricsType};
@@ -124,11 +124,10 @@ std::map<std::string, PresentUsageView> UsageElsewhere(Context& api, const Call&
 }
 
 Result<std::vector<PresentUsageView>> OfAllInstances(Context& api, const Call& call,
-                                                     const Scope& scope) {
+                                                     const ListScope& scope) {
   store::InstanceFilter filter;
-  filter.name_space = TRY(ListedNamespace(call, scope.name_space));
   if (!call.caller.via.empty()) filter.node = api.self;
-  auto instances = TRY(ListRows(call, api.store.instances, filter));
+  auto instances = TRY(ListRows(call, api.store.instances, filter, TRY(ListedOwners(call, scope))));
   std::erase_if(instances, [](const Instance& one) { return one.power_state != "on"; });
   const auto elsewhere = UsageElsewhere(api, call, instances);
   std::vector<PresentUsageView> list;

@@ -51,7 +51,8 @@ json HostVariables(ApiClient& client, const std::string& uuid, const LoginView& 
 
 Result<Outcome> Inventory(ApiClient& client, const Arguments& /*given*/, Style style) {
   std::map<std::string, json> groups;
-  for (const GroupView& group : TRY(client.Call(endpoints::kListGroups, {}, {client.name_space()})))
+  for (const GroupView& group :
+       TRY(client.Call(endpoints::kListGroups, {}, In<ListScope>(client.name_space()))))
     groups[group.uuid] = group.name;
   json all = {{"hosts", json::object()}};
   for (const auto& [name, guest] : TRY(ListSshHosts(client))) {

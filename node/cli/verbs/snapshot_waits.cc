@@ -47,7 +47,7 @@ Result<void> CheckIsNotStuck(const InstanceView& instance) {
 
 ByteProgress TransferOf(ApiClient& client, const NamedSnapshotView& snapshot) {
   const auto all = client.Call(endpoints::kFindNamedSnapshots, {},
-                               {{snapshot.name_space}, snapshot.instance_uuid});
+                               {In<ListScope>(snapshot.name_space), snapshot.instance_uuid});
   if (!all) return {};
   const auto now =
       std::ranges::find(*all, snapshot.artifact_uuid, &NamedSnapshotView::artifact_uuid);

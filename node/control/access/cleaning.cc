@@ -12,12 +12,26 @@ namespace {
 
 Result<void> CheckMayDeleteNamespace(const Context& context, const Caller& caller,
                                      const NamespaceId& name) {
-  if (!caller.IsAdmin()) return Fail(Code::kUnauthorized, "only the namespace system may do this");
-  TRY(CheckMayChangeKeys(caller));
-  TRY(FindNamespace(context, caller, name.value));
+  if (!caller.MayCreateNamespaces())
+    return Fail(Code::kUnauthorized, "only the namespace system may do this");
+  TRY(CheckMayChangeKeys(caller, TRY(FindGovernedNamespace(context, caller, name.value))));
   if (name == kSystemNamespace)
     return Fail(Code::kForbidden, "the namespace system cannot be deleted");
   return {};
+}
+
+Result<std::vector<NamespaceId>> ChildrenToClean(const Context& context, const NamespaceId& name,
+                                                 const CleanRequest& request) {
+  if (!request.children && !request.with_namespace) return {};
+  const std::set<NamespaceId> children = TRY(context.store.namespaces.Children())[name];
+  if (request.children || children.empty()) return std::vector(children.begin(), children.end());
+  return Fail(
+      Code::kInvalid,
+      "namespace {} still has children; delete them first, or add children (sf: --children)", name);
+}
+
+void Append(std::vector<std::string>& all, const std::vector<std::string>& more) {
+  all.insert(all.end(), more.begin(), more.end());
 }
 
 }  // namespace
@@ -28,7 +42,7 @@ Result<NamespaceId> ConfirmedNamespace(const Caller& caller, const DeleteAllRequ
                 "this deletes everything of its kind in the namespace, so it needs confirm (sf: "
                 "--confirm)");
   }
-  if (!request.name_space && caller.IsAdmin())
+  if (!request.name_space && !caller.DefaultScope())
     return Fail(Code::kInvalid, "an administrator must name the namespace to delete in");
   NamespaceId name(request.name_space.value_or(caller.name_space.value));
   if (!caller.Owns(name)) return Fail(Code::kUnauthorized, "namespace {:.63} is not yours", name);
@@ -94,14 +108,23 @@ Result<CleanView> CleanNamespace(Context& context, const Caller& caller,
                                  const CleanRequest& request) {
   const NamespaceId name = TRY(ConfirmedNamespace(caller, request));
   if (request.with_namespace) TRY(CheckMayDeleteNamespace(context, caller, name));
+  std::vector<NamespaceId> family = TRY(ChildrenToClean(context, name, request));
+  // The parent comes last, because it cannot be deleted before its children.
+  family.push_back(name);
+  if (request.with_namespace) {
+    for (const Network& network : TRY(context.store.networks.List({.name_space = name})))
+      TRY(CheckMayChange(caller, network));
+  }
   CleanView cleaned;
-  cleaned.instances = TRY(DeleteAllInstances(context, name));
-  cleaned.networks = TRY(DeleteAllNetworks(context, caller, name, /*wait=*/true)).deleted;
-  cleaned.artifacts = TRY(DeleteAllArtifacts(context, name));
-  if (!request.with_namespace) return cleaned;
-  const auto done = context.store.namespaces.Delete(name);
-  if (!done && done.error().code != Code::kConflict) return tl::unexpected(done.error());
-  cleaned.namespace_deleted = done.has_value();
+  for (const NamespaceId& one : family) {
+    Append(cleaned.instances, TRY(DeleteAllInstances(context, one)));
+    Append(cleaned.networks, TRY(DeleteAllNetworks(context, caller, one, /*wait=*/true)).deleted);
+    Append(cleaned.artifacts, TRY(DeleteAllArtifacts(context, one)));
+    if (!request.with_namespace) continue;
+    const auto done = context.store.namespaces.Delete(one);
+    if (!done && done.error().code != Code::kConflict) return tl::unexpected(done.error());
+    cleaned.namespace_deleted = done.has_value();
+  }
   return cleaned;
 }
 

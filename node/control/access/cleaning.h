@@ -30,7 +30,8 @@ Result<DeletedNetworks> DeleteAllNetworks(Context& context, const Caller& caller
 /// Also deletes the unfinished uploads. Returns the UUIDs of the artifacts.
 Result<std::vector<std::string>> DeleteAllArtifacts(Context& context, const NamespaceId& name);
 
-/// Returns kInvalid while it has instances, networks or groups, because clients expect a 400.
+/// Returns kInvalid while it has instances, networks, groups or children, because clients expect a
+/// 400.
 Result<void> DeleteNamespace(Context& context, const Caller& caller, const NamespaceId& name);
 
 /// Deletes all objects of a namespace. It deletes none if the caller may not do all that is asked.

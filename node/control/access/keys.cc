@@ -55,16 +55,20 @@ Result<NamespaceKey> MakeKey(std::string name, const std::string& secret) {
   return NamespaceKey{std::move(name), hash, RandomHex(kKeyNonceBytes)};
 }
 
-Result<void> CheckMayChangeKeys(const Caller& caller) {
-  if (!caller.has_lesser_key) return {};
+Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space) {
+  return space.parent == caller.name_space ? Result<void>() : CheckHasFullKey(caller);
+}
+
+Result<void> CheckHasFullKey(const Caller& caller) {
+  if (!caller.HasLesserKey()) return {};
   return Fail(Code::kForbidden,
-              "the key {} expires, so it can neither make nor delete keys, nor change trust",
-              caller.key_name);
+              "the key {} expires, so it can neither make nor delete keys{}, nor change trust",
+              caller.key_name, caller.has_budget ? " except in children" : "");
 }
 
 Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Namespace& space,
                               const NamedKeyRequest& wanted) {
-  TRY(CheckMayChangeKeys(request.caller));
+  TRY(CheckMayChangeKeys(request.caller, space));
   const std::string& name = wanted.key_name;
   const std::string secret = WithoutLineEnd(wanted.key);
   if (name.starts_with("_service_key"))
@@ -88,6 +92,12 @@ Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Na
         "key {} has expired: give the new one a time with expires_in, or delete the key first",
         name);
   }
+  if (const std::int64_t latest = request.caller.key_expires_at; latest != 0) {
+    if (key.expires_at > latest)
+      request.warnings.push_back(
+          fmt::format("key {} expires earlier, together with your own", name));
+    if (key.expires_at == 0 || key.expires_at > latest) key.expires_at = latest;
+  }
   // Older nodes do not know lesser keys, and would refuse their owners.
   if (key.IsLesser()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
   return key;
@@ -96,23 +106,30 @@ Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Na
 Result<NamespaceKey> PutKey(Context& context, const Request& request, const Namespace& space,
                             const NamedKeyRequest& wanted) {
   NamespaceKey key = TRY(AdmitKey(context, request, space, wanted));
-  TRY(context.store.namespaces.PutKey(space.name, key));
+  TRY(context.store.namespaces.PutKey(space.name, key, request.caller.AsGrantor()));
   return key;
 }
 
 Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,
                                 const NamedKeyRequest& wanted) {
-  TRY(CheckMayChangeKeys(request.caller));
+  TRY(CheckMayChangeKeys(request.caller, space));
   if (std::ranges::count(space.key_names, wanted.key_name) == 0)
     return Fail(Code::kNotFound, "key {:.63} of namespace {} not found", wanted.key_name,
                 space.name);
   return PutKey(context, request, space, wanted);
 }
 
-Result<void> DeleteKey(Context& context, const Caller& caller, const NamespaceId& space,
-                       const std::string& name) {
-  TRY(CheckMayChangeKeys(caller));
-  return context.store.namespaces.DeleteKey(space, name);
+Result<KeyGrants> DeleteKey(Context& context, const Caller& caller, const Namespace& space,
+                            const std::string& name) {
+  TRY(CheckMayChangeKeys(caller, space));
+  return Together<KeyGrants>(
+      context, store::Finish::kCommit, [&](Context& within) -> Result<KeyGrants> {
+        TRY(within.store.namespaces.Lock(space.name));
+        KeyGrants grants =
+            TRY(within.store.grants.FindGrantsOf(space.name, name, caller.Managed()));
+        TRY(within.store.namespaces.DeleteKey(space.name, name));
+        return grants;
+      });
 }
 
 }  // namespace sf::control

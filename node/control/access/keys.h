@@ -13,7 +13,9 @@ namespace sf::control {
 Result<NamespaceKey> MakeKey(std::string name, const std::string& secret);
 
 /// A key that may do less, or ends, must not be able to make itself another one.
-Result<void> CheckMayChangeKeys(const Caller& caller);
+Result<void> CheckHasFullKey(const Caller& caller);
+/// An expiring key may change the keys of children, because AdmitKey() lets none outlast it.
+Result<void> CheckMayChangeKeys(const Caller& caller, const Namespace& space);
 
 /// Checks the request for a key of `space`, and returns the key. One that replaces another has its
 /// rights, unless the request names others.
@@ -28,7 +30,8 @@ Result<NamespaceKey> PutKey(Context& context, const Request& request, const Name
 Result<NamespaceKey> ReplaceKey(Context& context, const Request& request, const Namespace& space,
                                 const NamedKeyRequest& wanted);
 
-Result<void> DeleteKey(Context& context, const Caller& caller, const NamespaceId& space,
-                       const std::string& name);
+/// Returns the keys and trusts that the key has set. They stay.
+Result<KeyGrants> DeleteKey(Context& context, const Caller& caller, const Namespace& space,
+                            const std::string& name);
 
 }  // namespace sf::control

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/control/access/namespaces.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "node/base/port_ranges.h"
@@ -27,19 +29,114 @@ std::string UnusedKeyName(const Namespace& space) {
   return name;
 }
 
+void WarnIfNamedLikeChild(const Context& context, const Request& request, const std::string& name) {
+  const auto rows = context.rows.Last();
+  for (const auto& [parent, children] : rows->children) {
+    if (name.starts_with(parent.value + ".") && !children.contains(NamespaceId(name))) {
+      request.warnings.push_back(
+          fmt::format("{} is no child of {}; that needs parent (sf: --parent)", name, parent));
+    }
+  }
+}
+
+/// Returns the parent of a new namespace, or an empty name. Its name alone never makes it a child.
+Result<NamespaceId> ChooseParent(const Context& context, const Request& request,
+                                 const std::string& name, const std::optional<std::string>& named) {
+  const Caller& caller = request.caller;
+  TRY(CheckNamespaceName(name));
+  if (caller.IsAdmin() && !named) {
+    WarnIfNamedLikeChild(context, request, name);
+    return NamespaceId();
+  }
+  NamespaceId parent(named.value_or(caller.name_space.value));
+  if (!caller.IsAdmin() && parent != caller.name_space)
+    return Fail(Code::kForbidden, "you can create only children of {}", caller.name_space);
+  if (!name.starts_with(parent.value + ".") || name.size() == parent.value.size() + 1) {
+    return Fail(Code::kInvalid, "the name of a child of {0:.63} must begin with '{0:.63}.'",
+                parent);
+  }
+  return parent;
+}
+
+tl::unexpected<Error> NameInUse(const NamespaceId& name) {
+  return Because(Reason::kNameInUse, Fail(Code::kConflict, "namespace {} exists already", name));
+}
+
+/// Returns false if it exists already, and has the parent that was asked for.
+Result<bool> MakeNamespace(Context& context, const Caller& caller, const Namespace& wanted,
+                           const std::optional<NamespaceKey>& key) {
+  const auto made = Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    store::NamespaceStore& namespaces = within.store.namespaces;
+    if (wanted.parent.empty()) return namespaces.Create(wanted.name, key, caller.AsGrantor());
+    TRY(namespaces.CreateChild(wanted.name, wanted.parent));
+    return key ? namespaces.PutKey(wanted.name, *key, caller.AsGrantor()) : Result<void>();
+  });
+  if (made) return true;
+  if (made.error().code != Code::kConflict) return tl::unexpected(made.error());
+  if (!wanted.parent.empty() &&
+      TRY(context.store.namespaces.Find(wanted.name)).parent != wanted.parent)
+    return NameInUse(wanted.name);
+  return false;
+}
+
+/// Applies a request for limits or a budget: null removes an entry, and an absent one stays.
+template <class AmountsRequest>
+Result<Limits> WithChanges(Limits amounts, const nlohmann::json& changes) {
+  const nlohmann::json checked = ToApi(TRY(ReadRequest<AmountsRequest>(changes)));
+  for (const auto& [resource, most] : checked.items()) {
+    if (changes.contains(resource)) amounts.erase(resource);
+    if (!most.is_null()) amounts[resource] = most.template get<std::int64_t>();
+  }
+  return amounts;
+}
+
+Result<void> ChangeLimits(Context& context, const Caller& caller, const Namespace& space,
+                          const nlohmann::json& changes) {
+  const Limits limits = TRY(WithChanges<LimitsRequest>(space.limits, changes));
+  const auto devices_in = [](const Limits& all) {
+    return all.contains("devices") ? std::optional(all.at("devices")) : std::nullopt;
+  };
+  if (!caller.IsAdmin() && devices_in(limits) != devices_in(space.limits))
+    return Fail(Code::kForbidden, "only the namespace system may set a limit for devices");
+  if (!limits.empty()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
+  if (limits.contains("devices")) TRY(context.store.nodes.CheckAllKnow(store::kDeviceSchema));
+  return context.store.namespaces.SetLimits(space.name, limits);
+}
+
+/// Sets the quota of a new namespace, and warns of the limits of 0 that a child keeps.
+Result<void> SetFirstLimits(Context& context, const Request& request, const Namespace& space,
+                            const std::optional<LimitsRequest>& wanted) {
+  const nlohmann::json given = ToApi(wanted.value_or(LimitsRequest()), Spelling::kShortest);
+  if (wanted) TRY(ChangeLimits(context, request.caller, space, given));
+  std::vector<std::string> missing;
+  for (const auto& [resource, most] : space.limits) {
+    if (!given.contains(resource)) missing.push_back(resource);
+  }
+  if (missing.empty()) return {};
+  request.warnings.push_back(fmt::format(
+      "{0} has a limit of 0 for {1}, because the budget of {2} needs one; raise it with: sf "
+      "namespace limit {0}",
+      space.name, fmt::join(missing, ", "), space.parent));
+  return {};
+}
+
 Result<Namespace> NamespaceToInviteTo(Context& context, const Request& request,
-                                      const std::string& name, bool has_quota) {
+                                      const std::string& name, const InvitationRequest& wanted) {
   auto space = FindNamespace(context, request.caller, name);
-  if (!space && space.error().code == Code::kNotFound && request.caller.IsAdmin()) {
-    TRY(CheckNamespaceName(name));
-    const auto made = context.store.namespaces.Create(NamespaceId(name), std::nullopt);
-    if (!made && made.error().code != Code::kConflict) return tl::unexpected(made.error());
-    space = FindNamespace(context, request.caller, name);
-    if (made) return space;
+  if (!space && space.error().code == Code::kNotFound && request.caller.MayCreateNamespaces()) {
+    Namespace fresh{.name = NamespaceId(name), .key_names = {}};
+    fresh.parent = TRY(ChooseParent(context, request, name, wanted.parent));
+    const bool is_new = TRY(MakeNamespace(context, request.caller, fresh, std::nullopt));
+    space = context.store.namespaces.Find(fresh.name);
+    if (space && is_new) {
+      TRY(SetFirstLimits(context, request, *space, wanted.limits));
+      return space;
+    }
   }
   // A second person of this name would get the machines of the first.
-  if (space && has_quota)
-    return Because(Reason::kNameInUse, Fail(Code::kConflict, "namespace {} exists already", name));
+  if (space &&
+      (wanted.limits || wanted.parent.value_or(space->parent.value) != space->parent.value))
+    return NameInUse(space->name);
   return space;
 }
 
@@ -52,21 +149,27 @@ Result<Namespace> FindNamespace(const Context& context, const Caller& caller,
   return space;
 }
 
+Result<Namespace> FindGovernedNamespace(const Context& context, const Caller& caller,
+                                        const std::string& name) {
+  Namespace space = TRY(FindNamespace(context, caller, name));
+  if (caller.Governs(space.name)) return space;
+  return Fail(Code::kForbidden, "namespace {} is not your child, so only system may do this",
+              space.name);
+}
+
 Result<Namespace> CreateNamespace(Context& context, const Request& request,
                                   const NamespaceCreate& wanted) {
-  TRY(CheckNamespaceName(wanted.name_space));
-  const NamespaceId name(wanted.name_space);
+  Namespace fresh{.name = NamespaceId(wanted.name_space), .key_names = {}};
+  fresh.parent = TRY(ChooseParent(context, request, wanted.name_space, wanted.parent));
   std::optional<NamespaceKey> key;
   if (wanted.key_name) {
-    key = TRY(
-        AdmitKey(context, request, Namespace(), TRY(ReadRequest<NamedKeyRequest>(request.body))));
+    key = TRY(AdmitKey(context, request, fresh, TRY(ReadRequest<NamedKeyRequest>(request.body))));
   } else {
     request.Ignores({"key", "read_only", "expires_in", "expiry"}, "without key_name");
   }
-  const auto made = context.store.namespaces.Create(name, key);
-  if (!made && made.error().code != Code::kConflict) return tl::unexpected(made.error());
-  if (!made) request.Ignores({"key_name"}, "because the namespace exists already");
-  return context.store.namespaces.Find(name);
+  if (!TRY(MakeNamespace(context, request.caller, fresh, key)))
+    request.Ignores({"key_name"}, "because the namespace exists already");
+  return context.store.namespaces.Find(fresh.name);
 }
 
 Result<InvitationView> Invite(Context& context, const Request& request, const std::string& name,
@@ -74,9 +177,7 @@ Result<InvitationView> Invite(Context& context, const Request& request, const st
   constexpr std::size_t kSecretBytes = 16;
   return Together<InvitationView>(
       context, store::Finish::kCommit, [&](Context& within) -> Result<InvitationView> {
-        const Namespace space =
-            TRY(NamespaceToInviteTo(within, request, name, wanted.limits.has_value()));
-        if (wanted.limits) TRY(SetLimits(within, space, ToApi(*wanted.limits)));
+        const Namespace space = TRY(NamespaceToInviteTo(within, request, name, wanted));
         const std::string secret = RandomHex(kSecretBytes);
         const NamespaceKey key = TRY(PutKey(within, request, space,
                                             {{static_cast<const KeyRights&>(wanted), secret},
@@ -90,16 +191,23 @@ Result<InvitationView> Invite(Context& context, const Request& request, const st
       });
 }
 
-Result<void> SetLimits(Context& context, const Namespace& space, const nlohmann::json& changes) {
-  const nlohmann::json checked = ToApi(TRY(ReadRequest<LimitsRequest>(changes)));
-  Limits limits = space.limits;
-  for (const auto& [resource, most] : checked.items()) {
-    if (changes.contains(resource)) limits.erase(resource);
-    if (!most.is_null()) limits[resource] = most.get<std::int64_t>();
-  }
-  if (!limits.empty()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));
-  if (limits.contains("devices")) TRY(context.store.nodes.CheckAllKnow(store::kDeviceSchema));
-  return context.store.namespaces.SetLimits(space.name, limits);
+Result<void> SetLimits(Context& context, const Request& request, const std::string& name) {
+  const NamespaceId id = TRY(FindGovernedNamespace(context, request.caller, name)).name;
+  return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    return ChangeLimits(within, request.caller, TRY(within.store.namespaces.Lock(id)),
+                        request.body);
+  });
+}
+
+Result<void> SetBudget(Context& context, const NamespaceId& name, const nlohmann::json& changes) {
+  if (name == kSystemNamespace)
+    return Fail(Code::kConflict, "the namespace system manages all others, and needs no budget");
+  return Together(context, store::Finish::kCommit, [&](Context& within) -> Result<void> {
+    const Namespace space = TRY(within.store.namespaces.Lock(name));
+    const Limits budget = TRY(WithChanges<BudgetRequest>(space.budget, changes));
+    if (!budget.empty()) TRY(within.store.nodes.CheckAllKnow(store::kDelegationSchema));
+    return within.store.namespaces.SetBudget(name, budget);
+  });
 }
 
 Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
@@ -115,21 +223,24 @@ Result<void> SetPublicPorts(Context& context, const NamespaceId& name, const std
   return context.store.namespaces.SetPublicPorts(name, ranges->Text());
 }
 
-Result<void> AddTrust(Context& context, const Caller& caller, const NamespaceId& name,
+Result<void> AddTrust(Context& context, const Caller& caller, const Namespace& space,
                       const NamespaceId& other) {
-  TRY(CheckMayChangeKeys(caller));
+  TRY(CheckHasFullKey(caller));
   // A namespace that manages system administers the cluster.
-  if (name == kSystemNamespace)
+  if (space.name == kSystemNamespace)
     return Fail(Code::kForbidden, "the namespace system trusts nobody else");
-  if (other == kSystemNamespace || other == name) return {};
-  return context.store.namespaces.Trust(name, other);
+  if (other == kSystemNamespace || other == space.name || other == space.parent) return {};
+  return context.store.namespaces.Trust(space.name, other, caller.AsGrantor());
 }
 
-Result<void> EndTrust(Context& context, const Caller& caller, const NamespaceId& name,
+Result<void> EndTrust(Context& context, const Caller& caller, const Namespace& space,
                       const NamespaceId& other) {
-  TRY(CheckMayChangeKeys(caller));
+  TRY(CheckHasFullKey(caller));
   if (other == kSystemNamespace) return Fail(Code::kForbidden, "every namespace trusts system");
-  return context.store.namespaces.EndTrust(name, other);
+  if (other == space.parent)
+    return Fail(Code::kForbidden, "{} is the parent of {}, and always manages it", other,
+                space.name);
+  return context.store.namespaces.EndTrust(space.name, other);
 }
 
 }  // namespace sf::control

@@ -14,27 +14,34 @@ namespace sf::control {
 Result<Namespace> FindNamespace(const Context& context, const Caller& caller,
                                 const std::string& name);
 
-/// A namespace that exists is returned without a change, as scripts expect.
+/// Like FindNamespace(), but returns kForbidden unless the caller governs it.
+Result<Namespace> FindGovernedNamespace(const Context& context, const Caller& caller,
+                                        const std::string& name);
+
+/// A namespace that exists is returned without a change, as scripts expect. But a child that was
+/// asked for is never a namesake: that is kConflict.
 Result<Namespace> CreateNamespace(Context& context, const Request& request,
                                   const NamespaceCreate& wanted);
 
-/// Makes a random key. An administrator also gets a missing namespace, with its quota. All of that
-/// is one transaction, so nobody can log in without the quota.
+/// Makes a random key. An administrator or a parent also gets a missing namespace, with its quota.
+/// All of that is one transaction, so nobody can log in without the quota.
 Result<InvitationView> Invite(Context& context, const Request& request, const std::string& name,
                               const InvitationRequest& wanted);
 
-/// `changes` is a LimitsRequest as it was sent: null removes a limit, and an absent one stays.
-Result<void> SetLimits(Context& context, const Namespace& space, const nlohmann::json& changes);
+/// The body is a LimitsRequest as it was sent: null removes a limit, and an absent one stays.
+Result<void> SetLimits(Context& context, const Request& request, const std::string& name);
+/// Likewise, `changes` is a BudgetRequest.
+Result<void> SetBudget(Context& context, const NamespaceId& name, const nlohmann::json& changes);
 
 Result<void> SetNamespaceReach(Context& context, const NamespaceId& name,
                                const nlohmann::json& reach);
 
 Result<void> SetPublicPorts(Context& context, const NamespaceId& name, const std::string& ports);
 
-Result<void> AddTrust(Context& context, const Caller& caller, const NamespaceId& name,
+Result<void> AddTrust(Context& context, const Caller& caller, const Namespace& space,
                       const NamespaceId& other);
 
-Result<void> EndTrust(Context& context, const Caller& caller, const NamespaceId& name,
+Result<void> EndTrust(Context& context, const Caller& caller, const Namespace& space,
                       const NamespaceId& other);
 
 }  // namespace sf::control

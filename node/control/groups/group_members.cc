@@ -51,11 +51,7 @@ Result<Instance> ParseMember(const Group& group, const json& request) {
 }
 
 Result<Instance> DescribeMember(Context& context, const Group& group, std::int64_t number) {
-  Caller owner{.name_space = group.name_space};
-  const auto rows = context.rows.Last();
-  if (const auto by = rows->trusted_by.find(group.name_space); by != rows->trusted_by.end()) {
-    owner.trusted_by = by->second;
-  }
+  const Caller owner = context.rows.Last()->WithRelations({group.name_space});
   json body = group.wanted;
   body["name"] = MemberName(group, number);
   Instance member = TRY(DescribeInstance(context, body, owner));

@@ -23,11 +23,18 @@ Result<Artifact> CacheArtifact(Context& context, const Caller& caller, const Cac
 }
 
 Result<void> ShareArtifact(Context& context, const Artifact& artifact, bool shared) {
-  if (shared && artifact.name_space != kSystemNamespace)
-    return Fail(Code::kForbidden, "only artifacts of the namespace system may be shared");
-  if (!shared && !artifact.shared)
-    return Fail(Code::kForbidden, "artifact {} is not shared", artifact.uuid);
-  return context.store.artifacts.Share(artifact.uuid, shared);
+  store::ArtifactStore& artifacts = context.store.artifacts;
+  if (!shared) {
+    if (!artifact.shared && !artifact.shared_with_children)
+      return Fail(Code::kForbidden, "artifact {} is not shared", artifact.uuid);
+    TRY(artifacts.ShareWithChildren(artifact.uuid, false));
+    return artifacts.Share(artifact.uuid, false);
+  }
+  if (artifact.name_space == kSystemNamespace) return artifacts.Share(artifact.uuid, true);
+  if (!TRY(context.store.namespaces.Find(artifact.name_space)).budget.empty())
+    return artifacts.ShareWithChildren(artifact.uuid, true);
+  return Fail(Code::kForbidden,
+              "only artifacts of the namespace system may be shared, or of one with a budget");
 }
 
 Result<void> SetMaxVersions(Context& context, const ArtifactId& id, std::int64_t count) {
@@ -44,6 +51,12 @@ Result<void> DeleteArtifact(Context& context, const ArtifactId& id) {
 
 Result<void> RecordBadDownload(Context& context, const BlobId& blob) {
   return context.store.blob_copies.RecordBadDownload(blob);
+}
+
+// An event on a shared image would show its users to each other.
+Result<void> RecordDownload(Context& context, const Caller& caller, const BlobId& blob,
+                            bool is_part) {
+  return context.store.artifacts.RecordDownload(blob, caller.Managed(), is_part);
 }
 
 Result<Label> ParseLabel(const Caller& caller, const std::string& path) {
@@ -70,7 +83,7 @@ Result<Artifact> SetLabel(Context& context, const Request& request, const Label&
                                                           &request.warnings));
   // The snapshot of a tenant's instance is probably meant for that instance.
   for (const NamespaceId& owner : std::set{label.name_space, stored.holder}) {
-    if (owner == label.name_space || (request.caller.IsAdmin() && owner != kSystemNamespace))
+    if (owner == label.name_space || (request.caller.Governs(owner) && owner != kSystemNamespace))
       TRY(WarnOfUnreachable(context, request, owner, label.url));
   }
   return artifact;

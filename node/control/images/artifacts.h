@@ -19,8 +19,7 @@ struct Label {
 Result<Artifact> CacheArtifact(Context& context, const Caller& caller, const CacheRequest& request,
                                const NodeId& node);
 
-/// Only artifacts of system can be shared with everybody. Others can be used by the namespaces that
-/// their owner trusts.
+/// Shares an artifact of system with everybody, and one of a parent with its children.
 Result<void> ShareArtifact(Context& context, const Artifact& artifact, bool shared);
 
 Result<void> SetMaxVersions(Context& context, const ArtifactId& id, std::int64_t count);
@@ -31,6 +30,10 @@ Result<void> DeleteArtifact(Context& context, const ArtifactId& id);
 
 /// Records that a client has got bytes of a damaged replica, so that it cannot resume.
 Result<void> RecordBadDownload(Context& context, const BlobId& blob);
+
+/// Adds an event to the artifacts with this blob that the caller manages.
+Result<void> RecordDownload(Context& context, const Caller& caller, const BlobId& blob,
+                            bool is_part);
 
 /// Reads NAME or NAMESPACE/NAME.
 Result<Label> ParseLabel(const Caller& caller, const std::string& path);

@@ -25,10 +25,6 @@ struct FoundImage {
   std::string url = {};
 };
 
-bool MayUse(const Caller& caller, const Artifact& artifact) {
-  return artifact.shared || caller.Manages(artifact.name_space);
-}
-
 /// For sf://artifact/UUID, and for sf://snapshot/UUID, which accepts no other type of artifact.
 Result<Artifact> FindByUuid(store::ArtifactStore& artifacts, const Caller& caller,
                             const images::StoredImage& image) {
@@ -37,7 +33,7 @@ Result<Artifact> FindByUuid(store::ArtifactStore& artifacts, const Caller& calle
   auto found =
       IsUuid(uuid) ? TRY(artifacts.List({.uuid = ArtifactId(uuid)})) : std::vector<Artifact>{};
   if (found.empty() || (snapshot && found[0].type != "snapshot") || found[0].state == "deleted" ||
-      !MayUse(caller, found[0])) {
+      !caller.MayUse(found[0])) {
     return Fail(Code::kNotFound, "{} {:.100} not found", snapshot ? "snapshot" : "artifact", uuid);
   }
   return std::move(found.front());
@@ -67,8 +63,8 @@ Result<FoundImage> FindListed(Context& context, const Caller& caller, const Imag
                     image.url};
 }
 
-/// A label without a namespace is looked up in that of the caller, of the instance, and of system.
-/// Everybody may use a label of system that the list of images has.
+/// A label without a namespace is looked up in that of the caller, of the instance, of the caller's
+/// parent, and of system. Everybody may use a label of system that the list of images has.
 Result<FoundImage> FindBaseFor(Context& context, const Caller& caller, const NamespaceId& owner,
                                images::StoredImage image) {
   auto blob = FindBase(context.store, caller, image);
@@ -76,6 +72,10 @@ Result<FoundImage> FindBaseFor(Context& context, const Caller& caller, const Nam
   if (image.namespace_name.empty()) {
     image.namespace_name = owner.value;
     if (auto owners = FindBase(context.store, caller, image)) return owners;
+    if (!caller.parent.empty()) {
+      image.namespace_name = caller.parent.value;
+      if (auto parents = FindBase(context.store, caller, image)) return parents;
+    }
   } else if (image.namespace_name != kSystemNamespace.value) {
     return blob;
   }
@@ -152,7 +152,8 @@ bool IsUnknown(const Result<FoundImage>& found) {
 /// In a rebuild, a label without a namespace is the owner's, unless only the caller has one.
 Result<FoundImage> FindOwnersImage(Context& context, const Caller& caller, const NamespaceId& owner,
                                    const std::string& word) {
-  auto found = FindImage(context, {owner}, owner, word);
+  const Caller as_owner{.name_space = owner, .parent = context.rows.Last()->ParentOf(owner)};
+  auto found = FindImage(context, as_owner, owner, word);
   return IsUnknown(found) ? FindImage(context, caller, owner, word) : found;
 }
 
@@ -249,8 +250,9 @@ Result<void> UseImages(Context& context, const Caller& caller, Instance& wanted,
 
 store::BlobFilter VisibleBlobs(const Caller& caller, bool or_shared) {
   store::BlobFilter filter;
-  if (!caller.IsAdmin()) filter.of = caller.Managed();
+  filter.of = caller.Managed();
   filter.or_shared = or_shared;
+  if (or_shared) filter.parent = caller.parent;
   filter.reader = caller.name_space;
   return filter;
 }
@@ -270,7 +272,7 @@ Result<Artifact> FindArtifact(const store::ArtifactStore& artifacts, const Calle
                               const std::string& source_url) {
   for (Artifact& artifact :
        TRY(artifacts.List({.source_url = source_url, .owner = name_space, .type = type}))) {
-    if (MayUse(caller, artifact)) return std::move(artifact);
+    if (caller.MayUse(artifact)) return std::move(artifact);
   }
   return Fail(Code::kNotFound, "{} {:.200} not found", type, source_url);
 }

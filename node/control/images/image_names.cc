@@ -66,6 +66,7 @@ void AddArtifact(NamedImage& image, const Artifact& artifact) {
   const Blob& blob = artifact.versions.back().blob;
   image.view.name_space = artifact.name_space.value;
   image.view.shared = artifact.shared;
+  image.view.shared_with_children = artifact.shared_with_children;
   image.view.artifact_uuid = artifact.uuid.value;
   image.view.blob_uuid = blob.uuid.value;
   image.view.size = blob.size;
@@ -78,8 +79,9 @@ void AddArtifact(NamedImage& image, const Artifact& artifact) {
 
 /// Returns the artifacts that `name_space` may use, in the order in which they get bare names.
 Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceId& name_space) {
-  auto artifacts =
-      TRY(context.store.artifacts.List({.visible_to = {name_space, kSystemNamespace}}));
+  const Caller user{.name_space = name_space, .parent = context.rows.Last()->ParentOf(name_space)};
+  auto artifacts = TRY(context.store.artifacts.List(
+      {.visible_to = {name_space, kSystemNamespace}, .parent = user.parent}));
   std::set<BlobId> shared;
   for (const Artifact& artifact : artifacts) {
     for (const ArtifactVersion& version : artifact.versions) {
@@ -91,10 +93,10 @@ Result<std::vector<Artifact>> UsableArtifacts(Context& context, const NamespaceI
     if (one.type == "label" && one.name_space == kSystemNamespace)
       one.shared = one.shared || shared.contains(one.versions.back().blob.uuid);
   }
-  std::erase_if(artifacts,
-                [&](const Artifact& one) { return one.name_space != name_space && !one.shared; });
+  std::erase_if(artifacts, [&](const Artifact& one) { return !user.MayUse(one); });
   std::ranges::sort(artifacts, {}, [&](const Artifact& one) {
-    return std::tuple(one.name_space != name_space, KindOf(one), one.source_url);
+    return std::tuple(one.name_space != name_space, one.name_space != user.parent, KindOf(one),
+                      one.source_url);
   });
   return artifacts;
 }
@@ -142,17 +144,20 @@ bool Means(const std::string& base, const NamespaceId& owner, const ImageView& i
   if (base == image.url || base == "sf://artifact/" + image.artifact_uuid.value_or("")) return true;
   return image.kind == ImageKind::kLabel && base.starts_with(kLabelPrefix) &&
          base.substr(kLabelPrefix.size()) == LastPartOf(image.url) &&
-         (image.name_space == owner.value || image.shared);
+         (image.name_space == owner.value || image.shared || image.shared_with_children);
 }
 
-/// Administrators also see which instances and groups use their shared images in other namespaces.
-void AddUsers(NamedImage& image, const store::Picture& rows, const NamespaceId& reader) {
+/// Administrators and parents also see which instances and groups use the image in the namespaces
+/// that they govern.
+void AddUsers(NamedImage& image, const store::Picture& rows, const Caller& reader) {
   ImageView& view = image.view;
   const auto add = [&](std::vector<std::string>& users, const NamespaceId& owner,
                        const std::string& name) {
-    if (owner == reader) users.push_back(name);
-    if (owner != reader && reader == kSystemNamespace && view.kind != ImageKind::kShortName)
+    if (owner == reader.name_space) {
+      users.push_back(name);
+    } else if (reader.Governs(owner) && view.kind != ImageKind::kShortName) {
       users.push_back(fmt::format("{}/{}", owner, name));
+    }
   };
   for (const auto& [id, instance] : rows.instances) {
     const auto is_from_it = [&image](const InstanceDisk& disk) {
@@ -264,7 +269,9 @@ Result<NamespaceId> ImageOwner(const Caller& caller, const std::optional<std::st
 
 Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& name_space) {
   std::vector<NamedImage> named = TRY(NameImages(context, name_space));
-  store::BlobFilter filter{.of = {name_space}, .or_shared = true, .reader = name_space};
+  const Caller reader = context.rows.Last()->WithRelations({name_space});
+  store::BlobFilter filter{
+      .of = {name_space}, .or_shared = true, .parent = reader.parent, .reader = name_space};
   for (const NamedImage& image : named) {
     if (image.view.blob_uuid) filter.among.emplace_back(*image.view.blob_uuid);
   }
@@ -276,7 +283,7 @@ Result<std::vector<ImageView>> ListImages(Context& context, const NamespaceId& n
   }
   const auto rows = TRY(context.rows.Fresh());
   for (NamedImage& image : named) {
-    AddUsers(image, *rows, name_space);
+    AddUsers(image, *rows, reader);
     const auto found = blobs.find(image.view.blob_uuid.value_or(""));
     if (found == blobs.end()) continue;
     image.view.created_at = found->second.blob.fetched_at;

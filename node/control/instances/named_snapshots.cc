@@ -57,12 +57,14 @@ NamedSnapshotView ViewOfSnapshot(const NamedSnapshot& snapshot, const Instance* 
 }
 
 Result<InstancesByLineage> MatchUuid(Context& context, const InstanceId& uuid,
-                                     const std::optional<NamespaceId>& name_space,
+                                     const std::vector<std::optional<NamespaceId>>& owners,
                                      const std::vector<NamedSnapshot>& snapshots) {
   InstancesByLineage matches;
-  for (const Instance& one :
-       TRY(context.store.instances.List({.name_space = name_space, .uuid = uuid})))
-    matches[LineageOf(one)] = one;
+  for (const std::optional<NamespaceId>& owner : owners) {
+    for (const Instance& one :
+         TRY(context.store.instances.List({.name_space = owner, .uuid = uuid})))
+      matches[LineageOf(one)] = one;
+  }
   for (const NamedSnapshot& snapshot : snapshots) {
     const Instance& then = snapshot.instance;
     if (then.uuid == uuid || LineageOf(then) == uuid) matches[LineageOf(then)] = then;
@@ -153,26 +155,23 @@ Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
   return views;
 }
 
-Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(Context& context, const Caller& caller,
-                                                            std::optional<NamespaceId> name_space,
-                                                            std::optional<std::string> instance) {
-  if (const std::size_t slash = instance.value_or("").find('/');
-      instance && slash != std::string::npos) {
-    const NamespaceId owner(instance->substr(0, slash));
-    if (name_space.value_or(owner) == owner) {
-      name_space = owner;
-      instance->erase(0, slash + 1);
+Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(
+    Context& context, const Caller& caller, const std::vector<std::optional<NamespaceId>>& owners,
+    const std::optional<std::string>& instance) {
+  std::vector<NamedSnapshot> snapshots;
+  InstancesByLineage living;
+  for (const std::optional<NamespaceId>& owner : owners) {
+    std::ranges::move(TRY(context.store.named_snapshots.Select({.name_space = owner})),
+                      std::back_inserter(snapshots));
+    for (const Instance& one : TRY(context.store.instances.List({.name_space = owner}))) {
+      if (!IsEnding(one.state)) living[LineageOf(one)] = one;
     }
   }
-  auto snapshots = TRY(context.store.named_snapshots.Select({.name_space = name_space}));
-  InstancesByLineage living;
-  for (const Instance& one : TRY(context.store.instances.List({.name_space = name_space}))) {
-    if (!IsEnding(one.state)) living[LineageOf(one)] = one;
-  }
+  if (owners.size() > 1) std::ranges::stable_sort(snapshots, {}, &NamedSnapshot::created_at);
   if (instance) {
     const std::string ref = WithoutBlankEnd(*instance);
     const InstancesByLineage matches =
-        IsUuid(ref) ? TRY(MatchUuid(context, InstanceId(ref), name_space, snapshots))
+        IsUuid(ref) ? TRY(MatchUuid(context, InstanceId(ref), owners, snapshots))
                     : MatchName(caller, ref, living, snapshots);
     const InstanceId lineage = TRY(OnlyLineage(matches, ref));
     std::erase_if(snapshots,

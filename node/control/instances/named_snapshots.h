@@ -21,12 +21,12 @@ Result<NamedSnapshotView> TakeNamedSnapshot(Context& context, const Request& req
 Result<std::vector<NamedSnapshotView>> ListNamedSnapshots(Context& context,
                                                           const Instance& instance);
 
-/// Returns those in `name_space`, or in all, the oldest first. `instance` is a UUID, a name or
-/// NAMESPACE/NAME. The name of a living instance hides deleted ones. kInvalid lists the UUIDs if it
-/// still has several meanings.
-Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(Context& context, const Caller& caller,
-                                                            std::optional<NamespaceId> name_space,
-                                                            std::optional<std::string> instance);
+/// Returns those of `owners`, the oldest first. An unset owner means all. `instance` is a UUID or a
+/// name. The name of a living instance hides deleted ones. kInvalid lists the UUIDs if it still has
+/// several meanings.
+Result<std::vector<NamedSnapshotView>> SearchNamedSnapshots(
+    Context& context, const Caller& caller, const std::vector<std::optional<NamespaceId>>& owners,
+    const std::optional<std::string>& instance);
 
 /// Finds a snapshot by the UUID of its artifact. It has the secrets of its instance, so neither
 /// trust nor sharing gives access.

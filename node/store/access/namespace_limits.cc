@@ -54,13 +54,6 @@ Result<std::string> ListUsers(Session& session, const NamespaceId& name,
   return all + (rows.size() > kShown ? ", ..." : "");
 }
 
-std::string_view NounOf(std::string_view resource) {
-  return resource == "memory"      ? "MB of memory"
-         : resource == "disk"      ? "GB of disk"
-         : resource == "addresses" ? "floating addresses"
-                                   : resource;
-}
-
 // A file counts once, however many nodes have a copy. A cached image counts only if it has a name,
 // because then no node may evict it.
 Result<Limits> UseAndFailuresOf(Session& session, const NamespaceId& name) {
@@ -99,6 +92,13 @@ tl::unexpected<Error> OverQuota(Shortage shortage, tl::unexpected<Error> failure
 }
 
 }  // namespace
+
+std::string_view NounOf(std::string_view resource) {
+  return resource == "memory"      ? "MB of memory"
+         : resource == "disk"      ? "GB of disk"
+         : resource == "addresses" ? "floating addresses"
+                                   : resource;
+}
 
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name) {
   const auto rows = TRY(session.Query(

@@ -13,6 +13,9 @@ namespace sf::store {
 /// CheckLimits().
 inline constexpr const char* kFailedInstances = "failed";
 
+/// Returns the name of a resource for messages, with its unit.
+std::string_view NounOf(std::string_view resource);
+
 /// Locks the namespace against its deletion, and returns its limits. If it has any, no other
 /// transaction can take room in it until this one ends. kNotFound.
 Result<Limits> LockNamespace(Session& session, const NamespaceId& name);

@@ -6,10 +6,14 @@
 
 #include <fmt/ranges.h>
 #include <set>
+#include "node/base/uuid.h"
+#include "node/store/access/budgets.h"
+#include "node/store/access/grant_store.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/instance_states.h"
+#include "node/store/instances/instance_store.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
 #include "node/store/tombstones.h"
@@ -21,7 +25,7 @@ namespace {
 struct NamespaceRow {
   Namespace space;
   std::vector<std::string> trusted;
-  std::string keys, lesser_keys, limits;
+  std::string keys, lesser_keys, limits, budget;
 };
 
 void ListFields(NamespaceRow& row, auto field) {
@@ -43,11 +47,24 @@ void ListFields(NamespaceRow& row, auto field) {
   field("", row.limits,
         "(SELECT GROUP_CONCAT(CONCAT_WS(' ', m.resource, m.most) SEPARATOR ' ')"
         " FROM namespace_limits m WHERE m.namespace = n.name)");
+  field("", row.budget,
+        "(SELECT GROUP_CONCAT(CONCAT_WS(' ', b.resource, b.most) SEPARATOR ' ')"
+        " FROM namespace_budgets b WHERE b.namespace = n.name)");
+  field("", row.space.parent,
+        "(SELECT c.parent FROM namespace_children c WHERE c.namespace = n.name)");
 }
 
 /// Seconds for which a deleted namespace can still be read, by clients that wait for its deletion.
 /// Not longer, because an ansible task takes a deleted namespace for a live one.
 constexpr double kDeletedIsShown = 10;
+
+Limits ParseLimits(const std::string& text) {
+  Limits limits;
+  std::istringstream words(text);
+  std::string resource;
+  for (std::int64_t most = 0; words >> resource >> most;) limits[resource] = most;
+  return limits;
+}
 
 Namespace ToNamespace(const NamespaceRow& row) {
   Namespace space = row.space;
@@ -68,23 +85,30 @@ Namespace ToNamespace(const NamespaceRow& row) {
     space.lesser_keys.push_back(key);
   }
   std::ranges::sort(space.key_names);
-  std::istringstream limits(row.limits);
-  std::string resource;
-  for (std::int64_t most = 0; limits >> resource >> most;) space.limits[resource] = most;
+  space.limits = ParseLimits(row.limits);
+  space.budget = ParseLimits(row.budget);
   return space;
 }
 
-Result<std::int64_t> RemoveKey(Session& session, const NamespaceId& name, const std::string& key) {
-  std::int64_t deleted = 0;
+/// Returns the nonces that it had. There are two if a full key hides a lesser one, which is last.
+Result<std::vector<std::string>> RemoveKey(Session& session, const NamespaceId& name,
+                                           const std::string& key) {
+  std::vector<std::string> nonces;
   for (const char* const table : {"namespace_keys", "lesser_keys"}) {
-    deleted += TRY(session.Execute(
-        fmt::format("DELETE FROM {} WHERE namespace = ? AND name = ?", table), name, key));
+    const std::string rows = fmt::format("FROM {} WHERE namespace = ? AND name = ?", table);
+    for (const Row& row : TRY(session.Query("SELECT nonce " + rows + " FOR UPDATE", name, key))) {
+      nonces.push_back(row.Text(0));
+      TRY(EndGrant(session, nonces.back()));
+      TRY(session.Execute("DELETE " + rows, name, key));
+    }
   }
-  return deleted;
+  return nonces;
 }
 
-Result<void> InsertKey(Session& session, const NamespaceId& name, const NamespaceKey& key) {
-  TRY(RemoveKey(session, name, key.name));
+Result<void> InsertKey(Session& session, const NamespaceId& name, const NamespaceKey& key,
+                       const Grantor& by) {
+  const auto replaced = TRY(RemoveKey(session, name, key.name));
+  TRY(AddGrant(session, name, key.nonce, by, replaced.empty() ? "" : replaced.front()));
   if (key.IsLesser()) {
     TRY(session.Execute(
         "INSERT INTO lesser_keys (namespace, name, hash, nonce, read_only,"
@@ -114,6 +138,18 @@ Result<void> LockLive(Session& session, const NamespaceId& name) {
   return {};
 }
 
+/// Locks the parent first, as all changes of a budget do. Returns it, or an empty name.
+Result<NamespaceId> LockWithParent(Session& session, const NamespaceId& name) {
+  NamespaceId parent = TRY(ParentOf(session, name));
+  if (!parent.empty())
+    TRY(session.Query("SELECT 1 FROM namespaces WHERE name = ? FOR UPDATE", parent));
+  TRY(LockLive(session, name));
+  // It may have been replaced by a namesake meanwhile.
+  if (TRY(ParentOf(session, name)) != parent)
+    return Fail(Code::kNotFound, "namespace {} not found", name);
+  return parent;
+}
+
 /// Deleted objects can be read for an hour, but not by a later namespace of this name.
 Result<void> DisownDeleted(Session& session, const NamespaceId& name) {
   TRY(session.Execute(
@@ -130,6 +166,67 @@ Result<void> DisownDeleted(Session& session, const NamespaceId& name) {
        {"agent_operations", "agent_operation_blobs", "agent_inline_files"})
     TRY(session.Execute(fmt::format("UPDATE {} SET namespace = '' WHERE namespace = ?", table),
                         name));
+  return {};
+}
+
+Result<void> InsertNamespace(Session& session, const NamespaceId& name) {
+  TRY(session.Execute("DELETE FROM namespaces WHERE name = ? AND state = 'deleted'", name));
+  const auto inserted = session.Execute(
+      "INSERT INTO namespaces (name, state, metadata, updated_at)"
+      " VALUES (?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
+      name);
+  if (!inserted && inserted.error().code == Code::kConflict)
+    return Fail(Code::kConflict, "namespace {} exists already", name);
+  if (!inserted) return tl::unexpected(inserted.error());
+  return DisownDeleted(session, name);
+}
+
+Result<void> WriteAmounts(Session& session, std::string_view table, const NamespaceId& name,
+                          const Limits& amounts) {
+  TRY(session.Execute(fmt::format("DELETE FROM {} WHERE namespace = ?", table), name));
+  for (const auto& [resource, most] : amounts) {
+    TRY(session.Execute(
+        fmt::format("INSERT INTO {} (namespace, resource, most) VALUES (?, ?, ?)", table), name,
+        resource, most));
+  }
+  return {};
+}
+
+Result<void> WriteLimits(Session& session, const NamespaceId& name, const Limits& limits) {
+  TRY(WriteAmounts(session, "namespace_limits", name, limits));
+  TRY(session.Execute("UPDATE namespaces SET limited = ?, version = version + 1 WHERE name = ?",
+                      limits.empty() ? 0 : 1, name));
+  return {};
+}
+
+std::string InWords(const Limits& amounts) {
+  std::string words;
+  for (const auto& [resource, most] : amounts) words += fmt::format(" {}={}", resource, most);
+  return words;
+}
+
+Result<void> CheckHasNoChildren(Session& session, const NamespaceId& name) {
+  const std::size_t count = TRY(ChildrenOf(session, name)).size();
+  if (count == 0) return {};
+  return Fail(Code::kConflict, "namespace {} still has {} {}", name, count,
+              count == 1 ? "child" : "children");
+}
+
+// A child stays while even a failed instance takes capacity, because the budget counts that.
+Result<void> CheckIsEmpty(Session& session, const NamespaceId& name, bool is_child) {
+  TRY(CheckHasNoChildren(session, name));
+  const std::pair<const char*, std::string> kinds[] = {
+      {"instance", fmt::format("instances i WHERE namespace = ? AND {}",
+                               is_child ? kTakesRoom : "state NOT IN ('deleted', 'error')")},
+      {"network", "networks WHERE namespace = ? AND state <> 'deleted'"},
+      {"group", "instance_groups WHERE namespace = ?"}};
+  for (const auto& [kind, rows] : kinds) {
+    const auto count = TRY(session.Query("SELECT COUNT(*) FROM " + rows, name)).at(0).Integer(0);
+    if (count > 0) {
+      return Fail(Code::kConflict, "namespace {} still has {} {}{}", name, count, kind,
+                  count == 1 ? "" : "s");
+    }
+  }
   return {};
 }
 
@@ -152,23 +249,48 @@ Result<void> NamespaceStore::Record(Session& session, const NamespaceId& name,
       session, {.object_type = "namespace", .object = name.value, .message = std::move(message)});
 }
 
-Result<void> NamespaceStore::Create(const NamespaceId& name,
-                                    const std::optional<NamespaceKey>& key) {
+Result<void> NamespaceStore::Create(const NamespaceId& name, const std::optional<NamespaceKey>& key,
+                                    const Grantor& by) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(session.Execute("DELETE FROM namespaces WHERE name = ? AND state = 'deleted'", name));
-    const auto inserted = session.Execute(
-        "INSERT INTO namespaces (name, state, metadata, updated_at)"
-        " VALUES (?, 'created', '{}', UNIX_TIMESTAMP(NOW(6)))",
-        name);
-    if (!inserted && inserted.error().code == Code::kConflict) {
-      return Fail(Code::kConflict, "namespace {} exists already", name);
-    }
-    if (!inserted) return tl::unexpected(inserted.error());
-    TRY(DisownDeleted(session, name));
-    if (key) TRY(InsertKey(session, name, *key));
+    TRY(InsertNamespace(session, name));
+    if (key) TRY(InsertKey(session, name, *key, by));
     return Record(session, name,
                   key ? "namespace created, with the key " + key->name : "namespace created");
   });
+}
+
+Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const NamespaceId& parent) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockLive(session, parent));
+    Limits limits = TRY(store::EffectiveBudget(session, parent));
+    if (limits.empty()) {
+      return Fail(Code::kInvalid,
+                  "namespace {0} has no budget, so it can have no children; give it one with: sf "
+                  "namespace delegate {0}",
+                  parent);
+    }
+    limits.erase(kChildCount);
+    for (auto& [resource, most] : limits) most = 0;
+    TRY(WithinBudget(session, parent, [&]() -> Result<void> {
+      TRY(InsertNamespace(session, name));
+      TRY(session.Execute("INSERT INTO namespace_children (namespace, parent) VALUES (?, ?)", name,
+                          parent));
+      TRY(
+          session.Execute("UPDATE namespaces c JOIN namespaces p ON p.name = ?"
+                          " SET c.reach = p.reach WHERE c.name = ?",
+                          parent, name));
+      return WriteLimits(session, name, limits);
+    }));
+    TRY(NoteChange(session, parent));
+    TRY(Record(session, parent, fmt::format("child {} created", name)));
+    return Record(session, name, fmt::format("namespace created, as a child of {}", parent));
+  });
+}
+
+Result<Namespace> NamespaceStore::Lock(const NamespaceId& name) {
+  TRY(database_.Transaction<NamespaceId>(
+      [&](Session& session) { return LockWithParent(session, name); }));
+  return Find(name);
 }
 
 Result<Namespace> NamespaceStore::Find(const NamespaceId& name) const {
@@ -195,30 +317,15 @@ Result<std::vector<Namespace>> NamespaceStore::List(const std::vector<NamespaceI
 
 Result<void> NamespaceStore::Delete(const NamespaceId& name) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, name));
-    const auto live = TRY(session.Query(
-        "SELECT COUNT(*) FROM instances WHERE namespace = ? AND state NOT IN ('deleted', 'error')",
-        name));
-    if (const auto count = live.at(0).Integer(0); count > 0) {
-      return Fail(Code::kConflict, "namespace {} still has {} instance{}", name, count,
-                  count == 1 ? "" : "s");
-    }
-    const auto networks = TRY(session.Query(
-        "SELECT COUNT(*) FROM networks WHERE namespace = ? AND state <> 'deleted'", name));
-    if (const auto count = networks.at(0).Integer(0); count > 0) {
-      return Fail(Code::kConflict, "namespace {} still has {} network{}", name, count,
-                  count == 1 ? "" : "s");
-    }
-    const auto groups =
-        TRY(session.Query("SELECT COUNT(*) FROM instance_groups WHERE namespace = ?", name));
-    if (const auto count = groups.at(0).Integer(0); count > 0) {
-      return Fail(Code::kConflict, "namespace {} still has {} group{}", name, count,
-                  count == 1 ? "" : "s");
-    }
+    const NamespaceId parent = TRY(LockWithParent(session, name));
+    TRY(CheckIsEmpty(session, name, /*is_child=*/!parent.empty()));
     for (const char* const table :
-         {"namespace_keys", "lesser_keys", "namespace_limits", "uploads", "blob_metadata"}) {
+         {"namespace_keys", "lesser_keys", "namespace_limits", "namespace_budgets",
+          "namespace_children", "uploads", "blob_metadata"}) {
       TRY(session.Execute(fmt::format("DELETE FROM {} WHERE namespace = ?", table), name));
     }
+    if (!parent.empty()) TRY(Record(session, parent, fmt::format("child {} deleted", name)));
+    TRY(EndGrantsOf(session, name));
     TRY(EndAllTrust(session, name));
     // The remaining instances have failed, and nobody could delete them later.
     for (const Row& row : TRY(session.Query(
@@ -251,10 +358,11 @@ Result<std::optional<std::int64_t>> NamespaceStore::RoomForAgentFiles(const Name
       [&](Session& session) { return RoomFor(session, name, Leftover::kAgentFiles, needed); });
 }
 
-Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey& key) {
+Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey& key,
+                                    const Grantor& by) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockLive(session, name));
-    TRY(InsertKey(session, name, key));
+    TRY(InsertKey(session, name, key, by));
     TRY(Record(session, name,
                fmt::format("key {} set{}{}", key.name, key.read_only ? ", read-only" : "",
                            key.expires_at != 0 ? ", expiring" : "")));
@@ -264,13 +372,9 @@ Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey&
 
 Result<void> NamespaceStore::DeleteKey(const NamespaceId& name, const std::string& key) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const auto nonces =
-        TRY(session.Query("SELECT nonce FROM namespace_keys WHERE namespace = ? AND name = ?"
-                          " UNION SELECT nonce FROM lesser_keys WHERE namespace = ? AND name = ?",
-                          name, key, name, key));
-    for (const Row& row : nonces) TRY(AddTombstone(session, row.Text(0)));
-    if (TRY(RemoveKey(session, name, key)) == 0)
-      return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
+    const auto nonces = TRY(RemoveKey(session, name, key));
+    for (const std::string& nonce : nonces) TRY(AddTombstone(session, nonce));
+    if (nonces.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
     TRY(Record(session, name, fmt::format("key {} deleted", key)));
     return NoteChange(session, name);
   });
@@ -307,32 +411,78 @@ Result<Limits> NamespaceStore::Use(const NamespaceId& name) const {
 // Whoever takes room holds the row of the namespace, and is waited for here.
 Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& limits) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, name));
-    TRY(session.Execute("DELETE FROM namespace_limits WHERE namespace = ?", name));
-    std::string words;
-    for (const auto& [resource, most] : limits) {
-      words += fmt::format(" {}={}", resource, most);
-      TRY(session.Execute(
-          "INSERT INTO namespace_limits (namespace, resource, most) VALUES (?, ?, ?)", name,
-          resource, most));
-    }
-    TRY(session.Execute("UPDATE namespaces SET limited = ?, version = version + 1 WHERE name = ?",
-                        limits.empty() ? 0 : 1, name));
-    return Record(session, name, words.empty() ? "limits removed" : "limits set:" + words);
+    const NamespaceId parent = TRY(LockWithParent(session, name));
+    // The limits of a parent may be part of its budget.
+    TRY(WithinBudget(session, parent.empty() ? name : parent,
+                     [&] { return WriteLimits(session, name, limits); }));
+    // Galera sees a conflict between two hosts only in rows that both change.
+    if (!parent.empty()) TRY(NoteChange(session, parent));
+    return Record(session, name,
+                  limits.empty() ? "limits removed" : "limits set:" + InWords(limits));
   });
 }
 
-// The rows of its networks change as well, so that all nodes read them again.
+Result<void> NamespaceStore::SetBudget(const NamespaceId& name, const Limits& budget) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    if (const NamespaceId parent = TRY(LockWithParent(session, name)); !parent.empty()) {
+      return Fail(Code::kConflict, "namespace {} is a child of {}, so it can have no budget", name,
+                  parent);
+    }
+    if (budget.empty()) {
+      TRY(CheckHasNoChildren(session, name));
+      TRY(
+          session.Execute("UPDATE artifacts SET shared_with_children = FALSE, version = version + 1"
+                          " WHERE namespace = ? AND shared_with_children",
+                          name));
+    }
+    TRY(WithinBudget(session, name,
+                     [&] { return WriteAmounts(session, "namespace_budgets", name, budget); }));
+    TRY(NoteChange(session, name));
+    return Record(session, name,
+                  budget.empty() ? "budget removed" : "budget set:" + InWords(budget));
+  });
+}
+
+Result<Limits> NamespaceStore::EffectiveBudget(const NamespaceId& name) const {
+  return database_.OnOneConnection<Limits>(
+      [&](Session& session) { return store::EffectiveBudget(session, name); });
+}
+
+Result<Limits> NamespaceStore::Assigned(const NamespaceId& name) const {
+  return database_.OnOneConnection<Limits>(
+      [&](Session& session) { return AssignedBy(session, name); });
+}
+
+Result<std::map<NamespaceId, std::set<NamespaceId>>> NamespaceStore::Children() const {
+  std::map<NamespaceId, std::set<NamespaceId>> children;
+  for (const Row& row : TRY(database_.Query(
+           "SELECT b.namespace, c.namespace FROM (SELECT DISTINCT namespace FROM namespace_budgets)"
+           " b LEFT JOIN namespace_children c ON c.parent = b.namespace"))) {
+    auto& of_parent = children[NamespaceId(row.Text(0))];
+    if (!row.IsNull(1)) of_parent.emplace(row.Text(1));
+  }
+  return children;
+}
+
+// The rows of the networks change as well, so that all nodes read them again.
 Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reach) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, name));
-    TRY(session.Execute("UPDATE namespaces SET reach = ?, version = version + 1 WHERE name = ?",
-                        fmt::format("{}", fmt::join(reach, " ")), name));
-    TRY(CheckReachHolds(session, name));
-    TRY(session.Execute(
-        "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
-        name));
-    return Record(session, name, "reach set: " + ReachView(reach).dump());
+    if (const NamespaceId parent = TRY(LockWithParent(session, name)); !parent.empty()) {
+      return Fail(Code::kConflict, "namespace {} inherits its reach; set that of its parent {}",
+                  name, parent);
+    }
+    std::vector<NamespaceId> family = TRY(ChildrenOf(session, name));
+    family.push_back(name);
+    for (const NamespaceId& one : family) {
+      TRY(session.Execute("UPDATE namespaces SET reach = ?, version = version + 1 WHERE name = ?",
+                          fmt::format("{}", fmt::join(reach, " ")), one));
+      TRY(CheckReachHolds(session, one));
+      TRY(session.Execute(
+          "UPDATE networks SET version = version + 1 WHERE namespace = ? AND state <> 'deleted'",
+          one));
+      TRY(Record(session, one, "reach set: " + ReachView(reach).dump()));
+    }
+    return {};
   });
 }
 
@@ -347,15 +497,20 @@ Result<void> NamespaceStore::SetPublicPorts(const NamespaceId& name, const std::
 }
 
 // Locks both rows, so that neither namespace is deleted and created again meanwhile.
-Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& other) {
+Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& other,
+                                   const Grantor& by) {
+  constexpr std::size_t kIdBytes = 16;
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockLive(session, std::min(name, other)));
     TRY(LockLive(session, std::max(name, other)));
     const auto known = TRY(session.Query(
         "SELECT 1 FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
     if (!known.empty()) return {};
-    TRY(session.Execute("INSERT INTO namespace_trust (namespace, trusted) VALUES (?, ?)", name,
-                        other));
+    const std::string grant = RandomHex(kIdBytes);
+    TRY(AddGrant(session, name, grant, by));
+    TRY(session.Execute(
+        "INSERT INTO namespace_trust (namespace, trusted, grant_id) VALUES (?, ?, ?)", name, other,
+        grant));
     TRY(Record(session, name, fmt::format("trust in namespace {} added", other)));
     return NoteChange(session, name);
   });
@@ -364,6 +519,10 @@ Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& o
 Result<void> NamespaceStore::EndTrust(const NamespaceId& name, const NamespaceId& other) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     TRY(LockLive(session, name));
+    for (const Row& row : TRY(session.Query(
+             "SELECT grant_id FROM namespace_trust WHERE namespace = ? AND trusted = ?", name,
+             other)))
+      TRY(EndGrant(session, row.Text(0)));
     const auto ended = TRY(session.Execute(
         "DELETE FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
     if (ended == 0) {

@@ -14,7 +14,7 @@
 
 namespace sf::store {
 
-/// Namespaces, their keys, and whom they trust.
+/// Namespaces with their keys, quotas, budgets and children, and whom they trust.
 ///
 /// Thread: HTTP or worker (blocks).
 class NamespaceStore {
@@ -22,12 +22,18 @@ class NamespaceStore {
   NamespaceStore(Database& database, EventStore& events) : database_(database), events_(events) {}
 
   /// kConflict if it exists. A deleted namespace of this name is replaced.
-  Result<void> Create(const NamespaceId& name, const std::optional<NamespaceKey>& key);
+  Result<void> Create(const NamespaceId& name, const std::optional<NamespaceKey>& key,
+                      const Grantor& by = {});
+  /// The child gets the reach of `parent`, and a limit of 0 for each resource in its budget.
+  /// kConflict if it exists, kInvalid if `parent` has no budget, and kNoCapacity if that is full.
+  Result<void> CreateChild(const NamespaceId& name, const NamespaceId& parent);
+  /// Returns the namespace, and keeps it as it is until the enclosing transaction ends.
+  Result<Namespace> Lock(const NamespaceId& name);
   Result<Namespace> Find(const NamespaceId& name) const;  ///< kNotFound; finds just deleted ones
   /// The namespaces `among` these names, or all; without deleted ones.
   Result<std::vector<Namespace>> List(const std::vector<NamespaceId>& among = {}) const;
   /// Also deletes its artifacts and its instances in error. kConflict while it has other instances,
-  /// or networks.
+  /// networks or children.
   Result<void> Delete(const NamespaceId& name);
 
   /// kNoCapacity if a limit leaves no room for `more`.
@@ -37,7 +43,7 @@ class NamespaceStore {
                                                         std::int64_t needed);
 
   /// Adds the key, or replaces the one with the same name.
-  Result<void> PutKey(const NamespaceId& name, const NamespaceKey& key);
+  Result<void> PutKey(const NamespaceId& name, const NamespaceKey& key, const Grantor& by = {});
   Result<void> DeleteKey(const NamespaceId& name, const std::string& key);  ///< kNotFound
   /// Whether DeleteKey() has ended the key with this nonce. False for a replaced key.
   Result<bool> WasKeyDeleted(const std::string& nonce) const;
@@ -46,15 +52,25 @@ class NamespaceStore {
 
   /// What it takes now, by resource.
   Result<Limits> Use(const NamespaceId& name) const;
-  /// Replaces all limits. What exceeds a new limit stays. kNotFound.
+  /// Replaces all limits. What exceeds a new limit stays. kNotFound; kNoCapacity past a budget.
   Result<void> SetLimits(const NamespaceId& name, const Limits& limits);
+  /// kNoCapacity if its children do not fit. kConflict for a child, and for an empty budget while
+  /// it has children.
+  Result<void> SetBudget(const NamespaceId& name, const Limits& budget);
+  /// See budgets.h.
+  Result<Limits> EffectiveBudget(const NamespaceId& name) const;
+  Result<Limits> Assigned(const NamespaceId& name) const;
+  /// For each namespace with a budget, its children.
+  Result<std::map<NamespaceId, std::set<NamespaceId>>> Children() const;
+
+  /// Also sets that of its children. kConflict for a child.
   Result<void> SetReach(const NamespaceId& name, const Reach& reach);
   /// Ports that are public already stay so.
   Result<void> SetPublicPorts(const NamespaceId& name, const std::string& ports);
 
   /// Makes `name` trust `other`, or ends that. kNotFound if one of the two does not exist, or if
   /// there is no trust to end.
-  Result<void> Trust(const NamespaceId& name, const NamespaceId& other);
+  Result<void> Trust(const NamespaceId& name, const NamespaceId& other, const Grantor& by = {});
   Result<void> EndTrust(const NamespaceId& name, const NamespaceId& other);
   /// For each namespace that others trust, these others.
   Result<std::map<NamespaceId, std::set<NamespaceId>>> TrustedBy() const;

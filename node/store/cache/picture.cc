@@ -126,4 +126,28 @@ const NamespaceKey* Picture::FindKey(const NamespaceId& name_space, const std::s
   return key == space->second.end() ? nullptr : &*key;
 }
 
+NamespaceId Picture::ParentOf(const NamespaceId& name_space) const {
+  for (const auto& [parent, of_it] : children) {
+    if (of_it.contains(name_space)) return parent;
+  }
+  return {};
+}
+
+std::vector<NamespaceId> Picture::WithChildren(const NamespaceId& name_space) const {
+  std::vector<NamespaceId> all = {name_space};
+  if (const auto found = children.find(name_space); found != children.end())
+    all.insert(all.end(), found->second.begin(), found->second.end());
+  return all;
+}
+
+Caller Picture::WithRelations(Caller caller) const {
+  const auto trust = trusted_by.find(caller.name_space);
+  caller.trusted_by = trust == trusted_by.end() ? std::set<NamespaceId>() : trust->second;
+  const auto family = children.find(caller.name_space);
+  caller.has_budget = family != children.end();
+  caller.children = caller.has_budget ? family->second : std::set<NamespaceId>();
+  caller.parent = ParentOf(caller.name_space);
+  return caller;
+}
+
 }  // namespace sf::store

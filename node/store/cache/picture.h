@@ -13,6 +13,7 @@
 
 #include "node/base/copy_on_write_map.h"
 #include "node/model/agent_operation.h"
+#include "node/model/caller.h"
 #include "node/model/group.h"
 #include "node/model/instance.h"
 #include "node/model/interface.h"
@@ -101,6 +102,7 @@ struct Picture {
   CopyOnWriteMap<NetworkId, Shared<Network>> networks;
   CopyOnWriteMap<NamespaceId, std::vector<NamespaceKey>> keys;  ///< of every namespace
   std::map<NamespaceId, std::set<NamespaceId>> trusted_by;      ///< only trusted namespaces
+  std::map<NamespaceId, std::set<NamespaceId>> children;        ///< of each namespace with a budget
   std::vector<NodeRecord> nodes;                                ///< by name
   std::vector<Group> groups;                                    ///< by namespace and name
   Tasks tasks;                                                  ///< of the node that reads
@@ -122,6 +124,12 @@ struct Picture {
   std::vector<Shared<Instance>> InstancesChangedSince(const Picture& before) const;
   /// Null if there is none.
   const NamespaceKey* FindKey(const NamespaceId& name_space, const std::string& name) const;
+  /// Returns an empty name if it has none.
+  NamespaceId ParentOf(const NamespaceId& name_space) const;
+  /// Returns `name_space`, followed by its children.
+  std::vector<NamespaceId> WithChildren(const NamespaceId& name_space) const;
+  /// Returns `caller` with the trust, the parent and the children of their namespace.
+  Caller WithRelations(Caller caller) const;
 };
 
 /// Copies the records that a picture has listed.

@@ -165,7 +165,10 @@ Result<Picture> PictureReader::Read(const Picture& last, bool with_heartbeats) {
   TRY(RenewInstances(objects.instances, picture));
   TRY(RenewNetworks(objects.networks, picture));
   TRY(RenewKeys(objects.namespaces, picture));
-  if (!objects.namespaces.empty()) picture.trusted_by = TRY(store_.namespaces.TrustedBy());
+  if (!objects.namespaces.empty()) {
+    picture.trusted_by = TRY(store_.namespaces.TrustedBy());
+    picture.children = TRY(store_.namespaces.Children());
+  }
   const bool same_groups = changes.groups == groups_;
   if (!same_groups) picture.groups = TRY(store_.groups.List({}));
   const bool same_nodes = changes.nodes == nodes_;

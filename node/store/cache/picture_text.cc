@@ -36,6 +36,24 @@ Result<Network> ParseNetwork(const json& text) {
   return network;
 }
 
+using Relation = std::map<NamespaceId, std::set<NamespaceId>>;
+
+json RelationToJson(const Relation& relation) {
+  json text = json::object();
+  for (const auto& [name, others] : relation)
+    text[name.value] = Encoded(std::vector(others.begin(), others.end()));
+  return text;
+}
+
+Relation ParseRelation(const json& text) {
+  Relation relation;
+  for (const auto& [name, others] : text.items()) {
+    auto& related = relation[NamespaceId(name)];
+    for (const json& other : others) related.emplace(other.get<std::string>());
+  }
+  return relation;
+}
+
 Result<void> ParseSections(const json& text, Picture& picture) {
   picture.as_of = text.at("as_of");
   picture.cluster.mesh_encryption = text.value("mesh_encryption", "");
@@ -46,10 +64,8 @@ Result<void> ParseSections(const json& text, Picture& picture) {
   picture.cluster.database_clients = text.value("database_clients", "");
   TRY(DecodeInto(text.at("nodes"), picture.nodes, "nodes"));
   TRY(DecodeInto(text.value("groups", json::array()), picture.groups, "groups"));
-  for (const auto& [name, by] : text.at("trusted_by").items()) {
-    for (const json& other : by)
-      picture.trusted_by[NamespaceId(name)].emplace(other.get<std::string>());
-  }
+  picture.trusted_by = ParseRelation(text.at("trusted_by"));
+  picture.children = ParseRelation(text.value("children", json::object()));
   for (const auto& [name, keys] : text.at("keys").items()) {
     TRY(DecodeInto(keys, picture.keys[NamespaceId(name)], "keys"));
   }
@@ -117,7 +133,6 @@ json SectionsOf(const Picture& picture) {
   json keys = json::object();
   // Lesser keys are stored apart, because older releases know only full keys.
   json lesser_keys = json::array();
-  json trusted_by = json::object();
   for (const auto& [name, of_it] : picture.keys) {
     keys[name.value] = json::array();
     for (const NamespaceKey& key : of_it) {
@@ -131,8 +146,6 @@ json SectionsOf(const Picture& picture) {
                              {"expires_at", key.expires_at}});
     }
   }
-  for (const auto& [name, by] : picture.trusted_by)
-    trusted_by[name.value] = Encoded(std::vector(by.begin(), by.end()));
   return {{"as_of", picture.as_of},
           {"mesh_encryption", picture.cluster.mesh_encryption},
           {"public_ports", picture.cluster.public_ports},
@@ -144,7 +157,8 @@ json SectionsOf(const Picture& picture) {
           {"groups", Encoded(picture.groups)},
           {"keys", std::move(keys)},
           {"lesser_keys", std::move(lesser_keys)},
-          {"trusted_by", std::move(trusted_by)}};
+          {"trusted_by", RelationToJson(picture.trusted_by)},
+          {"children", RelationToJson(picture.children)}};
 }
 
 template <class Map>

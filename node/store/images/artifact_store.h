@@ -30,7 +30,8 @@ Result<bool> DeleteArtifact(Session& session, const ArtifactId& id);
 
 struct ArtifactFilter {
   std::vector<NamespaceId> visible_to = {};  ///< their own and shared ones; empty: all
-  std::optional<ArtifactId> uuid = {};       ///< also a deleted one
+  NamespaceId parent = {};  ///< with `visible_to`: also those that it shares with its children
+  std::optional<ArtifactId> uuid = {};  ///< also a deleted one
   std::optional<std::string> source_url = {};
   std::optional<NodeId> on = {};  ///< with a version whose file is on this node
   std::optional<NamespaceId> owner = {};
@@ -104,6 +105,12 @@ class ArtifactStore {
   /// kNotFound. Deleting the last version deletes the artifact.
   Result<void> DeleteVersion(const ArtifactId& id, std::int64_t index);
   Result<void> Share(const ArtifactId& id, bool shared);
+  Result<void> ShareWithChildren(const ArtifactId& id, bool shared);
+
+  /// Adds an event to the snapshots, uploads and labels with this blob, in the namespaces `among`
+  /// or in all. A download in parts gets only one.
+  Result<void> RecordDownload(const BlobId& blob, const std::vector<NamespaceId>& among,
+                              bool is_part);
 
   /// Idempotent.
   Result<void> Delete(const ArtifactId& id);

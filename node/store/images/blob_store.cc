@@ -17,10 +17,16 @@ using nlohmann::json;
 Where ToCondition(const BlobFilter& filter) {
   Where condition;
   if (!filter.of.empty()) {
+    std::string owners = AnyOf("a.namespace", filter.of, condition.values);
+    if (filter.or_shared) owners += " OR a.shared";
+    if (!filter.parent.empty()) {
+      owners += " OR (a.namespace = ? AND a.shared_with_children)";
+      condition.values.emplace_back(filter.parent.value);
+    }
     condition.sql += fmt::format(
         " AND (EXISTS (SELECT 1 FROM artifact_versions v JOIN artifacts a"
-        " ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = b.uuid AND a.live = 1 AND ({}{}))",
-        AnyOf("a.namespace", filter.of, condition.values), filter.or_shared ? " OR a.shared" : "");
+        " ON a.uuid = v.artifact_uuid WHERE v.blob_uuid = b.uuid AND a.live = 1 AND ({}))",
+        owners);
     condition.sql += fmt::format(
         " OR EXISTS (SELECT 1 FROM agent_operation_blobs r JOIN agent_operations o"
         " ON o.uuid = r.operation_uuid WHERE r.blob_uuid = b.uuid AND {})",
@@ -45,6 +51,7 @@ struct Holding {
   BlobId blob;
   NamespaceId name_space;
   bool shared = false;
+  bool shared_with_children = false;
   bool predates_own_metadata = false;
   double since = 0, updated_at = 0;
 };
@@ -53,6 +60,7 @@ void ListFields(Holding& holding, auto field) {
   field("blob_uuid", holding.blob);
   field("", holding.name_space, "(a.namespace)");
   field("", holding.shared, "MAX(a.shared)");
+  field("", holding.shared_with_children, "MAX(a.shared_with_children)");
   field("", holding.predates_own_metadata,
         "MIN(a.created_at) < (SELECT applied_at FROM schema_steps WHERE step = 26)");
   field("", holding.since, "MIN(a.created_at)");
@@ -67,6 +75,7 @@ void ChooseHolder(const BlobFilter& filter, const std::vector<Holding>& holdings
   if (chosen == holdings.end()) {
     chosen = std::ranges::find_if(holdings, [&](const Holding& one) {
       return filter.of.empty() || (one.shared && filter.or_shared) ||
+             (one.shared_with_children && one.name_space == filter.parent) ||
              std::ranges::count(filter.of, one.name_space) > 0;
     });
   }

@@ -18,7 +18,8 @@ namespace sf::store {
 struct BlobFilter {
   /// Blobs of the artifacts and agent operations of these namespaces; empty: all.
   std::vector<NamespaceId> of = {};
-  bool or_shared = false;  ///< with `of`: also blobs of shared artifacts
+  bool or_shared = false;   ///< with `of`: also blobs of shared artifacts
+  NamespaceId parent = {};  ///< with `of`: also those that it shares with its children
   std::optional<BlobId> uuid = {};
   std::optional<std::string> sha256 = {};
   std::optional<std::string> sha512 = {};

@@ -23,6 +23,7 @@ enum class Access : std::uint8_t {
   kPublic,
   kUser,
   kControl,  ///< A key that can only read may not call this GET.
+  kParent,   ///< It is for administrators, and for namespaces with a budget.
   kAdmin,
 };
 
@@ -57,7 +58,7 @@ struct Operation {
   Access access = Access::kUser;
   Repeat repeat = Repeat::kNever;
   Form form = Form::kJson;
-  bool is_scoped = false;  ///< The field `namespace` lets an administrator act in another one.
+  bool is_scoped = false;  ///< The field `namespace` lets the caller act in another one.
   bool has_etag = false;
   std::array<int, 5> errors = {};    ///< It has these statuses besides those of all endpoints.
   std::string_view media_type = {};  ///< Only an answer of Bytes has one.

@@ -15,11 +15,12 @@
 
 namespace sf::endpoints {
 
-inline constexpr Endpoint<Scope, std::vector<GroupView>> kListGroups = {{.id = "listGroups",
-                                                                         .method = kGet,
-                                                                         .path = "/groups",
-                                                                         .summary = "Your groups",
-                                                                         .is_scoped = true}};
+inline constexpr Endpoint<ListScope, std::vector<GroupView>> kListGroups = {
+    {.id = "listGroups",
+     .method = kGet,
+     .path = "/groups",
+     .summary = "Your groups",
+     .is_scoped = true}};
 
 inline constexpr Endpoint<GroupCreate, GroupView> kCreateGroup = {
     {.id = "createGroup",

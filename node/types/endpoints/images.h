@@ -22,7 +22,8 @@ inline constexpr Endpoint<ImageQuery, std::vector<ImageView>> kListImageNames = 
      .path = "/images",
      .summary =
          "The images that a disk can have as its base. A bare name means the first of: a short "
-         "name, your label, your upload, a shared image, a short name that is a fallback.",
+         "name, your label, your upload, an image that your parent or system shares, a short name "
+         "that is a fallback.",
      .is_scoped = true}};
 
 inline constexpr Endpoint<Scope, ImageView> kGetImage = {
@@ -100,7 +101,8 @@ inline constexpr Endpoint<Empty, ArtifactView> kShareArtifact = {
     {.id = "shareArtifact",
      .method = kPost,
      .path = "/artifacts/{ref}/share",
-     .summary = "Share an artifact of system with all namespaces",
+     .summary = "Share an artifact of system with all namespaces, or one of a namespace with a "
+                "budget with its children",
      .errors = {403}}};
 
 inline constexpr Endpoint<Empty, ArtifactView> kUnshareArtifact = {

@@ -169,7 +169,7 @@ inline constexpr Endpoint<Empty, Bytes> kOpenStream = {
      .media_type = "text/plain",
      .latency = Latency::kGuest}};
 
-inline constexpr Endpoint<Scope, std::vector<PresentUsageView>> kListInstanceUsage = {
+inline constexpr Endpoint<ListScope, std::vector<PresentUsageView>> kListInstanceUsage = {
     {.id = "listInstanceUsage",
      .method = kGet,
      .path = "/usage",

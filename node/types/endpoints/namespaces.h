@@ -7,6 +7,7 @@
 
 #include "node/types/endpoints/any_object.h"
 #include "node/types/endpoints/endpoint.h"
+#include "node/types/key_history.h"
 #include "node/types/namespace.h"
 #include "node/types/network_request.h"
 
@@ -24,16 +25,16 @@ inline constexpr Endpoint<Empty, std::vector<NamespaceView>> kListNamespaces = {
     {.id = "listNamespaces",
      .method = kGet,
      .path = "/auth/namespaces",
-     .summary = "The namespaces that you manage"}};
+     .summary = "The namespaces that you manage, with your children"}};
 
 inline constexpr Endpoint<NamespaceCreate, NamespaceView> kCreateNamespace = {
     {.id = "createNamespace",
      .method = kPost,
      .path = "/auth/namespaces",
      .summary = "Create a namespace, optionally with a key. If it exists already, it is returned "
-                "unchanged.",
-     .access = Access::kAdmin,
-     .errors = {403}}};
+                "unchanged. A child begins with a limit of 0 for each resource in the budget.",
+     .access = Access::kParent,
+     .errors = {403, 409, 507}}};
 
 inline constexpr Endpoint<Empty, NamespaceView> kGetNamespace = {
     {.id = "getNamespace",
@@ -45,8 +46,9 @@ inline constexpr Endpoint<Empty, Empty> kDeleteNamespace = {
     {.id = "deleteNamespace",
      .method = kDelete,
      .path = "/auth/namespaces/{name}",
-     .summary = "Delete a namespace and its artifacts. It must have no instances and no networks.",
-     .access = Access::kAdmin,
+     .summary = "Delete a namespace and its artifacts. It must have no instances, no networks and "
+                "no children.",
+     .access = Access::kParent,
      .errors = {403}}};
 
 inline constexpr Endpoint<CleanRequest, CleanView> kCleanNamespace = {
@@ -65,6 +67,18 @@ inline constexpr Endpoint<Empty, std::vector<std::string>> kListKeys = {
      .summary = "The names of its keys",
      .example = R"(["deploy", "ci"])"}};
 
+inline constexpr Endpoint<Empty, std::vector<KeyView>> kListKeyHistory = {
+    {.id = "listKeyHistory",
+     .method = kGet,
+     .path = "/auth/namespaces/{name}/key-history",
+     .summary = "Its keys, with their rights, who has set them, and their last use"}};
+
+inline constexpr Endpoint<Empty, KeyGrantsView> kGetKeyGrants = {
+    {.id = "getKeyGrants",
+     .method = kGet,
+     .path = "/auth/namespaces/{name}/key-history/{key}",
+     .summary = "The keys and trusts that this key has set"}};
+
 inline constexpr Endpoint<PublicPortsRequest, NamespaceView> kSetNamespacePublicPorts = {
     {.id = "setNamespacePublicPorts",
      .method = kPut,
@@ -77,7 +91,8 @@ inline constexpr Endpoint<ReachRequest, NamespaceView> kSetNamespaceReach = {
     {.id = "setNamespaceReach",
      .method = kPut,
      .path = "/auth/namespaces/{name}/reach",
-     .summary = "Set the most that the networks of the namespace may reach outside",
+     .summary =
+         "Set the most that the networks of the namespace and of its children may reach outside",
      .access = Access::kAdmin,
      .errors = {409}}};
 
@@ -87,15 +102,25 @@ inline constexpr Endpoint<LimitsRequest, NamespaceView> kSetLimits = {
      .path = "/auth/namespaces/{name}/limits",
      .summary = "Limit what the namespace may take. Null removes a limit, and an absent one stays. "
                 "What exceeds a new limit stays as well.",
+     .access = Access::kParent,
+     .errors = {403, 409, 507}}};
+
+inline constexpr Endpoint<BudgetRequest, NamespaceView> kSetBudget = {
+    {.id = "setBudget",
+     .method = kPut,
+     .path = "/auth/namespaces/{name}/budget",
+     .summary = "Let the namespace have children, whose quotas together fit this budget. Null "
+                "removes a limit, and an absent one stays. Without any, it has no budget.",
      .access = Access::kAdmin,
-     .errors = {409}}};
+     .errors = {409, 507}}};
 
 inline constexpr Endpoint<NamedKeyRequest, std::string> kAddKey = {
     {.id = "addKey",
      .method = kPost,
      .path = "/auth/namespaces/{name}/keys",
      .summary = "Add or replace a key. Tokens of a replaced key become invalid. A key that can "
-                "only read, or that expires, can neither make nor delete keys, nor change trust.",
+                "only read, or that expires, can neither make nor delete keys, nor change trust. "
+                "But an expiring key may change the keys of children, which then expire no later.",
      .errors = {403},
      .example = R"("deploy")"}};
 
@@ -115,19 +140,21 @@ inline constexpr Endpoint<KeyRequest, std::string> kReplaceNamedKey = {
      .errors = {403},
      .example = R"("deploy")"}};
 
-inline constexpr Endpoint<Empty, Empty> kDeleteKey = {
+inline constexpr Endpoint<Empty, KeyGrantsView> kDeleteKey = {
     {.id = "deleteKey",
      .method = kDelete,
      .path = "/auth/namespaces/{name}/keys/{key}",
-     .summary = "Delete a key. Its tokens become invalid."}};
+     .summary = "Delete a key. Its tokens become invalid. The keys and trusts that it has set "
+                "stay, and are returned."}};
 
 inline constexpr Endpoint<InvitationRequest, InvitationView> kInvite = {
     {.id = "invite",
      .method = kPost,
      .path = "/auth/namespaces/{name}/invitations",
-     .summary = "Make a random key. For an administrator, this also creates a missing namespace "
+     .summary = "Make a random key. For an administrator or a parent, this also creates a missing "
+                "namespace "
                 "with its quota. If a step fails, nothing is made.",
-     .errors = {403, 409}}};
+     .errors = {403, 409, 507}}};
 
 inline constexpr Endpoint<TrustRequest, NamespaceView> kAddTrust = {
     {.id = "addTrust",

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "node/model/namespace.h"
+#include "node/store/sql/database.h"
+
+namespace sf::store {
+
+/// A key's last use is written at most once in so many seconds.
+inline constexpr std::int64_t kKeyUsePeriod = 3600;
+
+/// Records who has set the key or trust `id` in `name`. `replaced` is the nonce of the key's former
+/// secret, or empty.
+Result<void> AddGrant(Session& session, const NamespaceId& name, const std::string& id,
+                      const Grantor& by, const std::string& replaced = "");
+Result<void> EndGrant(Session& session, const std::string& id);
+/// Ends all grants in `name`, and the trust of others in it.
+Result<void> EndGrantsOf(Session& session, const NamespaceId& name);
+
+/// The history of keys and trust. It decides no right. Older releases record nothing, so any key
+/// or trust may lack it.
+///
+/// Thread: HTTP or worker (blocks).
+class GrantStore {
+ public:
+  explicit GrantStore(Database& database) : database_(database) {}
+
+  Result<std::vector<KeyHistory>> ListKeys(const NamespaceId& name) const;  ///< by name
+
+  /// Returns what `key` has set with any of its secrets, in the namespaces `among`, or in all. It
+  /// follows deleted keys, and other namespaces. kNotFound.
+  Result<KeyGrants> FindGrantsOf(const NamespaceId& name, const std::string& key,
+                                 const std::vector<NamespaceId>& among) const;
+
+  /// Records a use at `time`, unless the last one is recent. Returns the time that is stored.
+  Result<std::int64_t> RecordUse(const NamespaceId& name, const std::string& nonce,
+                                 std::int64_t time);
+
+  /// Removes up to `limit` grants that ended more than `age_s` seconds ago, and that lead to no
+  /// other one.
+  Result<std::int64_t> Reap(double age_s, int limit);
+
+ private:
+  Database& database_;
+};
+
+}  // namespace sf::store

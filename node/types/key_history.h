@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/types/field.h"
+
+namespace sf {
+
+struct GrantorView {
+  std::string name_space = {};
+  std::optional<std::string> key = {};
+};
+
+void ListApiFields(GrantorView& view, auto field) {
+  field("namespace", view.name_space, {});
+  field("key", view.key, {.about = "Null if you do not manage that namespace"});
+}
+
+struct KeyView {
+  static constexpr std::string_view kSchema = "Key";
+  static constexpr std::string_view kExample =
+      R"({"namespace": "team1", "name": "ci", "set_at": 1700000000,
+          "set_by": {"namespace": "team1", "key": "ann"}, "last_used_at": 1700003600})";
+
+  std::string name_space = {};
+  std::string name = {};
+  bool read_only = false;
+  std::optional<std::int64_t> expires_at = {};
+  std::optional<std::int64_t> set_at = {};
+  std::optional<GrantorView> set_by = {};
+  std::optional<std::int64_t> last_used_at = {};
+};
+
+void ListApiFields(KeyView& view, auto field) {
+  field("namespace", view.name_space, {});
+  field("name", view.name, {});
+  field("read_only", view.read_only, {});
+  field("expires_at", view.expires_at, {.about = "Seconds since the epoch; null: never"});
+  field("set_at", view.set_at, {.about = "When it got its secret, in seconds since the epoch"});
+  field("set_by", view.set_by, {.about = "Null if an older release has set it"});
+  field("last_used_at", view.last_used_at,
+        {.about = "Seconds since the epoch, up to an hour behind; null: no use is recorded"});
+}
+
+struct GrantedTrustView {
+  std::string name_space = {};
+  std::string trusted = {};
+  std::optional<GrantorView> set_by = {};
+};
+
+void ListApiFields(GrantedTrustView& view, auto field) {
+  field("namespace", view.name_space, {});
+  field("trusted", view.trusted, {});
+  field("set_by", view.set_by, {});
+}
+
+struct KeyGrantsView {
+  static constexpr std::string_view kSchema = "KeyGrants";
+  static constexpr std::string_view kExample = R"({"untraced_keys": ["deploy"]})";
+
+  std::vector<KeyView> keys = {};
+  std::vector<GrantedTrustView> trusts = {};
+  std::vector<std::string> untraced_keys = {};
+};
+
+void ListApiFields(KeyGrantsView& view, auto field) {
+  field("keys", view.keys,
+        {.about = "Those that the key has set, also indirectly, in namespaces that you manage"});
+  field("trusts", view.trusts, {.about = "Likewise"});
+  field("untraced_keys", view.untraced_keys,
+        {.about = "The other keys of its namespace without set_by, which it may have set"});
+}
+
+}  // namespace sf
