@@ -197,6 +197,22 @@ http::BodyStream Limited(Context& api, const Call& call, http::BodyStream stream
           }};
 }
 
+/// Makes `stream` add an event when it begins, which it never does for HEAD. A failure of that does
+/// not keep a user from their data.
+http::BodyStream Recorded(Context& api, const Call& call, const Replica& replica,
+                          http::BodyStream stream) {
+  if (!call.caller.via.empty()) return stream;
+  stream.write = [&api, caller = call.caller, actor = ActorScope::Current(), blob = replica.blob,
+                  is_part = stream.bytes != replica.bytes,
+                  write = std::move(stream.write)](const http::ByteSink& sink) {
+    const ActorScope acting(actor);
+    log::IfFailed("recording a download",
+                  control::RecordDownload(api.control, caller, blob, is_part));
+    return write(sink);
+  };
+  return stream;
+}
+
 /// Sends it to another node, but to one at a time.
 http::Response Copy(Context& api, const Call& call, const Blob& blob, http::BodyStream file) {
   const auto receiver = std::make_shared<const NodeId>(call.caller.via);
@@ -240,7 +256,8 @@ Answer Send(Context& api, const Call& call, const ByteRangeQuery& query, const R
                 "download it again from its start",
                 replica.blob);
   }
-  http::Response response = Streamed(Limited(api, call, Verified(api, replica, TRY(read(span)))));
+  http::BodyStream stream = Recorded(api, call, replica, Verified(api, replica, TRY(read(span))));
+  http::Response response = Streamed(Limited(api, call, std::move(stream)));
   response.headers = {{"Accept-Ranges", "bytes"}};
   if (!tag.empty()) response.headers.emplace_back("ETag", tag);
   if (!range) return response;
