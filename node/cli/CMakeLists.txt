@@ -73,6 +73,7 @@ sf_library(sf_cli
   verbs/interface.cc
   verbs/inventory.cc
   verbs/invitation.cc
+  verbs/keys.cc
   verbs/label.cc
   verbs/login.cc
   verbs/named_snapshots.cc
@@ -80,6 +81,7 @@ sf_library(sf_cli
   verbs/network.cc
   verbs/node.cc
   verbs/ports.cc
+  verbs/quota_flags.cc
   verbs/rebuild.cc
   verbs/run.cc
   verbs/ssh.cc

@@ -135,7 +135,7 @@ void AddGlobalFlags(CLI::App& app, Parser& parser) {
                  "URL of any node's API, like https://192.0.2.11:13000; several with commas")
       ->type_name("URL");
   app.add_option("--namespace", parser.line.flags.name_space,
-                 "namespace to log in to; with the key of system, to act in")
+                 "namespace to log in to; with the key of system or of its parent, to act in")
       ->type_name("NAME");
   app.add_option(
       "--key", parser.line.flags.key,

@@ -352,8 +352,11 @@ Result<void> ApiClient::LogIn() {
   const json login = ToApi(LoginRequest{settings_.name_space, settings_.key}, Spelling::kShortest);
   const HttpResponse response =
       TRY(Send({&endpoints::kLogIn, PathOf(endpoints::kLogIn, {}), JsonText(login)}));
-  if (response.head.status == 401 &&
-      !settings_.acting.empty()) {  // The key may be that of this one.
+  const SessionView session = ParseAnswer<SessionView>(response.body).value_or(SessionView());
+  const bool cannot_act =
+      response.head.status == 401 ||
+      (response.head.status == 200 && settings_.name_space != "system" && !session.has_budget);
+  if (cannot_act && !settings_.acting.empty()) {  // The key may be that of this one.
     settings_.name_space = std::exchange(settings_.acting, "");
     return LogIn();
   }
@@ -368,7 +371,6 @@ Result<void> ApiClient::LogIn() {
     }
     return refusal;
   }
-  const SessionView session = ParseAnswer<SessionView>(response.body).value_or(SessionView());
   // A deleted or cut-off machine still answers from its old rows, so the other nodes come first.
   if (hurried_ && session.nodes.size() == 1) {
     const auto ready = Send({&endpoints::kCheckReadiness, PathOf(endpoints::kCheckReadiness, {})});

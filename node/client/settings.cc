@@ -222,6 +222,12 @@ Result<Settings> ReadSettings(const Flags& flags, const Environment& environment
       return login;
     }
     auto other = ReadGivenOrStored(flags, environment, files);
+    // The name only suggests a child. A key of its own comes first, and the node decides the rest.
+    if (login && flags.name_space.starts_with(login->name_space + ".") &&
+        (!other || other->key == login->key)) {
+      login->acting = WithoutLineEnd(flags.name_space);
+      return login;
+    }
     if (other || !login) return other;
     return Fail(Code::kInvalid,
                 "you are logged in to namespace {0}, and have no key for {1}: switch with sf use "

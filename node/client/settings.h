@@ -21,7 +21,7 @@ struct Settings {
   std::chrono::seconds patience{};            ///< for operations that were started
   std::chrono::milliseconds timeout{60'000};  ///< of one call: a ping alone takes ten seconds
   std::vector<std::string> others = {};       ///< URLs to try if `url` does not answer
-  std::string acting = {};           ///< the namespace in which an administrator acts; empty: all
+  std::string acting = {};           ///< where an administrator or a parent acts; empty: as usual
   std::filesystem::path local = {};  ///< with --local, the STORAGE_PATH that has the socket
 };
 

@@ -140,8 +140,13 @@ Verb Waiting(Call::Wait wait, Verb verb) {
 }
 
 Parameter NamespaceFlag() {
-  return {"--namespace", "use this namespace instead of your own; for administrators",
+  return {"--namespace", "use this namespace instead of your own; for administrators and parents",
           &Scope::name_space};
+}
+
+Parameter ChildrenFlag() {
+  return {"--children", "include the children of the namespace", &ListScope::children,
+          Type::kSwitch};
 }
 
 Parameter ConfirmFlag() {

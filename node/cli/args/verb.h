@@ -178,6 +178,7 @@ Verb DeleteMetadataVerb(std::string_view noun, const endpoints::MetadataEndpoint
 inline constexpr std::string_view kReachHelp =
     "names and netblocks that guests may reach outside, with commas; or all, or none";
 Parameter NamespaceFlag();
+Parameter ChildrenFlag();
 Parameter ConfirmFlag();
 Parameter YesFlag();
 /// Whether a person is there to answer a question, and has not given YesFlag().

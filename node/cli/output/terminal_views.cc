@@ -12,6 +12,7 @@
 #include "node/types/endpoints/instances.h"
 #include "node/types/endpoints/interfaces.h"
 #include "node/types/group.h"
+#include "node/types/key_history.h"
 #include "node/types/login.h"
 #include "node/types/namespace.h"
 #include "node/types/network.h"
@@ -187,17 +188,19 @@ std::string AmountInWords(const Limits& amounts, std::string_view resource) {
   return fmt::format("{}{}", found->second, resource == "disk" ? " GB" : "");
 }
 
+constexpr std::pair<std::string_view, const char*> kResourceTitles[] = {
+    {"cpus", "CPUs"},
+    {"memory", "Memory"},
+    {"disk", "Disk"},
+    {"instances", "Instances"},
+    {"addresses", "Floating addresses"},
+    {"networks", "Networks"},
+    {"devices", "PCI devices"},
+    {"namespaces", "Children"}};
+
 std::string QuotaSection(const NamespaceView& space, Style style) {
-  constexpr std::pair<std::string_view, const char*> kTitles[] = {
-      {"cpus", "CPUs"},
-      {"memory", "Memory"},
-      {"disk", "Disk"},
-      {"instances", "Instances"},
-      {"addresses", "Floating addresses"},
-      {"networks", "Networks"},
-      {"devices", "PCI devices"}};
   std::vector<Cells> rows;
-  for (const auto& [resource, title] : kTitles) {
+  for (const auto& [resource, title] : kResourceTitles) {
     const std::string used = AmountInWords(space.used.value_or(Limits()), resource);
     const std::string limit = AmountInWords(space.limits, resource);
     const bool needs_limit = resource == "devices" && space.name != "system";
@@ -208,6 +211,18 @@ std::string QuotaSection(const NamespaceView& space, Style style) {
   return Section("Quota", rows, style);
 }
 
+std::string BudgetSection(const NamespaceView& space, Style style) {
+  std::vector<Cells> rows;
+  for (const auto& [resource, title] : kResourceTitles) {
+    const std::string budget = AmountInWords(space.effective_budget.value_or(Limits()), resource);
+    if (budget.empty()) continue;
+    rows.push_back({{"RESOURCE", title},
+                    {"ASSIGNED", AmountInWords(space.assigned.value_or(Limits()), resource)},
+                    {"BUDGET", budget}});
+  }
+  return Section("Budget for its children", rows, style);
+}
+
 std::string StatusInWords(const ArtifactView& artifact) {
   switch (artifact.state) {
     case ArtifactState::kCreated: return "Ready";
@@ -216,6 +231,14 @@ std::string StatusInWords(const ArtifactView& artifact) {
     case ArtifactState::kDeleted: break;
   }
   return "Deleted";
+}
+
+/// A parent's bare names never mean the instances of its children.
+std::string ShortestReference(ApiClient& client, const InstanceView& instance) {
+  if (SharesName(client, instance)) return instance.uuid;
+  const std::string& own = client.settings().name_space;
+  if (own == "system" || own == instance.name_space) return instance.name;
+  return instance.name_space + "/" + instance.name;
 }
 
 }  // namespace
@@ -263,9 +286,8 @@ Result<std::string> NewInstanceOnTerminal(ApiClient& client, const std::string& 
   if (instance.password)
     text += "Its password is shown only now: " + Printable(*instance.password) + "\n";
   const bool has_ssh = instance.ssh_key && !instance.interfaces.empty();
-  return text +
-         fmt::format("To log in: {} {}\n", has_ssh ? "sf ssh" : "sf instance console",
-                     Printable(SharesName(client, instance) ? instance.uuid : instance.name));
+  return text + fmt::format("To log in: {} {}\n", has_ssh ? "sf ssh" : "sf instance console",
+                            Printable(ShortestReference(client, instance)));
 }
 
 Result<std::string> UsageOnTerminal(ApiClient& /*client*/, const std::string& answer, Style style) {
@@ -349,12 +371,26 @@ Result<std::string> NamespaceOnTerminal(ApiClient& /*client*/, const std::string
   for (std::string& key : space.keys) key = KeyInWords(key, space.lesser_keys[key]);
   const Cells cells = {{"Name", space.name},
                        {"State", space.state == "deleted" ? "Deleted" : ""},
+                       {"Managed by", space.parent},
                        {"Keys", space.keys.empty() ? "none" : WithCommas(space.keys)},
                        {"Trusts", space.trust.full},
                        {"May reach outside", ReachInWords(space.reach)},
                        {"Public ports", space.public_ports},
                        {"Metadata", space.metadata}};
-  return RenderFilled(cells, style) + QuotaSection(space, style);
+  return RenderFilled(cells, style) + QuotaSection(space, style) + BudgetSection(space, style);
+}
+
+Result<std::string> KeysOnTerminal(ApiClient& /*client*/, const std::string& answer, Style style) {
+  const auto keys = TRY(ParseAnswer<std::vector<KeyView>>(answer));
+  return TableOf(keys, style, [](const KeyView& key) -> Cells {
+    const GrantorView by = key.set_by.value_or(GrantorView{"unknown"});
+    return {{"NAME", key.name},
+            {"RIGHTS", key.read_only ? "read-only" : "full"},
+            {"EXPIRES", key.expires_at, Format::kTime},
+            {"SET", key.set_at, Format::kTime},
+            {"SET BY", by.key ? by.name_space + "/" + *by.key : by.name_space},
+            {"LAST USED", key.last_used_at, Format::kTime}};
+  });
 }
 
 Result<std::string> ArtifactOnTerminal(ApiClient& /*client*/, const std::string& answer,
@@ -371,7 +407,9 @@ Result<std::string> ArtifactOnTerminal(ApiClient& /*client*/, const std::string&
                        {"Fetched so far", fetched, Format::kBytes},
                        {"Type", artifact.artifact_type},
                        {"Version", artifact.index},
-                       {"Shared", artifact.shared ? "with all namespaces" : ""},
+                       {"Shared", artifact.shared                 ? "with all namespaces"
+                                  : artifact.shared_with_children ? "with its children"
+                                                                  : ""},
                        {"Namespace", artifact.name_space},
                        {"UUID", artifact.uuid},
                        {"Blob", artifact.blob_uuid},

@@ -27,6 +27,8 @@ Result<std::string> NetworkOnTerminal(ApiClient& client, const std::string& answ
 
 Result<std::string> NamespaceOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
+Result<std::string> KeysOnTerminal(ApiClient& client, const std::string& answer, Style style);
+
 Result<std::string> ArtifactOnTerminal(ApiClient& client, const std::string& answer, Style style);
 
 }  // namespace sf::cli

@@ -109,14 +109,15 @@ Result<void> WarnOfMissingFiles(ApiClient& /*client*/, const Arguments& /*given*
 }
 
 Verb ListArtifactsVerb() {
-  Verb verb = MakeVerb("list", endpoints::kListArtifacts, "List images.", "list",
-                       Table({{"UUID", &ArtifactView::uuid},
-                              {"TYPE", &ArtifactView::artifact_type},
-                              {"NAMESPACE", &ArtifactView::name_space},
-                              {"VERSION", &ArtifactView::index},
-                              {"STATE", &ArtifactView::state},
-                              {"SOURCE", &ArtifactView::source_url}}),
-                       {{"-n,--node", "only those that are on this node", &ArtifactQuery::node}});
+  Verb verb = MakeVerb(
+      "list", endpoints::kListArtifacts, "List images.", "list",
+      Table({{"UUID", &ArtifactView::uuid},
+             {"TYPE", &ArtifactView::artifact_type},
+             {"NAMESPACE", &ArtifactView::name_space},
+             {"VERSION", &ArtifactView::index},
+             {"STATE", &ArtifactView::state},
+             {"SOURCE", &ArtifactView::source_url}}),
+      {{"-n,--node", "only those that are on this node", &ArtifactQuery::node}, ChildrenFlag()});
   verb.follow = &WarnOfMissingFiles;
   return verb;
 }
@@ -144,8 +145,8 @@ Noun ArtifactNoun() {
        MakeVerb("delete-all", endpoints::kDeleteAllArtifacts, "Delete all images of the namespace.",
                 "delete-all --confirm", Lines(), {ConfirmFlag(), NamespaceFlag()}),
        MakeVerb("share", endpoints::kShareArtifact,
-                "Share an image with all namespaces; for administrators.", "share debian",
-                Nothing(), {kArtifact}),
+                "Share an image: of system with all namespaces, of a parent with its children.",
+                "share debian", Nothing(), {kArtifact}),
        MakeVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.", "unshare UUID",
                 Nothing(), {kArtifact}),
        EventsVerb("artifact", endpoints::kListArtifactEvents, "events UUID"),

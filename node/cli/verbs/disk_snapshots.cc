@@ -170,7 +170,9 @@ Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Styl
     TRY(SnapshotsOfDeleted(client, Text(given, "instance"), listed.error(), &answer));
     return Outcome{TRY(RenderNamedSnapshots(answer, style))};
   }
-  TRY(client.Call(endpoints::kFindNamedSnapshots, {}, {}, {.text = &answer}));
+  NamedSnapshotQuery query;
+  query.children = Has(given, "children");
+  TRY(client.Call(endpoints::kFindNamedSnapshots, {}, query, {.text = &answer}));
   std::string text = TRY(RenderNamedSnapshots(answer, style, /*with_instances=*/true));
   if (style != Style::kPretty || Has(given, "named")) return Outcome{text};
   auto unnamed = TRY(client.Call(endpoints::kListArtifacts));
@@ -221,7 +223,8 @@ Verb ListSnapshotsVerb() {
                         {"--named",
                          "only the named ones, which --json and --simple otherwise leave out",
                          {},
-                         Type::kSwitch}});
+                         Type::kSwitch},
+                        ChildrenFlag()});
   verb.run = &ListAllSnapshots;
   return verb;
 }

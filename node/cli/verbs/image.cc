@@ -59,6 +59,8 @@ std::string OriginInWords(const ImageView& image) {
       image.kind == ImageKind::kShortName && host != std::string::npos)
     origin = origin.substr(host + 3, origin.find('/', host + 3) - host - 3);
   if (image.shared) origin = "shared, " + origin;
+  if (image.shared_with_children && !image.shared)
+    origin = fmt::format("shared by {}, {}", image.name_space.value_or(""), origin);
   return image.missing ? "FILE MISSING, " + origin : origin;
 }
 
@@ -210,7 +212,8 @@ Result<void> ConfirmOlderVersions(ApiClient& client, const ImageView& image,
                                 origin.empty() ? "" : origin + ", ", AgeInWords(blob.fetched_at)));
   }
   if (older.empty()) return {};
-  return Confirm(fmt::format("All namespaces can then also read the older versions of {}: {}.",
+  return Confirm(fmt::format("{} can then also read the older versions of {}: {}.",
+                             client.name_space() == "system" ? "All namespaces" : "The children",
                              image.name, fmt::join(older, ", ")));
 }
 
@@ -225,7 +228,8 @@ Result<Outcome> ShareImage(ApiClient& client, const Arguments& given, Style /*st
 Result<Outcome> UnshareImage(ApiClient& client, const Arguments& given, Style /*style*/) {
   const ImageView image = TRY(AskImage(client, Text(given, "image")));
   const std::string artifact = TRY(OwnArtifactOf(client, image));
-  if (TRY(client.Call(endpoints::kGetArtifact, {artifact})).shared)
+  if (const ArtifactView now = TRY(client.Call(endpoints::kGetArtifact, {artifact}));
+      now.shared || now.shared_with_children)
     TRY(client.Call(endpoints::kUnshareArtifact, {artifact}));
   if (!TRY(AskImage(client, image.url)).shared) return Outcome{};
   std::vector<std::string> others;
@@ -282,8 +286,8 @@ Noun ImageNoun() {
                       {"-y,--yes", "do not ask if a group needs it", {}, Type::kSwitch}},
                      &DeleteImages),
            ImageVerb("share", endpoints::kShareArtifact,
-                     "Let all namespaces use an image; for administrators.", "share mine",
-                     {kImageName, YesFlag()}, &ShareImage),
+                     "Let all namespaces use an image of system, or its children one of a parent.",
+                     "share mine", {kImageName, YesFlag()}, &ShareImage),
            ImageVerb("unshare", endpoints::kUnshareArtifact, "Stop sharing an image.",
                      "unshare mine", {kImageName}, &UnshareImage),
            ImageVerb("download", endpoints::kDownloadBlob, "Download an image to a new file.",

@@ -108,7 +108,8 @@ Verb ListInstancesVerb() {
       MakeVerb("list", endpoints::kListInstances, "List instances.", "list", InstanceTable(),
                {{"-a,--all", "with deleted ones", &InstanceQuery::all, Type::kSwitch},
                 {"--name", "only those of this name", &InstanceQuery::name},
-                {"--tag", "only those with this entry in the metadata tags", &InstanceQuery::tag}});
+                {"--tag", "only those with this entry in the metadata tags", &InstanceQuery::tag},
+                ChildrenFlag()});
   verb.follow = &CheckIsFiltered;
   return verb;
 }
@@ -128,7 +129,8 @@ Verb UsageVerb() {
                                     {"CPUS", &PresentUsageView::cpus},
                                     {"BUSY", &PresentUsageView::busy_cpus},
                                     {"MEMORY", &PresentUsageView::memory},
-                                    {"USED", &PresentUsageView::guest_memory, Format::kBytes}})));
+                                    {"USED", &PresentUsageView::guest_memory, Format::kBytes}})),
+                  {ChildrenFlag()});
 }
 
 Verb Power(std::string_view name, const endpoints::Operation& endpoint, std::string_view help,

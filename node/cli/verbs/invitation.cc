@@ -11,6 +11,7 @@
 #include "node/base/text.h"
 #include "node/cli/client.h"
 #include "node/cli/verbs/login.h"
+#include "node/cli/verbs/quota_flags.h"
 #include "node/client/older_nodes.h"
 #include "node/types/endpoints/namespaces.h"
 #include "node/types/endpoints/service.h"
@@ -35,11 +36,12 @@ Result<std::string> AuthoritiesToPin(ApiClient& client) {
 Result<InvitationView> MakeInvitation(ApiClient& client, const std::string& name,
                                       const InvitationRequest& request, std::string& answer) {
   auto made = client.Call(endpoints::kInvite, {name}, request, {.text = &answer});
-  if (!made && made.error().reason == Reason::kUpgradeNeeded) {
+  if (!made && made.error().reason == Reason::kUpgradeNeeded && !request.limits &&
+      !request.parent) {
     made = InviteOnOlderNode(client, name, request);
     if (made) answer = JsonText(ToApi(*made));
   }
-  if (made || made.error().code != Code::kNotFound) return made;
+  if (made || made.error().code != Code::kNotFound || request.parent) return made;
   return Fail(Code::kUnauthorized, "only the namespace system may do this");
 }
 
@@ -52,6 +54,9 @@ Result<Outcome> Invite(ApiClient& client, const Arguments& given, Style style) {
   if (Has(given, "read-only") || Has(given, Negated("read-only")))
     request.read_only = Has(given, "read-only");
   if (Has(given, "expires")) request.expires_in = TRY(Seconds("--expires", Text(given, "expires")));
+  if (Has(given, "parent")) request.parent = Text(given, "parent");
+  if (const json limits = TRY(AmountsOf(given)); !limits.empty())
+    request.limits = TRY(ReadRequest<LimitsRequest>(limits));
   const std::string authorities = TRY(AuthoritiesToPin(client));
   std::string answer;
   const InvitationView made = TRY(MakeInvitation(client, name, request, answer));
@@ -91,13 +96,15 @@ Verb InviteVerb() {
   Verb verb = MakeVerb(
       "invite", endpoints::kInvite,
       "Make a key, and the namespace if needed. Print how its owner logs in: on a "
-      "terminal a link and a command, in a pipe only the command.",
+      "terminal a link and a command, in a pipe only the command. A quota needs a new namespace.",
       "invite ann", Lines(),
-      {{"namespace", "its name"},
-       {"--link", "print only the link to the web page", {}, Type::kSwitch},
-       {"--keyname NAME", "name of the key (default: invited- and some digits)"},
-       {"--read-only", "the key may read everything, but change nothing", {}, Type::kSwitch},
-       {"--expires DURATION", "end it after this time: 12h, 30d"}});
+      WithQuotaFlags(
+          {{"namespace", "its name"},
+           {"--link", "print only the link to the web page", {}, Type::kSwitch},
+           {"--keyname NAME", "name of the key (default: invited- and some digits)"},
+           {"--read-only", "the key may read everything, but change nothing", {}, Type::kSwitch},
+           {"--expires DURATION", "end it after this time: 12h, 30d"},
+           {"--parent NAMESPACE", kParentHelp}}));
   verb.run = &Invite;
   return verb;
 }

@@ -129,7 +129,9 @@ Result<std::vector<NamedSnapshotView>> SnapshotsOf(ApiClient& client, const std:
                                                    std::string* text) {
   // The node would take an empty name, as of an unset variable, for all instances.
   if (Trimmed(instance).empty()) return Fail(Code::kInvalid, "the name of the instance is empty");
-  return client.Call(endpoints::kFindNamedSnapshots, {}, {{}, instance}, {.text = text});
+  NamedSnapshotQuery query;
+  query.instance = instance;
+  return client.Call(endpoints::kFindNamedSnapshots, {}, query, {.text = text});
 }
 
 Result<std::vector<NamedSnapshotView>> SnapshotsOfDeleted(ApiClient& client,

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <unistd.h>
-
 #include "node/base/line_end.h"
-#include "node/base/number.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/progress.h"
@@ -11,6 +8,8 @@
 #include "node/cli/perform.h"
 #include "node/cli/verbs/instance_waits.h"
 #include "node/cli/verbs/invitation.h"
+#include "node/cli/verbs/keys.h"
+#include "node/cli/verbs/quota_flags.h"
 #include "node/client/older_nodes.h"
 #include "node/types/endpoints/images.h"
 #include "node/types/endpoints/instances.h"
@@ -34,7 +33,10 @@ View NamespaceRecord() {
                             {"May reach", &NamespaceView::reach},
                             {"Public ports", &NamespaceView::public_ports},
                             {"Used", &NamespaceView::used},
-                            {"Metadata", &NamespaceView::metadata}}));
+                            {"Metadata", &NamespaceView::metadata},
+                            {"Parent", &NamespaceView::parent},
+                            {"Budget", &NamespaceView::effective_budget},
+                            {"Assigned", &NamespaceView::assigned}}));
 }
 
 Result<Outcome> ShowNamespace(ApiClient& client, const Arguments& given, Style style) {
@@ -51,55 +53,32 @@ Verb ShowNamespaceVerb() {
   return verb;
 }
 
-/// `name_field`: empty if the path has the name.
-std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
-  return {
-      kNamespace,
-      {"keyname", "name of the key", name_field},
-      {"key", "the key itself; -: read it from standard input", &KeyRequest::key, Type::kSecret},
-      {"--read-only", "the key may read everything, but change nothing", &KeyRequest::read_only,
-       Type::kSwitch},
-      {"--expires DURATION", "end it after this time: 12h, 30d", &KeyRequest::expires_in,
-       Type::kSeconds}};
-}
-
-constexpr const char* kResources[] = {"cpus",      "memory",   "disk",   "instances",
-                                      "addresses", "networks", "devices"};
-
-/// "none" removes a limit.
 Result<json> LimitsOf(const Arguments& given) {
-  json limits = json::object();
-  for (const char* const resource : kResources) {
-    if (!Has(given, resource)) continue;
-    const std::string& text = Text(given, resource);
-    const std::string_view name = resource;
-    if (text == "none") {
-      limits[resource] = nullptr;
-    } else if (name == "memory" || name == "disk") {
-      limits[resource] = TRY(Size(resource, text, name == "disk" ? kGigabyte : kMegabyte));
-    } else {
-      limits[resource] = TRY(WholeNumber(resource, text));
-    }
-  }
+  json limits = TRY(AmountsOf(given));
   if (!limits.empty()) return limits;
   return Fail(Code::kInvalid,
               "give at least one limit, like --cpus 16, or --cpus none to remove it");
 }
 
 Verb LimitVerb() {
+  std::vector<Parameter> parameters = WithQuotaFlags({kNamespace});
+  parameters.push_back(
+      {"--devices COUNT", "how many PCI devices; without this limit, it gets none"});
+  return MakeVerb("limit", endpoints::kSetLimits,
+                  "Set the quota of a namespace; for administrators and its parent. A lower quota "
+                  "deletes nothing.",
+                  "limit team1 --cpus 16 --memory 64G --disk 500G", NamespaceRecord(),
+                  std::move(parameters), &LimitsOf);
+}
+
+Verb DelegateVerb() {
+  std::vector<Parameter> parameters = WithQuotaFlags({kNamespace});
+  parameters.push_back({"--namespaces COUNT", "number of children"});
   return MakeVerb(
-      "limit", endpoints::kSetLimits,
-      "Set the quota of a namespace; for administrators. A lower quota deletes nothing.",
-      "limit team1 --cpus 16 --memory 64G --disk 500G", NamespaceRecord(),
-      {kNamespace,
-       {"--cpus COUNT", "virtual CPUs of all its instances; none removes this or any other limit"},
-       {"--memory SIZE", "in MB, or with a unit: 64G"},
-       {"--disk SIZE", "disk space for instances, uploads and snapshots, in GB"},
-       {"--instances COUNT", "number of instances"},
-       {"--addresses COUNT", "floating and routed addresses"},
-       {"--networks COUNT", "number of networks"},
-       {"--devices COUNT", "how many PCI devices; without this limit, it gets none"}},
-      &LimitsOf);
+      "delegate", endpoints::kSetBudget,
+      "Let a namespace have children, whose quotas together fit this budget; for administrators.",
+      "delegate net101 --cpus 60 --memory 120G --disk 1000G --namespaces 40", NamespaceRecord(),
+      std::move(parameters), &LimitsOf);
 }
 
 Verb NamespaceReachVerb() {
@@ -117,24 +96,6 @@ Verb PublicPortsVerb() {
       "public-ports team1 80,443,20000-20099", NamespaceRecord(),
       {kNamespace,
        {"ports", "ports and ranges, with commas, or none", &PublicPortsRequest::ports}});
-}
-
-/// On a terminal, asks before the last key is deleted.
-Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*body*/) {
-  if (::isatty(STDIN_FILENO) != 1) return {};
-  const auto keys = TRY(client.Call(endpoints::kListKeys, {Text(given, "namespace")}));
-  if (keys != All(given, "keyname")) return {};
-  return Confirm(fmt::format(
-      "This is the last key of {}. Nobody can log in there until an administrator makes a new one.",
-      Text(given, "namespace")));
-}
-
-Verb DeleteKeyVerb() {
-  Verb verb =
-      MakeVerb("delete-key", endpoints::kDeleteKey, "Delete a key.", "delete-key team1 deploy",
-               Nothing(), {kNamespace, {"keyname", "name of the key"}});
-  verb.prepare = &ConfirmLastKey;
-  return verb;
 }
 
 /// Without --with-content, the cluster refuses to delete a namespace with instances that have not
@@ -157,6 +118,12 @@ Result<void> ConfirmContent(ApiClient& client, const Arguments& given) {
                                                         : artifact.source_url);
   }
   if (Has(given, "with-content")) lost.insert(lost.begin(), "all groups and networks of " + name);
+  if (Has(given, "children")) {
+    const auto all = TRY(client.Call(endpoints::kListNamespaces));
+    lost.insert(lost.begin(),
+                fmt::format("its children ({}) with all their content",
+                            std::ranges::count(all, std::optional(name), &NamespaceView::parent)));
+  }
   if (lost.empty()) return {};
   if (const std::size_t all = lost.size(); all > kMostNamed) {
     lost.resize(kMostNamed);
@@ -173,7 +140,8 @@ Result<void> PrepareDeletion(ApiClient& client, const Arguments& given, json& /*
 Result<Outcome> DeleteWithContent(ApiClient& client, const Arguments& given, Style style) {
   if (MayAsk(given)) TRY(ConfirmContent(client, given));
   const std::string& name = Text(given, "namespace");
-  const CleanRequest request{{.confirm = true, .name_space = name}, /*with_namespace=*/true};
+  const CleanRequest request{
+      {.confirm = true, .name_space = name}, /*with_namespace=*/true, Has(given, "children")};
   CleanView cleaned = TRY(client.Call(endpoints::kCleanNamespace, {}, request));
   Progress progress;
   TRY(WaitUntil(client, [&](Elapsed waited) -> Result<bool> {
@@ -196,14 +164,15 @@ Result<Outcome> DeleteWithContent(ApiClient& client, const Arguments& given, Sty
 Verb DeleteNamespaceVerb() {
   Verb verb = MakeVerb(
       "delete", endpoints::kDeleteNamespace,
-      "Delete a namespace with its keys, images and snapshots; for administrators.", "delete team1",
-      Nothing(),
+      "Delete a namespace with its keys, images and snapshots; for administrators and its parent.",
+      "delete team1", Nothing(),
       {kNamespace,
        {"--with-content", "also delete its groups, instances and networks", {}, Type::kSwitch},
+       {"--children", "with --with-content, also delete its children", {}, Type::kSwitch},
        YesFlag()});
   verb.prepare = &PrepareDeletion;
   verb.adapt = [](Verb& chosen, const Arguments& given) -> Result<void> {
-    if (!Has(given, "with-content")) return {};
+    if (!Has(given, "with-content")) return CheckLacks(given, {"children"}, "needs --with-content");
     chosen.calls = {Call{endpoints::kCleanNamespace}};
     chosen.run = &DeleteWithContent;
     return {};
@@ -212,18 +181,25 @@ Verb DeleteNamespaceVerb() {
 }
 
 Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
-  DeleteAllRequest request{.confirm = Has(given, "confirm")};
+  CleanRequest request{
+      {.confirm = Has(given, "confirm")}, /*with_namespace=*/false, Has(given, "children")};
   for (const char* const key : {"name", "namespace"}) {
     if (Has(given, key)) request.name_space = Text(given, key);
   }
-  auto cleaned = client.Call(endpoints::kCleanNamespace, {}, {request});
+  auto cleaned = client.Call(endpoints::kCleanNamespace, {}, request);
   if (!cleaned && cleaned.error().reason == Reason::kUpgradeNeeded)
     cleaned = CleanOnOlderNode(client, request);
   if (!cleaned) return tl::unexpected(cleaned.error());
   if (client.patience().count() > 0 && !cleaned->instances.empty()) {
+    if (request.children) {  // Their instances are in other namespaces.
+      request.name_space = request.name_space.value_or(client.name_space());
+      client.ActIn("");
+    }
     TRY(AwaitDeletionOf(client, cleaned->instances));
     // A node finishes the snapshots of an instance before it deletes that.
-    const auto late = TRY(client.Call(endpoints::kDeleteAllArtifacts, {}, request));
+    const auto late = request.children
+                          ? TRY(client.Call(endpoints::kCleanNamespace, {}, request)).artifacts
+                          : TRY(client.Call(endpoints::kDeleteAllArtifacts, {}, request));
     cleaned->artifacts.insert(cleaned->artifacts.end(), late.begin(), late.end());
   }
   // Scripts expect --json to list the artifacts.
@@ -231,11 +207,13 @@ Result<Outcome> Clean(ApiClient& client, const Arguments& given, Style style) {
 }
 
 Verb CleanVerb() {
-  Verb verb = MakeVerb(
-      "clean", endpoints::kCleanNamespace,
-      "Delete all instances, networks and artifacts of the namespace.", "clean team1 --confirm",
-      Nothing(),
-      {{"[name]", "name of the namespace (default: your own)"}, ConfirmFlag(), NamespaceFlag()});
+  Verb verb = MakeVerb("clean", endpoints::kCleanNamespace,
+                       "Delete all instances, networks and artifacts of the namespace.",
+                       "clean team1 --confirm", Nothing(),
+                       {{"[name]", "name of the namespace (default: your own)"},
+                        ConfirmFlag(),
+                        NamespaceFlag(),
+                        ChildrenFlag()});
   verb.run = &Clean;
   return verb;
 }
@@ -253,16 +231,14 @@ Noun NamespaceNoun() {
                        {"KEYS", &NamespaceView::keys},
                        {"TRUSTS", {&NamespaceView::trust, &TrustView::full}}})),
        ShowNamespaceVerb(),
-       MakeVerb("create", endpoints::kCreateNamespace, "Create a namespace; for administrators.",
-                "create team1", NamespaceRecord(),
-                {{"namespace", "its name", &NamespaceCreate::name_space}}),
-       DeleteNamespaceVerb(), CleanVerb(),
-       MakeVerb("add-key", endpoints::kAddKey, "Add a key, or replace the one of that name.",
-                "add-key team1 deploy -", Nothing(), KeyParameters(&NamedKeyRequest::key_name)),
-       MakeVerb("update-key", endpoints::kReplaceNamedKey,
-                "Replace a key. Clients that logged in with the old one have to log in again.",
-                "update-key team1 deploy -", Nothing(), KeyParameters({})),
-       DeleteKeyVerb(), LimitVerb(), NamespaceReachVerb(), PublicPortsVerb(), InviteVerb(),
+       MakeVerb("create", endpoints::kCreateNamespace,
+                "Create a namespace; for administrators and parents.", "create team1",
+                NamespaceRecord(),
+                {{"namespace", "its name", &NamespaceCreate::name_space},
+                 {"--parent NAMESPACE", kParentHelp, &NamespaceCreate::parent}}),
+       DeleteNamespaceVerb(), CleanVerb(), ListKeysVerb(), AddKeyVerb(), UpdateKeyVerb(),
+       DeleteKeyVerb(), LimitVerb(), DelegateVerb(), NamespaceReachVerb(), PublicPortsVerb(),
+       InviteVerb(),
        MakeVerb(
            "add-trust", endpoints::kAddTrust,
            "Let another namespace manage this one, with its artifacts, and create instances in it.",

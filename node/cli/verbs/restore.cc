@@ -27,12 +27,18 @@ const Verb& InstanceVerb(std::string_view name) { return *FindVerb(*FindNoun("in
 Result<std::set<std::string>> UuidsOf(ApiClient& client, const std::string& instance,
                                       const NamedSnapshots& named) {
   std::set<std::string> uuids;
-  if (named.empty()) uuids.insert(TRY(client.Call(endpoints::kGetInstance, {instance})).uuid);
-  for (const NamedSnapshotView& one : named)
-    uuids.insert({one.instance_uuid, one.current_instance_uuid.value_or(one.instance_uuid)});
   InstanceQuery query;
   query.all = true;
-  if (!named.empty()) query.name = named.back().instance_name;
+  if (named.empty()) {
+    const InstanceView now = TRY(client.Call(endpoints::kGetInstance, {instance}));
+    uuids.insert(now.uuid);
+    query.name_space = now.name_space;
+  } else {
+    query.name = named.back().instance_name;
+    query.name_space = named.back().name_space;
+  }
+  for (const NamedSnapshotView& one : named)
+    uuids.insert({one.instance_uuid, one.current_instance_uuid.value_or(one.instance_uuid)});
   for (const InstanceView& one : TRY(client.Call(endpoints::kListInstances, {}, query))) {
     if (one.replaces && (uuids.contains(*one.replaces) || uuids.contains(one.uuid)))
       uuids.insert({*one.replaces, one.uuid});

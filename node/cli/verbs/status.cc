@@ -186,6 +186,7 @@ Result<Outcome> Follow(ApiClient& client, AllEventsQuery request, json events, s
 Result<Outcome> ListEvents(ApiClient& client, const Arguments& given, Style style) {
   AllEventsQuery request;
   if (Has(given, "name")) request.name = Text(given, "name");
+  request.children = Has(given, "children");
   if (Has(given, "type")) request.event_type = Text(given, "type");
   const std::int64_t since = Has(given, "since") ? TRY(ReadSince(Text(given, "since"))) : 0;
   if (since > 0) request.since = since;
@@ -217,7 +218,8 @@ Verb EventsCommand() {
         "1h30m, yesterday, 14:00, 2026-03-01 14:00, 2026-03-01T13:00Z, or seconds since 1970"},
        {"-f,--follow", "go on with new events; with --json, one a line", {}, Type::kSwitch},
        {"-t,--type", "only this type: audit, mutate, status, ..."},
-       {"-l,--limit COUNT", "maximum number (default: 50, or all with --since)"}});
+       {"-l,--limit COUNT", "maximum number (default: 50, or all with --since)"},
+       ChildrenFlag()});
   verb.run = &ListEvents;
   return verb;
 }

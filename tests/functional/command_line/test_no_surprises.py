@@ -81,7 +81,8 @@ class NoSurprises(SfTest):
         self.assertNotIn("absent", self.sf("image", "list"))
         for command, options in commands.items():
             for switch in ("", *re.findall(r"(?m)^\| `(?:-\w, )?(--[a-z-]+)` \|", options)):
-                done = self.run_sf(*command.split(), *names, *switch.split(), client=self.admin)
+                needed = ["--with-content"] if (command, switch) == ("namespace delete", "--children") else []
+                done = self.run_sf(*command.split(), *names, *switch.split(), *needed, client=self.admin)
                 self.assertEqual(names, re.findall(r"(?m)^(?:sf: )?(absent\d): ", done.stdout + done.stderr), done)
 
         doomed = {f"{self.own}-{letter}" for letter in "abc"}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/cli/verbs/keys.h"
+
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include "node/cli/output/terminal.h"
+#include "node/cli/output/terminal_views.h"
+#include "node/cli/perform.h"
+#include "node/types/endpoints/namespaces.h"
+
+namespace sf::cli {
+namespace {
+
+using nlohmann::json;
+
+View KeyTable() {
+  return OnTerminal(&KeysOnTerminal,
+                    Table({{"NAME", &KeyView::name},
+                           {"READ-ONLY", &KeyView::read_only},
+                           {"EXPIRES", &KeyView::expires_at, Format::kTime},
+                           {"SET", &KeyView::set_at, Format::kTime},
+                           {"BY-NAMESPACE", {&KeyView::set_by, &GrantorView::name_space}},
+                           {"BY-KEY", {&KeyView::set_by, &GrantorView::key}},
+                           {"LAST-USED", &KeyView::last_used_at, Format::kTime}}));
+}
+
+Result<Outcome> ListKeys(ApiClient& client, const Arguments& given, Style style) {
+  const std::string name = Has(given, "namespace") ? Text(given, "namespace") : client.name_space();
+  std::string answer = TRY(client.CallForText(endpoints::kListKeyHistory, {name}, nullptr));
+  return Outcome{TRY(Present(client, KeyTable(), style, std::move(answer)))};
+}
+
+/// `name_field`: empty if the path has the name.
+std::vector<Parameter> KeyParameters(const FieldPath& name_field) {
+  return {
+      {"namespace", "its name"},
+      {"keyname", "name of the key", name_field},
+      {"key", "the key itself; -: read it from standard input", &KeyRequest::key, Type::kSecret},
+      {"--read-only", "the key may read everything, but change nothing", &KeyRequest::read_only,
+       Type::kSwitch},
+      {"--expires DURATION", "end it after this time: 12h, 30d", &KeyRequest::expires_in,
+       Type::kSeconds}};
+}
+
+/// On a terminal, asks before the last key is deleted.
+Result<void> ConfirmLastKey(ApiClient& client, const Arguments& given, json& /*body*/) {
+  if (::isatty(STDIN_FILENO) != 1) return {};
+  const auto keys = TRY(client.Call(endpoints::kListKeys, {Text(given, "namespace")}));
+  if (keys != All(given, "keyname")) return {};
+  return Confirm(fmt::format(
+      "This is the last key of {}. Nobody can log in there until an administrator makes a new one.",
+      Text(given, "namespace")));
+}
+
+Result<void> WarnOfGrants(ApiClient& /*client*/, const Arguments& given,
+                          const std::string& answer) {
+  const std::string& deleted = Text(given, "keyname");
+  const auto grants = TRY(ParseAnswer<KeyGrantsView>(answer));
+  for (const KeyView& key : grants.keys) {
+    Warn(
+        fmt::format("key {0} of {1} goes back to {2}, and stays; to delete it: sf namespace "
+                    "delete-key {1} {0}",
+                    key.name, key.name_space, deleted));
+  }
+  for (const GrantedTrustView& trust : grants.trusts) {
+    Warn(
+        fmt::format("the trust of {0} in {1} goes back to {2}, and stays; to remove it: sf "
+                    "namespace remove-trust {0} {1}",
+                    trust.name_space, trust.trusted, deleted));
+  }
+  if (!grants.untraced_keys.empty()) {
+    Warn(fmt::format("these keys are from an older release, so {} may have set them: {:.1000}",
+                     deleted, fmt::to_string(fmt::join(grants.untraced_keys, ", "))));
+  }
+  return {};
+}
+
+}  // namespace
+
+Verb ListKeysVerb() {
+  Verb verb = MakeVerb("keys", endpoints::kListKeyHistory,
+                       "List keys with their rights, who set them, and their last use.",
+                       "keys team1", KeyTable(), {{"[namespace]", "its name (default: your own)"}});
+  verb.run = &ListKeys;
+  return verb;
+}
+
+Verb AddKeyVerb() {
+  return MakeVerb("add-key", endpoints::kAddKey, "Add a key, or replace the one of that name.",
+                  "add-key team1 deploy -", Nothing(), KeyParameters(&NamedKeyRequest::key_name));
+}
+
+Verb UpdateKeyVerb() {
+  return MakeVerb("update-key", endpoints::kReplaceNamedKey,
+                  "Replace a key. Clients that logged in with the old one have to log in again.",
+                  "update-key team1 deploy -", Nothing(), KeyParameters({}));
+}
+
+Verb DeleteKeyVerb() {
+  Verb verb = MakeVerb("delete-key", endpoints::kDeleteKey,
+                       "Delete a key, and name the keys and trusts that it has set. Those stay.",
+                       "delete-key team1 deploy", Nothing(),
+                       {{"namespace", "its name"}, {"keyname", "name of the key"}});
+  verb.prepare = &ConfirmLastKey;
+  verb.follow = &WarnOfGrants;
+  return verb;
+}
+
+}  // namespace sf::cli
