@@ -9,6 +9,7 @@ sf_library(sf_store
   access/budgets.cc
   access/grant_store.cc
   access/leftovers.cc
+  access/namespace_keys.cc
   access/namespace_limits.cc
   access/namespace_store.cc
   cache/current_picture.cc
@@ -21,6 +22,7 @@ sf_library(sf_store
   event_store.cc
   key_ranges.cc
   groups/group_store.cc
+  images/artifact_access.cc
   images/artifact_publish.cc
   images/artifact_store.cc
   images/blob_copy_store.cc

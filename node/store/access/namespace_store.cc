@@ -6,17 +6,16 @@
 
 #include <fmt/ranges.h>
 #include <set>
-#include "node/base/uuid.h"
 #include "node/store/access/budgets.h"
 #include "node/store/access/grant_store.h"
 #include "node/store/access/leftovers.h"
 #include "node/store/access/namespace_limits.h"
+#include "node/store/access/namespace_rows.h"
 #include "node/store/images/artifact_store.h"
 #include "node/store/instances/instance_states.h"
 #include "node/store/instances/instance_store.h"
 #include "node/store/networks/lan_rules.h"
 #include "node/store/select.h"
-#include "node/store/tombstones.h"
 
 namespace sf::store {
 namespace {
@@ -90,60 +89,12 @@ Namespace ToNamespace(const NamespaceRow& row) {
   return space;
 }
 
-/// Returns the nonces that it had. There are two if a full key hides a lesser one, which is last.
-Result<std::vector<std::string>> RemoveKey(Session& session, const NamespaceId& name,
-                                           const std::string& key) {
-  std::vector<std::string> nonces;
-  for (const char* const table : {"namespace_keys", "lesser_keys"}) {
-    const std::string rows = fmt::format("FROM {} WHERE namespace = ? AND name = ?", table);
-    for (const Row& row : TRY(session.Query("SELECT nonce " + rows + " FOR UPDATE", name, key))) {
-      nonces.push_back(row.Text(0));
-      TRY(EndGrant(session, nonces.back()));
-      TRY(session.Execute("DELETE " + rows, name, key));
-    }
-  }
-  return nonces;
-}
-
-Result<void> InsertKey(Session& session, const NamespaceId& name, const NamespaceKey& key,
-                       const Grantor& by) {
-  const auto replaced = TRY(RemoveKey(session, name, key.name));
-  TRY(AddGrant(session, name, key.nonce, by, replaced.empty() ? "" : replaced.front()));
-  if (key.IsLesser()) {
-    TRY(session.Execute(
-        "INSERT INTO lesser_keys (namespace, name, hash, nonce, read_only,"
-        " expires_at, created_at) VALUES (?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP())",
-        name, key.name, key.hash, key.nonce, key.read_only ? 1 : 0, key.expires_at));
-  } else {
-    TRY(session.Execute(
-        "INSERT INTO namespace_keys (namespace, name, hash, nonce, made_on, created_at)"
-        " VALUES (?, ?, ?, ?, '', UNIX_TIMESTAMP())",
-        name, key.name, key.hash, key.nonce));
-  }
-  return {};
-}
-
-/// Marks the row as changed when its keys or its trust change, because other nodes look only at the
-/// row.
-Result<void> NoteChange(Session& session, const NamespaceId& name) {
-  TRY(session.Execute("UPDATE namespaces SET version = version + 1 WHERE name = ?", name));
-  return {};
-}
-
-/// Locks the row, so that no key is added to a namespace while it is deleted.
-Result<void> LockLive(Session& session, const NamespaceId& name) {
-  const auto rows = TRY(session.Query(
-      "SELECT 1 FROM namespaces WHERE name = ? AND state = 'created' FOR UPDATE", name));
-  if (rows.empty()) return Fail(Code::kNotFound, "namespace {:.63} not found", name);
-  return {};
-}
-
 /// Locks the parent first, as all changes of a budget do. Returns it, or an empty name.
 Result<NamespaceId> LockWithParent(Session& session, const NamespaceId& name) {
   NamespaceId parent = TRY(ParentOf(session, name));
   if (!parent.empty())
     TRY(session.Query("SELECT 1 FROM namespaces WHERE name = ? FOR UPDATE", parent));
-  TRY(LockLive(session, name));
+  TRY(LockLiveNamespace(session, name));
   // It may have been replaced by a namesake meanwhile.
   if (TRY(ParentOf(session, name)) != parent)
     return Fail(Code::kNotFound, "namespace {} not found", name);
@@ -234,7 +185,7 @@ Result<void> CheckIsEmpty(Session& session, const NamespaceId& name, bool is_chi
 Result<void> EndAllTrust(Session& session, const NamespaceId& name) {
   for (const Row& row : TRY(session.Query(
            "SELECT namespace FROM namespace_trust WHERE trusted = ? ORDER BY namespace", name))) {
-    TRY(NoteChange(session, NamespaceId(row.Text(0))));
+    TRY(NoteNamespaceChange(session, NamespaceId(row.Text(0))));
   }
   TRY(session.Execute("DELETE FROM namespace_trust WHERE namespace = ? OR trusted = ?", name,
                       name));
@@ -242,6 +193,18 @@ Result<void> EndAllTrust(Session& session, const NamespaceId& name) {
 }
 
 }  // namespace
+
+Result<void> NoteNamespaceChange(Session& session, const NamespaceId& name) {
+  TRY(session.Execute("UPDATE namespaces SET version = version + 1 WHERE name = ?", name));
+  return {};
+}
+
+Result<void> LockLiveNamespace(Session& session, const NamespaceId& name) {
+  const auto rows = TRY(session.Query(
+      "SELECT 1 FROM namespaces WHERE name = ? AND state = 'created' FOR UPDATE", name));
+  if (rows.empty()) return Fail(Code::kNotFound, "namespace {:.63} not found", name);
+  return {};
+}
 
 Result<void> NamespaceStore::Record(Session& session, const NamespaceId& name,
                                     std::string message) {
@@ -261,7 +224,7 @@ Result<void> NamespaceStore::Create(const NamespaceId& name, const std::optional
 
 Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const NamespaceId& parent) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, parent));
+    TRY(LockLiveNamespace(session, parent));
     Limits limits = TRY(store::EffectiveBudget(session, parent));
     if (limits.empty()) {
       return Fail(Code::kInvalid,
@@ -281,7 +244,7 @@ Result<void> NamespaceStore::CreateChild(const NamespaceId& name, const Namespac
                           parent, name));
       return WriteLimits(session, name, limits);
     }));
-    TRY(NoteChange(session, parent));
+    TRY(NoteNamespaceChange(session, parent));
     TRY(Record(session, parent, fmt::format("child {} created", name)));
     return Record(session, name, fmt::format("namespace created, as a child of {}", parent));
   });
@@ -358,52 +321,6 @@ Result<std::optional<std::int64_t>> NamespaceStore::RoomForAgentFiles(const Name
       [&](Session& session) { return RoomFor(session, name, Leftover::kAgentFiles, needed); });
 }
 
-Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey& key,
-                                    const Grantor& by) {
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, name));
-    TRY(InsertKey(session, name, key, by));
-    TRY(Record(session, name,
-               fmt::format("key {} set{}{}", key.name, key.read_only ? ", read-only" : "",
-                           key.expires_at != 0 ? ", expiring" : "")));
-    return NoteChange(session, name);
-  });
-}
-
-Result<void> NamespaceStore::DeleteKey(const NamespaceId& name, const std::string& key) {
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    const auto nonces = TRY(RemoveKey(session, name, key));
-    for (const std::string& nonce : nonces) TRY(AddTombstone(session, nonce));
-    if (nonces.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
-    TRY(Record(session, name, fmt::format("key {} deleted", key)));
-    return NoteChange(session, name);
-  });
-}
-
-Result<bool> NamespaceStore::WasKeyDeleted(const std::string& nonce) const {
-  return HasTombstone(database_, nonce);
-}
-
-// A full key hides a lesser one of the same name, as above.
-Result<std::vector<NamespaceKey>> NamespaceStore::Keys(const NamespaceId& name) const {
-  const auto rows = TRY(database_.Query(
-      "SELECT '', '', '', 0, 0 FROM namespaces WHERE name = ? AND state = 'created'"
-      " UNION ALL SELECT name, hash, nonce, 0, 0 FROM namespace_keys WHERE namespace = ?"
-      " UNION ALL SELECT l.name, l.hash, l.nonce, l.read_only, l.expires_at FROM lesser_keys l"
-      " WHERE l.namespace = ? AND NOT EXISTS (SELECT 1 FROM namespace_keys k"
-      " WHERE k.namespace = l.namespace AND k.name = l.name) ORDER BY 1",
-      name, name, name));
-  if (rows.empty() || !rows.front().Text(0).empty()) {
-    return Fail(Code::kNotFound, "namespace {} not found", name);
-  }
-  std::vector<NamespaceKey> keys;
-  for (const Row& row : rows) {
-    if (row.Text(0).empty()) continue;
-    keys.push_back({row.Text(0), row.Text(1), row.Text(2), row.Integer(3) != 0, row.Integer(4)});
-  }
-  return keys;
-}
-
 Result<Limits> NamespaceStore::Use(const NamespaceId& name) const {
   return database_.OnOneConnection<Limits>([&](Session& session) { return UseOf(session, name); });
 }
@@ -416,7 +333,7 @@ Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& li
     TRY(WithinBudget(session, parent.empty() ? name : parent,
                      [&] { return WriteLimits(session, name, limits); }));
     // Galera sees a conflict between two hosts only in rows that both change.
-    if (!parent.empty()) TRY(NoteChange(session, parent));
+    if (!parent.empty()) TRY(NoteNamespaceChange(session, parent));
     return Record(session, name,
                   limits.empty() ? "limits removed" : "limits set:" + InWords(limits));
   });
@@ -437,7 +354,7 @@ Result<void> NamespaceStore::SetBudget(const NamespaceId& name, const Limits& bu
     }
     TRY(WithinBudget(session, name,
                      [&] { return WriteAmounts(session, "namespace_budgets", name, budget); }));
-    TRY(NoteChange(session, name));
+    TRY(NoteNamespaceChange(session, name));
     return Record(session, name,
                   budget.empty() ? "budget removed" : "budget set:" + InWords(budget));
   });
@@ -488,58 +405,12 @@ Result<void> NamespaceStore::SetReach(const NamespaceId& name, const Reach& reac
 
 Result<void> NamespaceStore::SetPublicPorts(const NamespaceId& name, const std::string& ports) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, name));
+    TRY(LockLiveNamespace(session, name));
     TRY(session.Execute(
         "UPDATE namespaces SET public_ports = ?, version = version + 1 WHERE name = ?", ports,
         name));
     return Record(session, name, "public ports granted: " + (ports.empty() ? "none" : ports));
   });
-}
-
-// Locks both rows, so that neither namespace is deleted and created again meanwhile.
-Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& other,
-                                   const Grantor& by) {
-  constexpr std::size_t kIdBytes = 16;
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, std::min(name, other)));
-    TRY(LockLive(session, std::max(name, other)));
-    const auto known = TRY(session.Query(
-        "SELECT 1 FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
-    if (!known.empty()) return {};
-    const std::string grant = RandomHex(kIdBytes);
-    TRY(AddGrant(session, name, grant, by));
-    TRY(session.Execute(
-        "INSERT INTO namespace_trust (namespace, trusted, grant_id) VALUES (?, ?, ?)", name, other,
-        grant));
-    TRY(Record(session, name, fmt::format("trust in namespace {} added", other)));
-    return NoteChange(session, name);
-  });
-}
-
-Result<void> NamespaceStore::EndTrust(const NamespaceId& name, const NamespaceId& other) {
-  return database_.Transaction<void>([&](Session& session) -> Result<void> {
-    TRY(LockLive(session, name));
-    for (const Row& row : TRY(session.Query(
-             "SELECT grant_id FROM namespace_trust WHERE namespace = ? AND trusted = ?", name,
-             other)))
-      TRY(EndGrant(session, row.Text(0)));
-    const auto ended = TRY(session.Execute(
-        "DELETE FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
-    if (ended == 0) {
-      return Fail(Code::kNotFound, "namespace {:.63} not found among those that {} trusts", other,
-                  name);
-    }
-    TRY(Record(session, name, fmt::format("trust in namespace {} removed", other)));
-    return NoteChange(session, name);
-  });
-}
-
-Result<std::map<NamespaceId, std::set<NamespaceId>>> NamespaceStore::TrustedBy() const {
-  std::map<NamespaceId, std::set<NamespaceId>> trusted_by;
-  for (const Row& row : TRY(database_.Query("SELECT trusted, namespace FROM namespace_trust"))) {
-    trusted_by[NamespaceId(row.Text(0))].emplace(row.Text(1));
-  }
-  return trusted_by;
 }
 
 Result<std::int64_t> NamespaceStore::Reap(double age_s) {

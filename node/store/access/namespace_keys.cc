@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+// The keys of namespaces, and their trust.
+#include <algorithm>
+
+#include "node/base/uuid.h"
+#include "node/store/access/grant_store.h"
+#include "node/store/access/namespace_rows.h"
+#include "node/store/access/namespace_store.h"
+#include "node/store/tombstones.h"
+
+namespace sf::store {
+namespace {
+
+/// Returns the nonces that it had. There are two if a full key hides a lesser one, which is last.
+Result<std::vector<std::string>> RemoveKey(Session& session, const NamespaceId& name,
+                                           const std::string& key) {
+  std::vector<std::string> nonces;
+  for (const char* const table : {"namespace_keys", "lesser_keys"}) {
+    const std::string rows = fmt::format("FROM {} WHERE namespace = ? AND name = ?", table);
+    for (const Row& row : TRY(session.Query("SELECT nonce " + rows + " FOR UPDATE", name, key))) {
+      nonces.push_back(row.Text(0));
+      TRY(EndGrant(session, nonces.back()));
+      TRY(session.Execute("DELETE " + rows, name, key));
+    }
+  }
+  return nonces;
+}
+
+}  // namespace
+
+Result<void> InsertKey(Session& session, const NamespaceId& name, const NamespaceKey& key,
+                       const Grantor& by) {
+  const auto replaced = TRY(RemoveKey(session, name, key.name));
+  TRY(AddGrant(session, name, key.nonce, by, replaced.empty() ? "" : replaced.front()));
+  if (key.IsLesser()) {
+    TRY(session.Execute(
+        "INSERT INTO lesser_keys (namespace, name, hash, nonce, read_only,"
+        " expires_at, created_at) VALUES (?, ?, ?, ?, ?, ?, UNIX_TIMESTAMP())",
+        name, key.name, key.hash, key.nonce, key.read_only ? 1 : 0, key.expires_at));
+  } else {
+    TRY(session.Execute(
+        "INSERT INTO namespace_keys (namespace, name, hash, nonce, made_on, created_at)"
+        " VALUES (?, ?, ?, ?, '', UNIX_TIMESTAMP())",
+        name, key.name, key.hash, key.nonce));
+  }
+  return {};
+}
+
+Result<void> NamespaceStore::PutKey(const NamespaceId& name, const NamespaceKey& key,
+                                    const Grantor& by) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockLiveNamespace(session, name));
+    TRY(InsertKey(session, name, key, by));
+    TRY(Record(session, name,
+               fmt::format("key {} set{}{}", key.name, key.read_only ? ", read-only" : "",
+                           key.expires_at != 0 ? ", expiring" : "")));
+    return NoteNamespaceChange(session, name);
+  });
+}
+
+Result<void> NamespaceStore::DeleteKey(const NamespaceId& name, const std::string& key) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const auto nonces = TRY(RemoveKey(session, name, key));
+    for (const std::string& nonce : nonces) TRY(AddTombstone(session, nonce));
+    if (nonces.empty()) return Fail(Code::kNotFound, "key {} of namespace {} not found", key, name);
+    TRY(Record(session, name, fmt::format("key {} deleted", key)));
+    return NoteNamespaceChange(session, name);
+  });
+}
+
+Result<bool> NamespaceStore::WasKeyDeleted(const std::string& nonce) const {
+  return HasTombstone(database_, nonce);
+}
+
+// A full key hides a lesser one of the same name: see ToNamespace().
+Result<std::vector<NamespaceKey>> NamespaceStore::Keys(const NamespaceId& name) const {
+  const auto rows = TRY(database_.Query(
+      "SELECT '', '', '', 0, 0 FROM namespaces WHERE name = ? AND state = 'created'"
+      " UNION ALL SELECT name, hash, nonce, 0, 0 FROM namespace_keys WHERE namespace = ?"
+      " UNION ALL SELECT l.name, l.hash, l.nonce, l.read_only, l.expires_at FROM lesser_keys l"
+      " WHERE l.namespace = ? AND NOT EXISTS (SELECT 1 FROM namespace_keys k"
+      " WHERE k.namespace = l.namespace AND k.name = l.name) ORDER BY 1",
+      name, name, name));
+  if (rows.empty() || !rows.front().Text(0).empty()) {
+    return Fail(Code::kNotFound, "namespace {} not found", name);
+  }
+  std::vector<NamespaceKey> keys;
+  for (const Row& row : rows) {
+    if (row.Text(0).empty()) continue;
+    keys.push_back({row.Text(0), row.Text(1), row.Text(2), row.Integer(3) != 0, row.Integer(4)});
+  }
+  return keys;
+}
+
+// Locks both rows, so that neither namespace is deleted and created again meanwhile.
+Result<void> NamespaceStore::Trust(const NamespaceId& name, const NamespaceId& other,
+                                   const Grantor& by) {
+  constexpr std::size_t kIdBytes = 16;
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockLiveNamespace(session, std::min(name, other)));
+    TRY(LockLiveNamespace(session, std::max(name, other)));
+    const auto known = TRY(session.Query(
+        "SELECT 1 FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
+    if (!known.empty()) return {};
+    const std::string grant = RandomHex(kIdBytes);
+    TRY(AddGrant(session, name, grant, by));
+    TRY(session.Execute(
+        "INSERT INTO namespace_trust (namespace, trusted, grant_id) VALUES (?, ?, ?)", name, other,
+        grant));
+    TRY(Record(session, name, fmt::format("trust in namespace {} added", other)));
+    return NoteNamespaceChange(session, name);
+  });
+}
+
+Result<void> NamespaceStore::EndTrust(const NamespaceId& name, const NamespaceId& other) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    TRY(LockLiveNamespace(session, name));
+    for (const Row& row : TRY(session.Query(
+             "SELECT grant_id FROM namespace_trust WHERE namespace = ? AND trusted = ?", name,
+             other)))
+      TRY(EndGrant(session, row.Text(0)));
+    const auto ended = TRY(session.Execute(
+        "DELETE FROM namespace_trust WHERE namespace = ? AND trusted = ?", name, other));
+    if (ended == 0) {
+      return Fail(Code::kNotFound, "namespace {:.63} not found among those that {} trusts", other,
+                  name);
+    }
+    TRY(Record(session, name, fmt::format("trust in namespace {} removed", other)));
+    return NoteNamespaceChange(session, name);
+  });
+}
+
+Result<std::map<NamespaceId, std::set<NamespaceId>>> NamespaceStore::TrustedBy() const {
+  std::map<NamespaceId, std::set<NamespaceId>> trusted_by;
+  for (const Row& row : TRY(database_.Query("SELECT trusted, namespace FROM namespace_trust"))) {
+    trusted_by[NamespaceId(row.Text(0))].emplace(row.Text(1));
+  }
+  return trusted_by;
+}
+
+}  // namespace sf::store

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Who may use an artifact, and who has downloaded it.
+#include "node/store/images/artifact_store.h"
+#include "node/store/select.h"
+
+namespace sf::store {
+
+Result<void> ArtifactStore::Share(const ArtifactId& id, bool shared) {
+  return database_.Transaction<void>(
+      [&](Session& session) { return SetShared(session, id, shared); });
+}
+
+Result<void> ArtifactStore::ShareWithChildren(const ArtifactId& id, bool shared) {
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    const auto changed =
+        TRY(session.Execute("UPDATE artifacts SET shared_with_children = ?, version = version + 1"
+                            " WHERE uuid = ? AND shared_with_children <> ?",
+                            shared ? 1 : 0, id, shared ? 1 : 0));
+    if (changed == 0) return {};
+    return events_.Add(
+        session, {.object_type = "artifact",
+                  .object = id.value,
+                  .type = "mutate",
+                  .message = shared ? "shared with children" : "no longer shared with children"});
+  });
+}
+
+Result<void> ArtifactStore::RecordDownload(const BlobId& blob,
+                                           const std::vector<NamespaceId>& among, bool is_part) {
+  constexpr double kLongestPause = 3600;
+  Where where;
+  where.And("v.blob_uuid = ?", std::optional(blob));
+  where.And("a.live = 1 AND a.source_url LIKE 'sf://%' AND a.source_url NOT LIKE 'sf://blob/%'");
+  if (!among.empty()) where.And(AnyOf("a.namespace", among, where.values));
+  return database_.Transaction<void>([&](Session& session) -> Result<void> {
+    for (const Row& row :
+         TRY(session.QueryBound("SELECT DISTINCT a.uuid FROM artifact_versions v JOIN artifacts a"
+                                " ON a.uuid = v.artifact_uuid WHERE " +
+                                    where.sql + " ORDER BY a.uuid",
+                                where.values))) {
+      // Parts may be requested in parallel.
+      TRY(session.Query("SELECT 1 FROM artifacts WHERE uuid = ? FOR UPDATE", row.Text(0)));
+      const Event event{.object_type = "artifact",
+                        .object = row.Text(0),
+                        .message = fmt::format("blob {} downloaded", blob)};
+      if (!is_part || !TRY(WasJustAdded(session, event, kLongestPause)))
+        TRY(events_.Add(session, event));
+    }
+    return {};
+  });
+}
+
+Result<void> ArtifactStore::SetShared(Session& session, const ArtifactId& id, bool shared) {
+  const auto changed = TRY(session.Execute(
+      "UPDATE artifacts SET shared = ?, version = version + 1 WHERE uuid = ? AND shared <> ?",
+      shared ? 1 : 0, id, shared ? 1 : 0));
+  if (changed == 0) return {};
+  return events_.Add(session, {.object_type = "artifact",
+                               .object = id.value,
+                               .type = "mutate",
+                               .message = shared ? "shared" : "no longer shared"});
+}
+
+}  // namespace sf::store
