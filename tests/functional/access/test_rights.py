@@ -22,10 +22,12 @@ PUBLIC = {("GET", "/livez"), ("GET", "/readyz"), ("GET", "/healthz"), ("GET", "/
           ("GET", "/"), ("GET", "/ui"), ("GET", "/ui/{file}"), ("GET", "/ui/lib/{path}"), ("GET", "/metrics"),
           ("GET", "/openapi.json"), ("POST", "/auth"), ("POST", "/join"), ("GET", "/streams/{ticket}"),
           ("GET", "/client/sf")}
-# Routes for the namespace system only. A route in neither set is for any client with a token.
-ADMIN = {
-    ("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"), ("GET", "/blobs"),
-    ("PUT", "/auth/namespaces/{name}/limits"), ("PUT", "/auth/namespaces/{name}/reach"),
+# Routes for system, and for a namespace with a budget: see test_family_rights.py.
+OF_PARENTS = {("POST", "/auth/namespaces"), ("DELETE", "/auth/namespaces/{name}"),
+              ("PUT", "/auth/namespaces/{name}/limits")}
+# Routes for the namespace system, and no other one without a budget. All other routes are for any client with a token.
+ADMIN = OF_PARENTS | {
+    ("GET", "/blobs"), ("PUT", "/auth/namespaces/{name}/budget"), ("PUT", "/auth/namespaces/{name}/reach"),
     ("PUT", "/auth/namespaces/{name}/public-ports"),
     ("GET", "/members"), ("GET", "/nodes"), ("GET", "/nodes/{name}"), ("DELETE", "/nodes/{name}"),
     ("POST", "/nodes/{name}/drain"), ("POST", "/nodes/{name}/undrain"), ("GET", "/nodes/{name}/contents"),
@@ -49,27 +51,19 @@ TRUSTED = ("/auth/namespaces/", "/artifacts/", "/blobs/", "/label/")
 SLOW = {("GET", "/networks/{ref}/ping/{address}"): "10.9.9.9"}
 
 
-class Rights(ThreeNodes):
-    """The namespace team1 owns one object of each kind. Its instance is on the second node."""
-
-    prefix, port = "rights", 14800
-    options = {"LOG_LEVEL": "debug", "LOGIN_FAILURES": "20"}
+class EveryRoute(ThreeNodes):
+    """Calls routes for the `objects` of `owner`, which are one of each kind. The instance is on the second node."""
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         cls.admin = cls.nodes[0].client()
         cls.description = Description(cls.admin.call("GET", "/openapi.json"))
-        for name in ("team1", "ops", "stranger"):
-            cls.admin.call("POST", "/auth/namespaces",
-                           {"namespace": name, "key_name": "k", "key": "secret"})
-        cls.image = cluster().images.offer("/rights/image", disk_images.qcow2())
-        cls.owner = cls.nodes[0].client("team1", "secret")
-        cls.objects = cls.make_one_of_everything()
+        cls.image = cluster().images.offer(f"/{cls.prefix}/image", disk_images.qcow2())
 
     @classmethod
-    def make_one_of_everything(cls):
-        return one_of_everything(cls.owner, cls.image, cls.nodes[1].name, "ops",
+    def make_one_of_everything(cls, owner=None):
+        return one_of_everything(owner or cls.owner, cls.image, cls.nodes[1].name, "ops",
                                  functools.partial(cls.bed.sql, cls.database))
 
     def routes(self):
@@ -97,10 +91,54 @@ class Rights(ThreeNodes):
                 "instances WHERE state IN ('initial', 'creating', 'delete-wait')",
                 "instance_groups WHERE completed = ''")))
         wait_for(lambda: not under_way(), 60, "the work that earlier calls have asked for has ended", under_way)
-        living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies")
+        # The last use of a key, which is in grants, is recorded later.
+        living = ("nodes", "role", "roles", "cluster", "blobs", "blob_locations", "blob_copies", "grants")
         tables = [row[0] for row in self.bed.sql(self.database, "SHOW TABLES")]
         tables = [t for t in tables if t not in living]
         return self.bed.sql(self.database, f"CHECKSUM TABLE {', '.join(tables)}")
+
+    def better(self, route):
+        """Replaces values in examples that do not exist in this cluster."""
+        return {
+            ("POST", "/instances"): {"disk": [{"base": self.image, "size": 1}], "network": [],
+                                     "memory": 64},
+            ("PUT", "/instances/{ref}"): {"disk": [{"size": 1}], "network": [], "memory": 64, "dry_run": True,
+                                          "replace": True},
+            ("POST", "/groups"): {"keep": 0, "instance": {
+                "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
+            ("POST", "/groups/{ref}"): {"keep": 0},
+            ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
+            ("POST", "/instances/{ref}/restore"): {"snapshot": "kept", "cpus": 1024},
+            ("POST", "/named-snapshots/{uuid}/restore"): {"cpus": 1024},
+            ("POST", "/named-snapshots/{uuid}/clone"): {"cpus": 1024},
+            ("PUT", "/auth/namespaces/{name}/budget"): dict.fromkeys(("cpus", "memory", "disk", "namespaces")),
+            ("POST", "/artifacts"): {"url": self.image},
+            ("POST", "/instances/{ref}/interfaces"): {
+                "network": {"network_uuid": self.objects["/networks/{ref}"]}},
+            ("POST", "/artifacts/upload/{name}"): {
+                "upload_uuid": self.objects["to be published"]},
+            ("POST", "/instances/{ref}/agent/put"): {
+                "blob_uuid": self.objects["/blobs/{uuid}"]},
+            ("PUT", "/images/{name}"): {"upload_uuid": None, "blob_uuid": self.objects["/blobs/{uuid}"]},
+            ("POST", "/label/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]},
+            ("POST", "/label/{namespace}/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]}
+        }.get(route[:2], {})
+
+
+class Rights(EveryRoute):
+    """The owner is the namespace team1."""
+
+    prefix, port = "rights", 14800
+    options = {"LOG_LEVEL": "debug", "LOGIN_FAILURES": "20"}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for name in ("team1", "ops", "stranger"):
+            cls.admin.call("POST", "/auth/namespaces",
+                           {"namespace": name, "key_name": "k", "key": "secret"})
+        cls.owner = cls.nodes[0].client("team1", "secret")
+        cls.objects = cls.make_one_of_everything()
 
     # ---- without a valid token -------------------------------------------------------------------
 
@@ -209,10 +247,15 @@ class Rights(ThreeNodes):
             "key_name": name, "key": name, **rights})
         return self.nodes[0].client(owner.namespace, name)
 
+    def forget_downloads(self):
+        """A download is the only read that adds an event."""
+        self.bed.sql(self.database, "DELETE FROM events WHERE message LIKE 'blob % downloaded'")
+
     def test_a_read_only_key_reads_everything_and_changes_nothing(self):
         for owner in (self.owner, self.admin):
             reader = self.lesser(owner, f"reader-{uuid.uuid4().hex}", read_only=True)
             reader.log_in()
+            self.forget_downloads()
             before = self.rows()
             for route, path in self.routes():
                 if route[:2] in PUBLIC:
@@ -226,6 +269,7 @@ class Rights(ThreeNodes):
                         self.assertEqual(401, answer.status, answer)
                     else:
                         self.assertNotIn(answer.status, (401, 403, 500), answer)
+            self.forget_downloads()
             self.assertEqual(before, self.rows(), self.bed.sql(
                 self.database, "SELECT object_type, message FROM events ORDER BY id DESC LIMIT 5"))
 
@@ -262,32 +306,6 @@ class Rights(ThreeNodes):
                 if answer.status == 200:
                     self.assertEqual("", self.description.wrong_answer(route, answer))
 
-    def better(self, route):
-        """Replaces values in examples that do not exist in this cluster."""
-        return {
-            ("POST", "/instances"): {"disk": [{"base": self.image, "size": 1}], "network": [],
-                                     "memory": 64},
-            ("PUT", "/instances/{ref}"): {"disk": [{"size": 1}], "network": [], "memory": 64, "dry_run": True,
-                                          "replace": True},
-            ("POST", "/groups"): {"keep": 0, "instance": {
-                "cpus": 1, "memory": 64, "disk": [{"base": self.image}]}},
-            ("POST", "/groups/{ref}"): {"keep": 0},
-            ("POST", "/instances/{ref}/rebuild"): {"cpus": 1024},  # Later calls need the instance.
-            ("POST", "/instances/{ref}/restore"): {"snapshot": "kept", "cpus": 1024},
-            ("POST", "/named-snapshots/{uuid}/restore"): {"cpus": 1024},
-            ("POST", "/named-snapshots/{uuid}/clone"): {"cpus": 1024},
-            ("POST", "/artifacts"): {"url": self.image},
-            ("POST", "/instances/{ref}/interfaces"): {
-                "network": {"network_uuid": self.objects["/networks/{ref}"]}},
-            ("POST", "/artifacts/upload/{name}"): {
-                "upload_uuid": self.objects["to be published"]},
-            ("POST", "/instances/{ref}/agent/put"): {
-                "blob_uuid": self.objects["/blobs/{uuid}"]},
-            ("PUT", "/images/{name}"): {"upload_uuid": None, "blob_uuid": self.objects["/blobs/{uuid}"]},
-            ("POST", "/label/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]},
-            ("POST", "/label/{namespace}/{name}"): {"blob_uuid": self.objects["/blobs/{uuid}"]}
-        }.get(route[:2], {})
-
     def test_the_owner_may_and_answers_are_as_described(self):
         self.walk(self.owner, mine=False)
         type(self).objects = self.make_one_of_everything()
@@ -300,7 +318,8 @@ class Rights(ThreeNodes):
         for route in self.description.routes:
             security = route.operation.get("security", [{"token": []}])
             said = ([] if route[:2] in PUBLIC else
-                    [{"token": ["system"]}, {"key": ["system"]}] if route[:2] in ADMIN else [{"token": []}])
+                    [{"token": ["system"]}, {"key": ["system"]}] if route[:2] in ADMIN - OF_PARENTS else
+                    [{"token": []}])
             with self.subTest(f"{route.method} {route.path}"):
                 self.assertEqual(said, security, "who may is written down in PUBLIC and ADMIN")
 

@@ -148,6 +148,19 @@ class Waits(ThreeNodes):
         self.assertEqual("agent_not_ready", pending.response().json["reason"])
         self.assertEqual([], self.client.call("GET", f"{path}/agentoperations?all=true"))
 
+    def test_a_command_is_refused_if_its_key_has_expired_during_the_wait(self) -> None:
+        path = f"/instances/{self.client.call('POST', '/instances', self.wanted)['uuid']}"
+        key = self.client.call("POST", "/auth/namespaces/team/invitations", {"expires_in": 600})
+        visitor = self.node.client("team", key["key"])
+        with Pending(visitor, "POST", f"{path}/agent/execute?wait=600", {"command_line": "true"}) as pending:
+            await_waiting(self.node, 1)
+            self.bed.sql(self.database, f"UPDATE lesser_keys SET expires_at = 1 WHERE name = '{key['key_name']}';"
+                                        " UPDATE namespaces SET version = version + 1 WHERE name = 'team'")
+            self.download.release()
+            self.here.wait(path.rpartition("/")[2], "created")
+            self.here.call("POST", f"{path}/poweroff")
+            self.assertEqual(401, pending.response().status)
+
     def test_the_local_socket_waits(self) -> None:
         self.download.release()
         printed = self.bed.run(self.node.host, "curl", "-s", "--unix-socket", f"/srv/{self.node.name}/api.sock",

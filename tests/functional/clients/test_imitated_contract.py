@@ -15,7 +15,8 @@ from support.three_nodes import ThreeNodes
 
 # Routes that are not in this contract.
 OTHERS = ("/ui", "/openapi.json", "/metrics", "/members", "/agentoperations", "/admin/cacert", "/join",
-          "/objects", "/auth/namespaces/{name}/invitations",
+          "/objects", "/auth/namespaces/{name}/invitations", "/auth/namespaces/{name}/budget",
+          "/auth/namespaces/{name}/key-history",
           "/groups", "/authority", "/events", "/status", "/livez", "/readyz", "/healthz", "/instances/{ref}/lease",
           "/instances/{ref}/rebuild", "/dry-run", "/apply-lock", "/networks/{ref}/reach",
           "/auth/namespaces/{name}/reach", "/images/{name}", "/auth/namespaces/{name}/public-ports",

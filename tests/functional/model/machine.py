@@ -260,7 +260,8 @@ class Machine(RuleBasedStateMachine):
     def leftovers(self):
         """Blobs, events and the rows of deleted objects stay for a while, as the manual says."""
         live = ("instance_groups", "ports", "addresses", "uploads", "namespace_limits", "lesser_keys",
-                "namespace_trust", "blob_metadata", "interfaces WHERE live", "artifacts WHERE live",
+                "namespace_budgets", "namespace_children", "namespace_trust", "blob_metadata",
+                "interfaces WHERE live", "artifacts WHERE live",
                 "networks WHERE vni <> 0 AND state <> 'deleted'",
                 "instances WHERE state <> 'deleted' OR group_uuid <> ''")
         bed = self.nodes[0].bed

@@ -332,6 +332,21 @@ class AllSteps(GroupSteps):
             promise((token["expires_in"] <= 600) == bool(new["expires_at"]), "a token names its true time", token)
         return {("auth/namespaces", self.owner): {"keys": ["extra"] * exists + ["main", "visitor"], "lesser_keys": ANY}}
 
+    @step("PUT /auth/namespaces/{name}/budget", cpus=one_of(1, 2, 3))
+    def have_a_child(self, cpus):
+        """The promises check that the child leaves no trace, and that the objects of its parent stay."""
+        child = f"/auth/namespaces/{self.owner}.child"
+        self.admin("PUT /auth/namespaces/OWNER/budget", cpus=2)
+        answer = self.send(self.owner, self.key, f"POST {child}/invitations", {"limits": {"cpus": cpus}})
+        promise(answer.status == (200 if cpus <= 2 else 507), "the quotas of children fit the budget", answer)
+        if answer.status == 200:
+            seen = self.send(f"{self.owner}.child", answer.json["key"], "GET /instances?children=true")
+            promise(seen.json == [], "a child does not see its parent", seen)
+            answer = self.send(self.owner, self.key, "DELETE /objects",
+                               {"confirm": True, "namespace": f"{self.owner}.child", "with_namespace": True})
+            promise(answer.json["namespace_deleted"], "a parent deletes its child", answer)
+        self.admin("PUT /auth/namespaces/OWNER/budget", cpus=None)
+
     @step("POST /auth/namespaces/{name}/trust", "DELETE /auth/namespaces/{name}/trust/{other}", trusts=st.booleans())
     def trust(self, trusts):
         """Both trust a third namespace. That must not let them see each other."""

@@ -125,7 +125,7 @@ def one_of_everything(owner, image, node, other_namespace, sql):
     operation = owner.call("POST", f"/instances/{instance}/agent/execute", {"command_line": "true"})
     return {
         "/agentoperations/{uuid}": operation["uuid"],
-        "/auth/namespaces/{name}": owner.namespace, "/keys/{key}": "spare",
+        "/auth/namespaces/{name}": owner.namespace, "/keys/{key}": "spare", "/key-history/{key}": "spare",
         "/trust/{other}": other_namespace, "/instances/{ref}": instance, "/networks/{ref}": network,
         "/groups/{ref}": group, "/groups/{ref}/ports/{port}": 81,
         "/interfaces/{uuid}": owner.show(instance)["interfaces"][0]["uuid"],
