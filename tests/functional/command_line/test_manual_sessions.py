@@ -68,6 +68,7 @@ class Comparison(unittest.TestCase):
 class Sessions(ThreeNodes):
     prefix, port = "manual", 19700
     options = {"FLOATING_NETWORK": FLOATING_NETWORK}
+    login = ("system", SYSTEM_KEY)
 
     @classmethod
     def make(cls, host, name):
@@ -114,8 +115,8 @@ class Sessions(ThreeNodes):
             return on_terminal(node.command(*words[1:]), node.environment(), self.folder)
         return on_terminal(["bash", "-o", "pipefail", "-c", command], {
             "PATH": f"{SF.parent}:{os.environ['PATH']}", "HOME": str(self.folder), "TZ": "UTC",
-            "SHAKENFIST_API_URL": self.nodes[0].url, "SHAKENFIST_NAMESPACE": "system", "SHAKENFIST_KEY": SYSTEM_KEY},
-            self.folder)
+            "SHAKENFIST_API_URL": self.nodes[0].url, "SHAKENFIST_NAMESPACE": self.login[0],
+            "SHAKENFIST_KEY": self.login[1]}, self.folder)
 
     def type(self, command):
         status, printed = self.run_command(command)
@@ -232,6 +233,15 @@ class Sessions(ThreeNodes):
     def test_sharing(self):
         self.forget_namespaces("ops", "team1")
         self.follow(manual.page("sharing.md").replace(manual.section("A class with prepared labs"), ""))
+
+    def test_delegation(self):
+        self.prepare()
+        self.addCleanup(self.type, "sf namespace delete net101 --with-content --children")
+        self.addCleanup(vars(self).pop, "login", None)
+        by_administrator = manual.section("Giving a budget")
+        self.follow(by_administrator)
+        self.login = "net101", self.admin.call("POST", "/auth/namespaces/net101/invitations")["key"]
+        self.follow(manual.page("delegation.md").replace(by_administrator, ""))
 
     @slow
     def test_a_class(self):
