@@ -53,13 +53,15 @@ bool IsKeyOf(std::string_view type, std::string_view blob) {
   return !bytes->empty();
 }
 
-bool IsKey(std::string_view line) {
+}  // namespace
+
+std::string_view SshKeyData(std::string_view line) {
   const std::string_view first = TakeWord(line);
   const std::string_view second = TakeWord(line);
-  return IsKeyOf(first, second) || IsKeyOf(second, TakeWord(line));  // after options
+  if (IsKeyOf(first, second)) return second;
+  const std::string_view third = TakeWord(line);  // after options
+  return IsKeyOf(second, third) ? third : std::string_view();
 }
-
-}  // namespace
 
 Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {
   const std::string file = ToPlainText(std::string(text));
@@ -74,7 +76,7 @@ Result<std::vector<std::string>> ReadSshKeys(std::string_view text) {
     rest.remove_prefix(std::min(end + (rest.substr(end).starts_with("\r\n") ? 2 : 1), rest.size()));
     ++number;
     if (line.empty() || line.starts_with('#')) continue;
-    if (!IsKey(line)) {
+    if (SshKeyData(line).empty()) {
       return Fail(Code::kInvalid,
                   "line {} of ssh_key is not a complete public key; one looks like: ssh-ed25519 "
                   "AAAA... name",

@@ -14,4 +14,8 @@ namespace sf::images {
 /// contains no part of it.
 Result<std::vector<std::string>> ReadSshKeys(std::string_view text);
 
+/// Returns the base64 in a `line` of an authorized_keys file, or nothing if it has no key. That
+/// identifies the key, whatever its options and its comment are.
+std::string_view SshKeyData(std::string_view line);
+
 }  // namespace sf::images

@@ -83,6 +83,7 @@ sf_library(sf_cli
   verbs/ports.cc
   verbs/quota_flags.cc
   verbs/rebuild.cc
+  verbs/remove_key.cc
   verbs/run.cc
   verbs/ssh.cc
   verbs/ssh_config.cc

@@ -26,6 +26,7 @@ sf_library(sf_control
   instances/instance_restore.cc
   instances/lifetime.cc
   instances/named_snapshots.cc
+  instances/key_removal.cc
   instances/password.cc
   instances/scheduler.cc
   instances/successor.cc

@@ -36,6 +36,7 @@ sf_library(sf_store
   instances/instance_create.cc
   instances/instance_states.cc
   instances/instance_store.cc
+  instances/ssh_keys.cc
   instances/undo_store.cc
   metadata.cc
   networks/address_pool.cc

@@ -7,8 +7,10 @@
 #include "node/api/resources.h"
 #include "node/base/uuid.h"
 #include "node/control/instances/agent_operations.h"
+#include "node/control/instances/key_removal.h"
 #include "node/store/schema.h"
 #include "node/types/endpoints/agent.h"
+#include "node/types/endpoints/ssh_keys.h"
 #include "node/types/error.h"
 
 namespace sf::api::agent_operations {
@@ -55,6 +57,11 @@ Result<PasswordView> SetPassword(Context& api, const Call& call) {
   return control::SetGuestPassword(api.control, TRY(instances::Resolve(api, call)));
 }
 
+Result<KeyRemovalView> RemoveKey(Context& api, const Call& call, const KeyRemovalRequest& request) {
+  const Instance instance = TRY(instances::Resolve(api, call));
+  return control::RemoveSshKeys(api.control, call.ToRequest(), instance.uuid, request.ssh_key);
+}
+
 Result<std::vector<AgentOperationView>> List(Context& api, const Call& call,
                                              const AgentOperationQuery& query) {
   const Instance instance = TRY(instances::Resolve(api, call));
@@ -87,6 +94,7 @@ void AddRoutes(RouteTable& table) {
   table.Add(endpoints::kReadGuestFile, Read);
   table.Add(endpoints::kRunInGuest, Run);
   table.Add(endpoints::kSetPassword, SetPassword);
+  table.Add(endpoints::kRemoveSshKey, RemoveKey);
   table.Add(endpoints::kListAgentOperations, List);
   table.Add(endpoints::kGetAgentOperation, Show);
   table.Add(endpoints::kDeleteAgentOperation, Delete);

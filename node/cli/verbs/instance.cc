@@ -19,6 +19,7 @@
 #include "node/cli/verbs/named_snapshots.h"
 #include "node/cli/verbs/ports.h"
 #include "node/cli/verbs/rebuild.h"
+#include "node/cli/verbs/remove_key.h"
 #include "node/cli/verbs/restore.h"
 #include "node/cli/verbs/streams.h"
 #include "node/types/endpoints/images.h"
@@ -352,6 +353,7 @@ Noun InstanceNoun() {
   for (const Verb& verb : StreamVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : CopyVerbs()) noun.verbs.push_back(verb);
   for (const Verb& verb : AgentVerbs()) noun.verbs.push_back(verb);
+  noun.verbs.push_back(RemoveKeyVerb());
   return noun;
 }
 

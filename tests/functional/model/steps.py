@@ -18,6 +18,7 @@ WITHOUT_STEP = {
         "POST /instances/{ref}/agent/run", "POST /instances/{ref}/agent/read", "POST /instances/{ref}/agent/write",
         "DELETE /agentoperations/{uuid}", "POST /instances/{ref}/ticket", "DELETE /instances/{ref}/consoledata",
         "POST /instances/{ref}/password"),
+    "needs a guest with an agent and an SSH server: test_remove_key": ("POST /instances/{ref}/remove-key",),
     "libvirt's test driver cannot do it: test_lifecycle": (
         "POST /instances/{ref}/reboothard", "POST /instances/{ref}/rebootsoft", "POST /instances/{ref}/poweroffsoft"),
     "changes the nodes that all histories share: tests/package/test_life.py": ("POST /join", "DELETE /nodes/{name}"),

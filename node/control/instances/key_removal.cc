@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/control/instances/key_removal.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <sstream>
+#include <string_view>
+#include <vector>
+
+#include "images/ssh_keys.h"
+#include "node/base/json_text.h"
+#include "node/base/text.h"
+#include "node/base/text_encoding.h"
+#include "node/control/instances/agent_operations.h"
+#include "node/store/instances/ssh_keys.h"
+#include "node/types/error.h"
+#include "node/types/lab_owner.h"
+
+namespace sf::control {
+namespace {
+
+/// Its arguments are the base64 of the keys, which sed takes literally. cloud-init also gives a key
+/// to root, so it looks at all accounts. sed replaces a file in one step, and keeps its owner.
+constexpr std::string_view kRemoveFromGuest = R"sh(set -e
+cut -d: -f6 /etc/passwd | sort -u | while IFS= read -r home; do
+  for file in "$home/.ssh/authorized_keys" "$home/.ssh/authorized_keys2"; do
+    for key; do
+      if test -f "$file" && grep -qF "$key" "$file"; then
+        sed -i "\\|$key|d" "$(readlink -f "$file")"
+        printf '%s\n' "$file"
+      fi
+    done
+  done
+done)sh";
+
+/// Holds the keys that are to be removed.
+class KeySet {
+ public:
+  explicit KeySet(const std::vector<std::string>& lines) {
+    for (const std::string& line : lines) keys_.emplace_back(images::SshKeyData(line));
+  }
+
+  bool IsIn(std::string_view text) const {
+    return std::ranges::any_of(keys_,
+                               [text](const auto& key) { return text.find(key) != text.npos; });
+  }
+
+  /// `user_data` is base64.
+  bool IsInUserData(const std::string& user_data) const {
+    return IsIn(DecodeBase64(user_data).value_or(""));
+  }
+
+  /// Older releases accepted any text, so all other lines stay as they are.
+  std::string RemoveFrom(const std::string& text) const {
+    std::istringstream lines(ToPlainText(text));
+    std::string rest;
+    for (std::string line; std::getline(lines, line);) {
+      if (!IsIn(line)) rest += line + '\n';
+    }
+    // Comments alone are no valid ssh_key, and a rebuild would refuse them.
+    const bool was_valid = images::ReadSshKeys(text).has_value();
+    return was_valid && !images::ReadSshKeys(rest) ? "" : std::string(Trimmed(rest));
+  }
+
+  std::string GuestCommand() const {
+    std::string command = "set --";
+    for (const std::string& key : keys_) command += ' ' + ShellQuoted(key);
+    return fmt::format("{}\n{}", command, kRemoveFromGuest);
+  }
+
+ private:
+  std::vector<std::string> keys_;
+};
+
+/// A warning is a header of the response, and must stay short.
+void WarnOfEach(const Request& request, std::string_view what, std::vector<std::string> names) {
+  constexpr std::size_t kMaxNames = 10;
+  if (names.empty()) return;
+  const std::string more =
+      names.size() > kMaxNames ? fmt::format(" and {} more", names.size() - kMaxNames) : "";
+  names.resize(std::min(names.size(), kMaxNames));
+  request.warnings.push_back(fmt::format("{}: {}{}", what, fmt::join(names, ", "), more));
+}
+
+/// A key may be only on a disk, so every earlier disk may have it.
+Result<void> WarnOfEarlierDisks(Context& context, const Request& request,
+                                const Instance& instance) {
+  std::vector<std::string> snapshots;
+  for (const NamedSnapshot& snapshot : TRY(context.store.named_snapshots.List(instance)))
+    snapshots.push_back(snapshot.name);
+  for (const Snapshot& snapshot : TRY(context.store.snapshots.List(instance)))
+    snapshots.push_back(snapshot.blob.value);
+  WarnOfEach(request, "the key may return with a restore or a clone of these snapshots", snapshots);
+  if (!instance.undo.instance.empty())
+    request.warnings.emplace_back("the key may return with an undo of the last rebuild");
+  return {};
+}
+
+void WarnOfOwnSettings(const Request& request, const Instance& instance, const KeySet& keys) {
+  const InstanceSpec& spec = instance.spec;
+  if (keys.IsInUserData(spec.user_data.value_or("")))
+    request.warnings.emplace_back("the key remains in the user data, so a rebuild brings it back");
+  if (!keys.IsIn(spec.ssh_key.value_or(""))) return;
+  if (instance.metadata.contains(kLabOwner)) {
+    request.warnings.push_back(fmt::format(
+        "remove the key from the lab file {:.100}, too, or sf apply wants to rebuild {} with it",
+        TextAt(instance.metadata, kLabOwner), spec.name));
+  }
+  if (spec.has_config_drive() && instance.was_built()) {
+    request.warnings.emplace_back(
+        "the config drive keeps the key until a rebuild; a guest without cloud-init may install "
+        "it again at its next boot");
+  }
+}
+
+Result<void> WarnOfOtherObjects(Context& context, const Request& request, const Instance& instance,
+                                const KeySet& keys) {
+  const NamespaceId& owner = instance.spec.name_space;
+  std::vector<std::string> groups;
+  for (const Group& group : TRY(context.store.groups.List({.name_space = owner}))) {
+    if (keys.IsIn(TextAt(group.wanted, "ssh_key")) ||
+        keys.IsInUserData(TextAt(group.wanted, "user_data")))
+      groups.push_back(group.name);
+  }
+  WarnOfEach(request, "these groups still give the key to new members", groups);
+  std::vector<std::string> instances;
+  for (const Instance& other : TRY(context.store.instances.List({.name_space = owner}))) {
+    if (other.uuid == instance.uuid || IsEnding(other.state)) continue;
+    if (keys.IsIn(other.spec.ssh_key.value_or("")) ||
+        keys.IsInUserData(other.spec.user_data.value_or("")))
+      instances.push_back(other.spec.name);
+  }
+  WarnOfEach(request, "the key remains in the settings of these instances", instances);
+  return {};
+}
+
+}  // namespace
+
+Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, const InstanceId& id,
+                                     const std::string& ssh_key) {
+  const auto lines = images::ReadSshKeys(ssh_key);
+  if (!lines) return InField("ssh_key", tl::unexpected(lines.error()));
+  const KeySet keys(*lines);
+  const Instance instance = TRY(context.store.instances.Find(id));
+  if (IsEnding(instance.state))
+    return Fail(Code::kConflict, "instance {} is {}", instance.uuid, ToString(instance.state));
+
+  const std::string given = instance.spec.ssh_key.value_or("");
+  KeyRemovalView removal{.was_in_settings = keys.IsIn(given)};
+  if (removal.was_in_settings) {
+    TRY(store::RecordRemainingSshKeys(context.store.database, context.store.events, instance,
+                                      keys.RemoveFrom(given)));
+  }
+  WarnOfOwnSettings(request, instance, keys);
+  TRY(WarnOfEarlierDisks(context, request, instance));
+  TRY(WarnOfOtherObjects(context, request, instance, keys));
+  if (instance.state == InstanceState::kCreated && instance.agent.ready())
+    removal.operation_uuid = TRY(ExecuteInGuest(context, instance, keys.GuestCommand())).uuid.value;
+  return removal;
+}
+
+}  // namespace sf::control

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/types/field.h"
+
+namespace sf {
+
+struct KeyRemovalRequest {
+  static constexpr std::string_view kExample =
+      R"({"ssh_key":
+          "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDZbW0RrWwTFQTGQ7vW1G6mJcQ0pbnCBXH3zJdKh0fPq"})";
+
+  std::string ssh_key = {};
+};
+
+void ListApiFields(KeyRemovalRequest& request, auto field) {
+  field("ssh_key", request.ssh_key,
+        {.about = "Public keys, one a line. Their comments do not matter", .required = true});
+}
+
+struct KeyRemovalView {
+  static constexpr std::string_view kExample =
+      R"({"was_in_settings": true, "operation_uuid": "5f0c3c0e-7d52-4b7e-8a41-6f2d9f1b7a30"})";
+
+  bool was_in_settings = false;
+  std::optional<std::string> operation_uuid = {};
+};
+
+void ListApiFields(KeyRemovalView& view, auto field) {
+  field("was_in_settings", view.was_in_settings,
+        {.about = "Whether the ssh_key of the instance had one of the keys"});
+  field("operation_uuid", view.operation_uuid,
+        {.about = "Of the agent operation, which prints the files that it has changed; null if "
+                  "the agent is not ready, so that the guest keeps the keys"});
+}
+
+}  // namespace sf

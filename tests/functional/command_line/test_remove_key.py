@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""sf instance remove-key ends the logins with a key, and says where the key remains."""
+
+import json
+import subprocess
+
+from support.case import user_data
+from support.client import SSH_KEY
+from support.cluster import BOOT, slow
+from support.run_case import RunTest
+from support.sf_program import USAGE
+
+
+class RemoveKey(RunTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.client = self.new_namespace()
+        (self.here / ".ssh").mkdir()
+        self.file = self.here / ".ssh/id_ed25519.pub"
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "ann", "-f", self.file.with_suffix("")],
+                       check=True)
+        self.key = self.file.read_text().strip()
+
+    def create(self, name: str, *image: str, **fields) -> None:
+        self.client.wait(self.client.create(name, *image, **fields)["uuid"], "created")
+
+    def log_in(self) -> subprocess.CompletedProcess:
+        return self.run_sf("ssh", "box", "true", HOME=str(self.here))
+
+    def test_the_settings_lose_the_key_and_each_place_that_keeps_it_is_named(self) -> None:
+        self.create("box", ssh_key=f"{SSH_KEY} bob\r\nno-pty {self.key} at home", metadata={"sf-apply": "course"},
+                    user_data=user_data(f"#cloud-config\nssh_authorized_keys: [{self.key}]\n"))
+        self.sf("instance", "rebuild", "box")
+        self.client.take_named_snapshot(self.client.show("box")["uuid"], "monday")
+        self.create("twin", ssh_key=f"# the team\n{self.key}")
+        self.create("other", ssh_key=SSH_KEY)
+        for name, key in (("herd", self.key), ("flock", SSH_KEY)):
+            self.client.call("POST", "/groups",
+                             {"name": name, "keep": 0, "instance": {"image": self.empty, "ssh_key": key}})
+
+        done = self.run_sf("instance", "remove-key", "box", str(self.file))
+        self.assertNotEqual(0, done.returncode)
+        for text in ("in the user data", "the lab file course", "the config drive", "snapshots: monday\n", "an undo",
+                     "new members: herd\n", "these instances: twin\n", "but the guest may still have it"):
+            self.assertIn(text, done.stderr)
+        self.assertEqual(f"{SSH_KEY} bob", self.client.show("box")["ssh_key"])
+        self.assertIn("SSH key removed", self.sf("instance", "events", "box"))
+
+        self.run_sf("instance", "remove-key", "twin", self.key)
+        self.sf("instance", "rebuild", "twin")
+        self.assertIsNone(self.client.show("twin")["ssh_key"])
+        self.assertIn("not a complete public key", self.run_sf("instance", "remove-key", "other", SSH_KEY[:40]).stderr)
+        self.fails(USAGE, "instance", "remove-key", "other", str(self.here / "absent.pub"))
+        self.assertEqual(SSH_KEY, self.client.show("other")["ssh_key"])
+
+    @slow
+    def test_the_key_logs_in_to_no_account_and_a_rebuild_does_not_bring_it_back(self) -> None:
+        self.create("box", self.tiny, memory=128, side_channels=["sf-agent"], ssh_key=f"{SSH_KEY}\n{self.key}",
+                    network=[{"network_uuid": "default"}])
+        self.assertEqual(0, self.log_in().returncode)
+        other = "/run/a b/.ssh/authorized_keys"
+        self.sf("instance", "execute", "box", f"""echo 'other:x:7:8::/run/a b:/bin/sh' >>/etc/passwd
+            mkdir -p '/run/a b/.ssh'; printf '%s\\n' 'no-pty {self.key}' '{SSH_KEY}' >'{other}'
+            chown 7:8 '{other}'; chmod 600 '{other}'""")
+
+        done = self.run_sf("instance", "remove-key", "box", str(self.file))
+        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertRegex(done.stdout, r"\ARemoved from the settings\n(Removed from /.*/authorized_keys\n){2}\Z")
+        self.assertEqual(f"7:8 600\n{SSH_KEY}\n",
+                         self.sf("instance", "execute", "box", f"stat -c '%u:%g %a' '{other}'; cat '{other}'"))
+        self.assertIn("Permission denied", self.log_in().stderr)
+        again = self.run_sf("--json", "instance", "remove-key", "box", self.key)
+        self.assertEqual((0, {"was_in_settings": False, "files": []}), (again.returncode, json.loads(again.stdout)))
+        self.assertIn("box does not have this key", again.stderr)
+
+        self.sf("instance", "rebuild", "box")
+        self.client.wait_console(self.client.show("box")["uuid"], "TINY BOOTED", BOOT)
+        self.assertIn("Permission denied", self.log_in().stderr)
