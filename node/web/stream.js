@@ -31,7 +31,8 @@ function showHelp(place, instance, kind) {
     password && h("span", null, "Password ", copyable(password, "the password")),
     !password && hasReadyAgent(instance) &&
       action("New password", () => askNewPassword(instance, { changed: () => showHelp(place, instance, kind) }), { class: "link" }),
-    kind === "console" && h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit uses the whole window."));
+    kind === "console" &&
+      h("span", { class: "none" }, "Press Enter if you see no prompt. In a shell, Fit tells the guest the size of this window."));
 }
 
 /** The view of `kind`: "console" or "screen". */

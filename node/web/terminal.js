@@ -7,7 +7,7 @@ import { addToHead, library } from "./library.js";
 const SCROLLBACK = 10000; // lines
 const FONT = '"DejaVu Sans Mono", monospace';
 const SCROLL_BAR = 16; // pixels, like the sizes of fonts
-const [SMALLEST_FONT, USUAL_FONT, LARGEST_FONT] = [5, 14, 22];
+const [SMALLEST_FONT, READABLE_FONT, USUAL_FONT, LARGEST_FONT] = [5, 12, 14, 22];
 // A serial line does not tell the guest the terminal's size, and guests assume this one.
 const SERIAL_SIZE = { cols: 80, rows: 24 };
 
@@ -22,9 +22,9 @@ export async function loadTerminal() {
 
 /**
  * Fills `place` with a terminal for the bytes of `stream`, which begins with the end of the console's log. The terminal
- * keeps the `size` that the guest believes in, and only its font follows the window. `modify` may change typed text.
+ * keeps its `size`, and only its font follows the window. `modify` may change typed text.
  */
-function openTerminal(place, stream, { size = SERIAL_SIZE, modify }) {
+function openTerminal(place, stream, { size = firstSize(place), modify }) {
   const { color, backgroundColor } = getComputedStyle(place);
   const terminal = new window.Terminal({
     theme: { foreground: color, cursor: color, background: backgroundColor },
@@ -124,6 +124,9 @@ function roomWith(fontSize, place) {
   return { cols: Math.max(2, Math.floor((place.clientWidth - padding - SCROLL_BAR) / cellWidth)),
     rows: Math.max(1, Math.floor((place.clientHeight - padding) / (above + below + 1))) };
 }
+
+/** On a phone, 80 columns are too small to read. Output then wraps earlier, and only editors need Fit. */
+const firstSize = (place) => ({ ...SERIAL_SIZE, cols: Math.min(SERIAL_SIZE.cols, roomWith(READABLE_FONT, place).cols) });
 
 /** Returns the size of the largest font with which all columns and rows are visible. */
 function fontFor({ cols, rows }, place) {

@@ -151,6 +151,18 @@ class Consoles(InBrowser, NodeTest):
         browser.press_keys("8\n")
         self.wait_surface("385: 5 7 11")
 
+    @slow
+    def test_a_phone_shows_letters_that_can_be_read_and_cuts_off_none(self):
+        browser = self.browser
+        browser.screen(390, 800)
+        self.open_console()
+        browser.press_keys(f"echo {'y' * 70} end\n")
+        wait_for(lambda: "".join(self.rows()).endswith(f"{'y' * 70} end/ #"), 10, "the output is whole", browser.text)
+        screen = browser.js("document.querySelector('.xterm-screen').getBoundingClientRect().toJSON()")
+        self.assertLessEqual(screen["right"], 390)
+        self.assertGreaterEqual(screen["width"] / max(map(len, self.rows())), 7, "the pixels of a letter")
+        self.look("console-phone", "light", 390)
+
     def test_output_goes_on_below_after_the_reset_that_systemd_sends_before_a_login(self):
         browser = self.browser
         self.view("instances", self.guest, "console")
