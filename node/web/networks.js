@@ -77,8 +77,11 @@ async function createLan({ changed }) {
       "The LAN's DHCP server must not hand these out"),
     h("div", { class: "row" }, text("Router", "router", { placeholder: "first address" }),
       text("DNS server", "dns_server", { placeholder: "first address" })),
-  ], "Create", (form) =>
-    call("POST", "/networks", Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim() || undefined]))));
+    tick("Guests may use addresses from the LAN's DHCP server, as appliances do", "any_address", false),
+  ], "Create", (form) => call("POST", "/networks", {
+    ...Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim() || undefined])),
+    any_address: form.elements.any_address.checked || undefined,
+  }));
   if (done) changed("The network is being created");
 }
 
@@ -114,7 +117,8 @@ export function showNetwork(place, tools, ref) {
       facts([["Waits for", users(network)], ["Subnet", network.netblock], ["IPv6 subnet", network.netblock6],
         ["Services", services(network) || "none"], ["Router", network.router], ["DNS server", network.dns_server],
         ["May reach outside", reach ? reach.join(", ") || "nothing" : "everything"], ["Outside address", network.floating_gateway],
-        ["Addresses of guests", network.any_address ? "any" : network.range && h("span", { class: "line" }, network.range)],
+        ["Addresses of guests", network.range ? h("span", { class: "line" }, network.range, network.any_address && ", or any from the LAN")
+          : network.any_address ? "any" : null],
         ["Namespace", network.namespace], ["VXLAN", network.bridge ? null : network.vxid]]),
       h("p", { class: "none" }, copyable(network.uuid, "the UUID"))));
     morph(notes, metadataOf(tools, ["networks", network.uuid], network));
