@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // How far the boot of an instance is, and how to log in to it.
 
-import { hasReadyAgent } from "./agent.js";
+import { hasReadyAgent, shellQuoted } from "./agent.js";
 import { progressOf } from "./artifacts.js";
 import { action } from "./controls.js";
 import { copyable, facts, h, stepList } from "./dom.js";
+import { fullName } from "./list.js";
 import { askNewPassword } from "./password.js";
 import { session } from "./session.js";
 
@@ -49,7 +50,7 @@ export function accessTo(instance, tools) {
     facts([
       ["User", user ? copyable(user, "the user") : h("span", { class: "none" }, "not reported yet")],
       ["Password", password ? copyable(password, "the password") : null],
-      ["With sf", hasSsh ? copyable(`sf ssh ${instance.name}`) : null],
+      ["With sf", hasSsh ? copyable(`sf ssh ${shellQuoted(fullName(instance))}`) : null],
       ["With ssh", instance.ssh_key && floating && user ? copyable(`ssh ${user}@${floating}`) : null],
     ]),
     h("p", { class: "none" }, adviceFor(instance, password)));

@@ -40,6 +40,13 @@ export async function logIn(namespace, key) {
   lists.clear();
 }
 
+/** A namespace can get or lose its budget during a login. Returns whether it has. */
+export async function learnRole() {
+  const { token } = session;
+  const own = !session.isAdmin && await get(path("auth", "namespaces", session.namespace)).catch(() => null);
+  return Boolean(own) && session.token === token && session.learn(own);
+}
+
 /** The answer to a call: JSON, or as `as` says "text" or "blob". `body`: what becomes JSON, or a Blob. */
 export async function call(method, path, body, as = "json") {
   const answer = await authorized(method, path, body);
@@ -87,6 +94,9 @@ export const pageUrl = (node) => `${node ?? BASE}/ui`;
 export const apiUrl = BASE;
 
 export const get = (path, as) => call("GET", path, undefined, as);
+
+/** Returns a list with the objects of all namespaces that the user governs. */
+export const getAll = (list) => get(session.isParent ? `${list}${list.includes("?") ? "&" : "?"}children=true` : list);
 
 /** A connection to an instance. `at` is the path in its ticket. */
 export function openStream(at) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame: who is logged in, which view the address asks for, and what is said at its edges.
 
-import { Live, reports } from "./api.js";
+import { learnRole, Live, reports } from "./api.js";
 import { showArtifact } from "./artifacts.js";
 import { showClient } from "./client.js";
 import { showCluster } from "./cluster.js";
@@ -21,8 +21,12 @@ import { showNode } from "./nodes.js";
 import { logOut, onLogOutElsewhere, session } from "./session.js";
 import { showSnapshots } from "./snapshots.js";
 
+const PERSON = "M11 4.5a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM2.5 14.5a5.5 5 0 0 1 11 0z";
+const PEOPLE = "M8.5 5a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0zM1.5 14a4.5 4.5 0 0 1 9 0z" +
+  "M10.5 2.6a2.5 2.5 0 0 1 0 4.8M12 10a4.5 4.5 0 0 1 2.5 4H13";
+
 // The first word of the address -> the title of its view, how it is shown, and one of its objects.
-// `icon`: lines in a square of 16. On a phone, the views with `isMinor` are in a menu.
+// `icon`: lines in a square of 16. On a phone, the views with `isMinor` are in a menu. Those with `isHidden` have no link.
 const VIEWS = {
   instances: { title: "Instances", show: showInstances, one: showInstance,
     icon: "M1.5 2.5h13v8.5h-13zM5.5 14h5M8 11v3" },
@@ -34,9 +38,10 @@ const VIEWS = {
     icon: "M8 1.5 14.5 5 8 8.5 1.5 5zM1.5 8 8 11.5 14.5 8M1.5 11 8 14.5l6.5-3.5" },
   networks: { title: "Networks", show: showNetworks, one: showNetwork, isMinor: true,
     icon: "M6 1.5h4v4H6zM1.5 10.5h4v4h-4zM10.5 10.5h4v4h-4zM8 5.5V8M3.5 10.5V8h9v2.5" },
-  namespaces: { get title() { return session.isAdmin ? "Namespaces" : "Account"; },
-    get show() { return session.isAdmin ? showNamespaces : showAccount; }, one: showNamespace,
-    icon: "M11 4.5a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM2.5 14.5a5.5 5 0 0 1 11 0z" },
+  namespaces: { get title() { return session.isAdmin ? "Namespaces" : session.isParent ? "Class" : "Account"; },
+    get show() { return session.managesOthers ? showNamespaces : showAccount; }, one: showNamespace,
+    get icon() { return session.managesOthers ? PEOPLE : PERSON; } },
+  account: { title: "Account", show: showAccount, isMinor: true, get isHidden() { return !session.isParent; }, icon: PERSON },
   events: { title: "Events", show: showEvents, one: showEvents, isMinor: true,
     icon: "M14.5 8a6.5 6.5 0 1 1-13 0 6.5 6.5 0 0 1 13 0zM8 4.5V8l2.5 1.8" },
   cluster: { title: "Status", show: showCluster, one: showNode, isMinor: true,
@@ -58,10 +63,11 @@ function route() {
   const [name, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
   const view = Object.hasOwn(VIEWS, name) && VIEWS[name];
   if (!view || (rest.length > 0 && !view.one)) {
-    const home = session.isAdmin ? "#/cluster" : "#/instances";
+    const home = session.isAdmin ? "#/cluster" : session.isParent ? "#/namespaces" : "#/instances";
     location.replace(name === "artifacts" ? location.hash.replace("artifacts", "images") : home);
     return null;
   }
+  learnRole().then((hasChanged) => hasChanged && route());
   live = new Live();
   frame(name);
   const place = h("div", { class: "view" });
@@ -121,7 +127,7 @@ function leaveView() {
 
 function frame(current) {
   nav.hidden = who.hidden = false;
-  const views = Object.entries(VIEWS);
+  const views = Object.entries(VIEWS).filter(([, { isHidden }]) => !isHidden);
   const entry = ([name, view]) => h("a", { href: `#/${name}`, "aria-current": name === current && "page" }, icon(view.icon), view.title);
   morph(nav, h("ul", null, views.map((one) => h("li", { class: one[1].isMinor && "minor" }, entry(one))),
     h("li", { class: "overflow" }, h("details", { class: "menu" }, h("summary", { "aria-label": "More views" }, icon(DOTS), "More"),

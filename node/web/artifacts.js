@@ -6,8 +6,9 @@ import { action, menu } from "./controls.js";
 import { confirm } from "./dialog.js";
 import { badge, bytes, copyable, facts, h, link, morph, table } from "./dom.js";
 import { eventsOf } from "./events.js";
+import { fullName } from "./list.js";
 import { metadataOf } from "./metadata.js";
-import { session } from "./session.js";
+import { isShared, sharingAction } from "./sharing.js";
 import { labelBlob } from "./snapshots.js";
 
 /** How far the fetch of an artifact is. */
@@ -16,13 +17,6 @@ export function progressOf(artifact) {
   const said = total > 0 ? `${bytes(done)} of ${bytes(total)}` : done > 0 ? `${bytes(done)} so far` : "waiting to begin";
   return h("div", { class: "progress" }, h("span", null, said),
     h("progress", { max: Math.max(total, 1), value: total > 0 ? done : null, "aria-label": `Fetching ${artifact.source_url}` }));
-}
-
-/** Only administrators share, and only what belongs to the namespace system. */
-export function sharingAction({ uuid, name, namespace, shared }, { act }) {
-  return session.isAdmin && namespace === "system" && action(shared ? "Stop sharing" : "Share with everybody", () =>
-    act(() => call("POST", path("artifacts", uuid, shared ? "unshare" : "share")),
-      shared ? `${name} is no longer shared` : `Everybody can use ${name}`));
 }
 
 export function showArtifact(place, tools, ref) {
@@ -34,14 +28,14 @@ export function showArtifact(place, tools, ref) {
   live.watch(() => Promise.all([get(path("artifacts", ref)), managed]), ([artifact, names]) => {
     const isOurs = artifact.state !== "deleted" && names.includes(artifact.namespace);
     const name = artifact.source_url.split(/[?#]/)[0].replace(/.*\/(?=.)/, "");
-    rename(name, badge(artifact.state));
+    rename(fullName({ name, namespace: artifact.namespace }), badge(artifact.state));
     offer(isOurs &&
       [sharingAction({ ...artifact, name }, tools), menu([action("Delete", () => remove(artifact, name), { class: "danger" })])]);
     morph(top, artifact.error_message && h("p", { class: "problem" }, artifact.error_message),
       h("section", { class: "card" }, h("h2", null, "Details"), artifact.state === "initial" && progressOf(artifact),
         facts([["Source", h("span", { class: "line" }, artifact.source_url)], ["Namespace", artifact.namespace],
           ["Kind", artifact.artifact_type], ["Versions that are kept", artifact.max_versions],
-          ["Shared", artifact.shared ? "with all namespaces" : "no"]]),
+          ["Shared", artifact.shared ? "with all namespaces" : isShared(artifact) ? `with the class of ${artifact.namespace}` : "no"]]),
         h("p", { class: "none" }, copyable(artifact.uuid, "the UUID"))),
       versionsOf(artifact, tools), isOurs && metadataOf(tools, ["artifacts", artifact.uuid], artifact));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The status: problems, notices and the latest events. For administrators also the nodes.
 
-import { get } from "./api.js";
+import { get, getAll } from "./api.js";
 import { age, badge, facts, h, link, loading, morph, plural, table } from "./dom.js";
 import { eventList } from "./events.js";
 import { limitsOf } from "./limits.js";
@@ -19,7 +19,7 @@ export function showCluster(place, tools) {
     morph(problems, verdict(status));
     if (showFigures) showFigures(status);
   }, () => {}, STATUS_PERIOD);
-  live.watch(() => get("/events?limit=8"), (found) => morph(events, eventList(found, true)), () => {}, STATUS_PERIOD);
+  live.watch(() => getAll("/events?limit=8"), (found) => morph(events, eventList(found, true)), () => {}, STATUS_PERIOD);
 }
 
 function deviceList(devices) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The form that makes an instance or a group. It needs only a name, and offers the images and networks that are there.
 
-import { call, get, path } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
 import { ask } from "./dialog.js";
 import { button, field, h, morph, tick } from "./dom.js";
 import { imageTiles } from "./image_tiles.js";
@@ -42,12 +42,13 @@ export function createGroup(tools) {
 }
 
 async function create({ say }, form, send) {
-  const lists = ["/networks", "/instances", "/images?all=true", "/auth/namespaces", "/devices"];
-  const [networks, instances, images, spaces, devices] = await Promise.all(lists.map((list) => get(list).catch((error) => {
+  const lists = [getAll("/networks"), getAll("/instances"), get("/images?all=true"), get("/auth/namespaces"), get("/devices")];
+  const [networks, instances, images, all, devices] = await Promise.all(lists.map((list) => list.catch((error) => {
     say(error.message, true);
     return [];
   })));
-  const found = { networks, instances, images, devices, spaces: session.isAdmin ? spaces : [], space: await spaceOf(session.namespace) };
+  const spaces = all.filter((one) => one.name === session.namespace || session.governs(one));
+  const found = { networks, instances, images, devices, spaces, space: await spaceOf(session.namespace) };
   let made = null;
   const done = await ask(form.title, fieldsFor(form, found), "Create", async ({ elements }) => {
     const body = bodyOf(elements);

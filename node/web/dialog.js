@@ -6,15 +6,16 @@ import { button, h, morph, progressBar } from "./dom.js";
 
 /**
  * Asks by a form of `fields`. `submit` is given the form and promises to be done; what it throws is
- * shown in the dialog, which then stays. An error about one of its fields marks that field. True if it was done.
+ * shown in the dialog, which then stays. An error about one of its fields marks that field, and its `details` are shown
+ * below the fields. True if it was done.
  * `submit` also gets a signal that aborts when the dialog closes, and a function that shows a progressBar().
  */
 export function ask(title, fields, verb, submit, danger = false) {
   return new Promise((resolve) => {
     const error = h("p", { class: "error", role: "alert" });
-    const bar = h("div");
+    const [bar, details] = [h("div"), h("div")];
     const doIt = h("button", { class: danger ? "danger" : "main" }, verb);
-    const form = h("form", { onsubmit }, h("h2", { id: "dialog-title" }, title), fields,
+    const form = h("form", { onsubmit }, h("h2", { id: "dialog-title" }, title), fields, details,
       h("footer", null, bar, error, h("p", { class: "actions" }, button("Cancel", () => dialog.close()), doIt)));
     const dialog = h("dialog", { "aria-labelledby": "dialog-title" }, form);
     const closed = new AbortController();
@@ -33,6 +34,7 @@ export function ask(title, fields, verb, submit, danger = false) {
       event.preventDefault();
       doIt.disabled = true;
       morph(error);
+      morph(details);
       for (const control of form.elements) control.removeAttribute("aria-invalid");
       try {
         await submit(form, closed.signal, (...state) => morph(bar, progressBar(...state)));
@@ -42,8 +44,10 @@ export function ask(title, fields, verb, submit, danger = false) {
         if (closed.signal.aborted && problem.name !== "AbortError") say(problem.message, true);
         morph(bar);
         morph(error, problem.message);
+        morph(details, problem.details);
+        details.firstChild?.scrollIntoView();
         doIt.disabled = false;
-        pointTo(problem.field && form.elements.namedItem(problem.field));
+        pointTo(typeof problem.field === "string" ? form.elements.namedItem(problem.field) : problem.field);
       }
     }
   });

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // What happened to an object, by kind and number; the part of other views that tells of theirs, too.
 
-import { get, path } from "./api.js";
+import { get, getAll, path } from "./api.js";
+import { chosenClass, makeClassFilter } from "./classes.js";
 import { field, h, link, loading, morph, table, time } from "./dom.js";
+import { fullName } from "./list.js";
+import { session } from "./session.js";
 
 const TYPES = { audit: "action", mutate: "change", status: "status", usage: "usage", resources: "resources", prune: "cleanup" };
 const LIMITS = [20, 100, 1000];
@@ -11,6 +14,7 @@ const LIMITS = [20, 100, 1000];
 export function eventsOf(live, kind, ref) {
   const place = h("div", null, loading());
   const choose = h("form", { class: "filters", onchange: () => live.refresh(), onsubmit: (event) => event.preventDefault() },
+    !ref && makeClassFilter(live, () => live.refresh()).select,
     !ref && field("Name", "name", { type: "search" }),
     field("Kind", "type", { tag: "select", options: Object.entries({ "": "all", ...TYPES }).map((type) => option(...type)) }),
     field("At most", "limit", { tag: "select", options: LIMITS.map((limit) => option(limit, limit)) }));
@@ -18,7 +22,12 @@ export function eventsOf(live, kind, ref) {
     const query = new URLSearchParams({ limit: choose.elements.limit.value });
     if (choose.elements.type.value) query.set("event_type", choose.elements.type.value);
     if (choose.elements.name?.value.trim()) query.set("name", choose.elements.name.value.trim());
-    return get(`${ref ? path(kind, ref, "events") : "/events"}?${query}`);
+    if (ref) return get(`${path(kind, ref, "events")}?${query}`);
+    const { parent, isOwn } = chosenClass();
+    if (!parent && !isOwn) return getAll(`/events?${query}`);
+    query.set("namespace", parent ?? session.namespace);
+    if (parent) query.set("children", true);
+    return get(`/events?${query}`);
   };
   live.watch(ask, (events) => morph(place, eventList(events, !ref)), () => morph(place, "There are none any more."));
   return h("section", { class: "card events" }, ref && h("h2", null, "Events"), choose, place);
@@ -33,8 +42,8 @@ const actorOf = ({ by = {} }) => (by.key ? `${by.namespace}/${by.key} from ${by.
 // The kind of an event's object -> the view that shows it.
 const VIEWS = { instance: "instances", group: "groups", network: "networks", artifact: "images", namespace: "namespaces" };
 
-function objectOf({ object_type: kind, object, name }) {
-  const text = name || object;
+function objectOf({ object_type: kind, object, name, namespace }) {
+  const text = name && kind !== "namespace" ? fullName({ name, namespace }) : name || object;
   // The event of an interface has the name of its instance.
   const at = kind === "node" ? ["cluster", text] : kind === "interface" ? ["instances", text] : [VIEWS[kind], object];
   return [h("span", { class: "none" }, kind === "artifact" ? "image" : kind), " ", link(text, ...at)];

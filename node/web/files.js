@@ -5,7 +5,7 @@ import { hasReadyAgent } from "./agent.js";
 import { confirm, withProgress } from "./dialog.js";
 import { button, bytes, h, icon, loading, morph, table, time } from "./dom.js";
 import { checkSize, findExisting, getFile, joinPath, listDirectory, MAX_ENTRIES, MAX_FILE_SIZE, putFile } from "./guest_files.js";
-import { firstStep, named } from "./list.js";
+import { firstStep, fullName, named } from "./list.js";
 import { session } from "./session.js";
 
 const ICONS = { directory: "M1.5 3h5L8 5h6.5v8.5h-13z", file: "M3.5 1.5h6l3 3v10h-9zM9.5 1.5v3h3", up: "M8 13V3M3.5 7.5 8 3l4.5 4.5" };
@@ -109,7 +109,7 @@ async function upload(instance, directory, files, { say }) {
 }
 
 function save(instance, directory, entry) {
-  return withProgress(`Download from ${instance.name}`, async (progress) => {
+  return withProgress(`Download from ${fullName(instance)}`, async (progress) => {
     const href = URL.createObjectURL(await getFile(instance, directory, entry, progress));
     h("a", { href, download: entry.name }).click();
     setTimeout(() => URL.revokeObjectURL(href), SAVE_TIME);

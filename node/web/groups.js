@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Groups of instances, and their members.
 
-import { call, get, path } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
+import { forEach } from "./bulk.js";
 import { action, menu } from "./controls.js";
 import { createGroup } from "./create.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, copyable, facts, field, h, link, morph, table } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { imageOf, sizeOf } from "./instances.js";
-import { firstStep, forEach, makeList, nameList, named, namespaceColumn } from "./list.js";
+import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { checkFields, checkInWords, checkRoom, chosenCheck } from "./members.js";
 import { metadataOf } from "./metadata.js";
 import { portLink, publish } from "./ports.js";
@@ -26,7 +27,7 @@ const stateOf = (group) => (group.complete ? "ready" : "changing");
 export function showGroups(place, tools) {
   const create = () => action("Create group", () => createGroup(tools), { class: "main" });
   const show = makeList(place, {
-    noun: "group", key: (one) => one.uuid, name: (one) => one.name,
+    noun: "group", live: tools.live, key: (one) => one.uuid, name: fullName,
     empty: firstStep("No groups yet", "A group keeps a number of equal instances. It replaces one that fails or loses its node.", create()),
     columns: [
       ["Name", (one) => link(one.name, "groups", one.uuid), (one) => one.name],
@@ -40,7 +41,7 @@ export function showGroups(place, tools) {
     actions: (one) => [action("Scale", () => resize(one, tools)), menuItems(one, tools)],
     several: [["Delete", (groups) => remove(groups, tools)]],
   });
-  tools.live.watch(() => get("/groups"), (groups) => {
+  tools.live.watch(() => getAll("/groups"), (groups) => {
     tools.offer(groups.length > 0 && create());
     show(groups);
   });
@@ -49,13 +50,13 @@ export function showGroups(place, tools) {
 function menuItems(group, tools) {
   const replace = async (verb, object, route) =>
     await confirm(verb, object, "Instances are replaced one by one. All data on their disks is lost.",
-    () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Group ${group.name} is being changed`);
+    () => call("POST", path("groups", group.uuid, route))) && tools.changed(`Group ${fullName(group)} is being changed`);
   return [
     action("Publish a port", () => publish(path("groups", group.uuid, "ports"), tools)),
     action("Change the health check", () => changeCheck(group, tools)),
     action("Change the instances", () => change(group, tools), { class: "danger" }),
-    action("Undo the last change", () => replace("Undo", `the last change of ${group.name}`, "undo"), { class: "danger" }),
-    action("Replace all", () => replace("Replace", `all instances of ${group.name}`, "roll"), { class: "danger" }),
+    action("Undo the last change", () => replace("Undo", `the last change of ${fullName(group)}`, "undo"), { class: "danger" }),
+    action("Replace all", () => replace("Replace", `all instances of ${fullName(group)}`, "roll"), { class: "danger" }),
     action("Delete", () => remove([group], tools), { class: "danger" }),
   ];
 }
@@ -65,7 +66,7 @@ export function showGroup(place, tools, ref) {
   const top = h("div");
   morph(place, top, eventsOf(live, "groups", ref));
   live.watch(() => get(path("groups", ref)), (group) => {
-    rename(group.name, badge(stateOf(group)));
+    rename(fullName(group), badge(stateOf(group)));
     offer(action("Scale", () => resize(group, tools), { class: "main" }), menu(menuItems(group, tools)));
     morph(top, group.problem && h("p", { class: "problem" }, group.problem), details(group, tools),
       h("section", { class: "card" }, h("h2", null, "Members"), table("Members", [
@@ -92,14 +93,15 @@ function details(group, { act }) {
 const wholeRequest = ({ name, keep, surge, ready, instance, metadata, published }) =>
   ({ name, keep, surge, ready, instance, metadata, ports: published });
 
-async function changeCheck({ name, uuid, ready }, { changed }) {
-  const done = await ask(`Health check of ${name}`, checkFields(ready), "Save", ({ elements }) =>
+async function changeCheck(group, { changed }) {
+  const { uuid, ready } = group;
+  const done = await ask(`Health check of ${fullName(group)}`, checkFields(ready), "Save", ({ elements }) =>
     call("POST", path("groups", uuid), { ready: chosenCheck(elements, ready) }));
   if (done) changed("The health check is saved");
 }
 
 async function resize(group, { changed }) {
-  const { name, uuid, keep } = group;
+  const [{ uuid, keep }, name] = [group, fullName(group)];
   const number = field("Instances", "keep", { type: "number", min: 0, max: 500, required: true, autofocus: true, value: keep },
     "A smaller number deletes instances with their disks");
   const done = await ask(`How many instances of ${name}?`, number, "Save", async ({ elements }) => {
@@ -111,7 +113,7 @@ async function resize(group, { changed }) {
 }
 
 async function change(group, { changed }) {
-  const { name, uuid, instance } = group;
+  const [{ uuid, instance }, name] = [group, fullName(group)];
   const [first, ...others] = instance.disk;
   const fields = [h("p", null, "They are replaced one by one. All data on their disks is lost."),
     field("Image", "base", { autocomplete: "off", autofocus: true, value: first.base }),

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // This view shows the images that disks can be made from, and the other files that the cluster keeps.
 
-import { call, get, path } from "./api.js";
-import { progressOf, sharingAction } from "./artifacts.js";
+import { call, get, getAll, path } from "./api.js";
+import { progressOf } from "./artifacts.js";
+import { forEach } from "./bulk.js";
 import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, morph, plural, table, tick, time } from "./dom.js";
-import { firstStep, forEach, makeList, nameList, named, snapshotLoss } from "./list.js";
+import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { session } from "./session.js";
+import { isShared, sharingAction } from "./sharing.js";
 import { labelBlob } from "./snapshots.js";
 import { uploadFile } from "./upload.js";
 
@@ -19,6 +21,7 @@ const isOurs = (image) => image.artifact_uuid && image.namespace === session.nam
 const ORIGINS = { label: "named here", upload: "uploaded", snapshot: "a snapshot" };
 const hostOf = (url) => /^https?:\/\/([^/]+)/.exec(url)?.[1];
 const originOf = ({ origin, url }) => hostOf(origin) ?? hostOf(url) ?? (Object.hasOwn(ORIGINS, origin) ? ORIGINS[origin] : origin);
+const sharingOf = (image) => (image.shared ? "Shared" : isShared(image) ? "Shared with the class" : "");
 const usersOf = ({ instances, groups }) =>
   [instances.length > 0 && plural(instances.length, "instance"), groups.length > 0 && plural(groups.length, "group")].filter(Boolean)
     .join(", ");
@@ -37,15 +40,15 @@ export function showImages(place, tools) {
       ["Origin", originOf, originOf],
       ["Size", (one) => h("span", { class: one.size ? "figure" : "none" }, bytes(one.size) || "fetched at first use"), (one) => one.size],
       ["Used by", usersOf, (one) => one.instances.length],
-      ["Shared", (one) => one.shared && h("span", { class: "badge role" }, "Shared"), (one) => (one.shared ? "shared" : "")],
+      ["Shared", (one) => isShared(one) && h("span", { class: "badge role" }, sharingOf(one)), sharingOf],
     ],
     actions: (one) => [action("Create instance", () => createInstance(tools, one.name)),
       one.blob_uuid && action("Give it a name", () => labelBlob(one.blob_uuid, tools)),
-      isOurs(one) && sharingAction({ uuid: one.artifact_uuid, name: one.name, namespace: one.namespace, shared: one.shared }, tools),
+      isOurs(one) && sharingAction({ ...one, uuid: one.artifact_uuid }, tools),
       isOurs(one) && action("Delete", () => remove([one], tools), { class: "danger" })],
     several: [["Delete", (images) => remove(images.filter(isOurs), tools)]],
   });
-  live.watch(() => Promise.all([get("/images?all=true"), get("/artifacts")]), ([images, artifacts]) => {
+  live.watch(() => Promise.all([get("/images?all=true"), getAll("/artifacts")]), ([images, artifacts]) => {
     show(images);
     const rest = artifacts.filter(({ uuid }) => !images.some((one) => one.artifact_uuid === uuid));
     morph(pending, filesOf("Not ready", rest.filter((one) => one.state !== "created")));

@@ -2,13 +2,14 @@
 // One instance: its state and its actions, and a tab for each of its parts.
 
 import { accessTo, bootOf, isBooting } from "./access.js";
-import { get, path } from "./api.js";
+import { get, getAll, path } from "./api.js";
 import { menu } from "./controls.js";
 import { badge, copyable, facts, h, link, loading, memory, morph, table, time } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { filesOf, obstacleToFiles } from "./files.js";
 import { addressesOf, imageOf } from "./instances.js";
 import { interfacesOf, isOnLan } from "./interfaces.js";
+import { fullName } from "./list.js";
 import { metadataOf } from "./metadata.js";
 import { consoleOf, screenOf } from "./output.js";
 import { portLink, publishedPortsOf } from "./ports.js";
@@ -28,7 +29,7 @@ const TABS = {
   overview: { title: "Overview",
     now: ({ instance, fetched, notices, ports }, tools) =>
       [bootOf(instance, fetched, notices), accessTo(instance, tools), details(instance, ports)],
-    once: ({ live }, instance) => [consoleOf(live, instance.uuid), session.mayChange && screenOf(instance.uuid, instance.name)] },
+    once: ({ live }, instance) => [consoleOf(live, instance.uuid), session.mayChange && screenOf(instance.uuid, fullName(instance))] },
   files: { title: "Files", now: ({ instance }) => obstacleToFiles(instance), once: filesOf,
     when: ({ instance }) => !obstacleToFiles(instance) },
   snapshots: { title: "Snapshots", once: snapshotsOf,
@@ -61,10 +62,10 @@ export function showInstance(place, tools, ref, part) {
 
   async function look() {
     const instance = await get(path("instances", ref));
-    const successor = instance.status === "deleted" && (await get("/instances")).find((one) => one.replaces === instance.uuid);
+    const successor = instance.status === "deleted" && (await getAll("/instances")).find((one) => one.replaces === instance.uuid);
     if (successor) followRebuild(instance.uuid, successor.uuid);
     const bases = instance.disk_spec.map((disk) => disk.base?.split("#")[0]);
-    const artifacts = instance.status === "starting" ? await get("/artifacts") : [];
+    const artifacts = instance.status === "starting" ? await getAll("/artifacts") : [];
     // The artifact of a short name has its URL, which the list of images knows.
     const images = artifacts.some((one) => one.state === "initial") ? await get("/images?all=true") : [];
     const urls = [...bases, ...images.filter((one) => bases.includes(one.name)).map((one) => one.url.split("#")[0])];
@@ -76,13 +77,13 @@ export function showInstance(place, tools, ref, part) {
       const status = await get(`/status?namespace=${encodeURIComponent(instance.namespace)}`).catch(() => null);
       notices = status?.notices ?? [];
     }
-    return { instance, fetched, notices, ports, networks: tab === TABS.network ? await get("/networks") : [],
+    return { instance, fetched, notices, ports, networks: tab === TABS.network ? await getAll("/networks") : [],
       password: session.passwords.get(instance.uuid) };
   }
 
   function show(found) {
     const { instance } = found;
-    rename(instance.name, badge(instance.status));
+    rename(fullName(instance), badge(instance.status));
     offer(streamLink("Console", "console", instance, { class: instance.status === "running" ? "button main" : "button" }),
       powerButton(instance, tools), menu([streamLink("Screen", "screen", instance), menuItems(instance, tools)]));
     morph(problem, instance.error_message && h("p", { class: "problem" }, instance.error_message),
@@ -105,7 +106,7 @@ function details(instance, ports) {
     ["Firmware", instance.uefi || instance.machine_type === "virt" ? `UEFI${instance.secure_boot ? ", secure boot" : ""}` : null],
     ["TPM", instance.windows ? "2.0" : null], ["PCI devices", instance.devices.join(", ")],
     ["Will be deleted", time(instance.delete_at)], ["Undo until", time(instance.undo_until)],
-    ["Namespace", session.isAdmin ? link(instance.namespace, "namespaces", instance.namespace) : null],
+    ["Namespace", session.managesOthers ? link(instance.namespace, "namespaces", instance.namespace) : null],
     ["Node", session.isAdmin && instance.node ? link(instance.node, "cluster", instance.node) : instance.node],
     ["Agent", instance.agent_state === "not ready (no contact)" ? null : instance.agent_state],
   ]), h("p", { class: "none" }, copyable(instance.uuid, "the UUID")));

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // All instances.
 
-import { get } from "./api.js";
+import { getAll } from "./api.js";
 import { action } from "./controls.js";
 import { createInstance } from "./create.js";
 import { badge, h, link, memory, plural } from "./dom.js";
-import { firstStep, makeList, namespaceColumn } from "./list.js";
+import { firstStep, fullName, makeList, namespaceColumn } from "./list.js";
 import { actionsForSeveral, menuItems, streamLink } from "./power.js";
 import { session } from "./session.js";
 import { usageColumns, watchAllUsage } from "./usage.js";
 
 export function showInstances(place, tools) {
   const create = () => action("Create instance", () => createInstance(tools), { class: "main" });
-  const show = listInstances(place, tools, namespaceColumn(), firstStep("No instances yet",
+  const show = listInstances(place, tools, firstStep("No instances yet",
     "An instance is a virtual machine. It needs only a name, and you can use it in this browser.", create()));
-  tools.live.watch(() => get("/instances"), (instances) => {
+  tools.live.watch(() => getAll("/instances"), (instances) => {
     tools.offer(instances.length > 0 && create());
     show(instances);
   });
@@ -27,13 +27,13 @@ export const sizeOf = ({ cpus, memory: mib }) => h("span", { class: "figure" }, 
 
 export const addressesOf = ({ interfaces }) => interfaces.flatMap((nic) => [nic.floating, nic.ipv4, nic.ipv6]).filter(Boolean);
 
-/** Returns the function that gives the list its instances. `more` are further columns. */
-export function listInstances(place, tools, more, empty) {
+/** Returns the function that gives the list its instances. */
+export function listInstances(place, tools, empty, { isOfOneNamespace = false } = {}) {
   const columns = [
     ["Name", (one) => link(one.name, "instances", one.uuid), (one) => one.name],
     ["State", (one) => [badge(one.status), one.error_message && h("span", { class: "why", title: one.error_message }, one.error_message)],
       (one) => one.status],
-    ...more,
+    ...isOfOneNamespace ? [] : namespaceColumn(),
     ["Addresses", (one) => addressesOf(one).map((address) => h("span", { class: "line figure" }, address)),
       (one) => addressesOf(one).join(" ")],
     ["Image", (one) => imageOf(one.disk_spec), (one) => imageOf(one.disk_spec), { isMinor: true }],
@@ -42,7 +42,7 @@ export function listInstances(place, tools, more, empty) {
     ...session.isAdmin ? [["Node", (one) => one.node, (one) => one.node]] : [],
   ];
   const show = makeList(place, {
-    noun: "instance", columns, empty, key: (one) => one.uuid, name: (one) => one.name,
+    noun: "instance", live: !isOfOneNamespace && tools.live, columns, empty, key: (one) => one.uuid, name: fullName,
     actions: (one) => [streamLink("Console", "console", one), menuItems(one, tools, true)], several: actionsForSeveral(tools),
   });
   let [instances, usage] = [null, new Map()];

@@ -3,36 +3,24 @@
 
 import { call, get, path } from "./api.js";
 import { ask, inform } from "./dialog.js";
-import { copyButton, copyable, field, h, morph, plural, tick } from "./dom.js";
-import { limitFields, readLimits } from "./limits.js";
+import { copyButton, copyable, field, h, plural, tick } from "./dom.js";
+import { asQuota, checkBudget, leftInWords, limitFields, readLimits } from "./limits.js";
 import { named } from "./list.js";
 import { linkFor } from "./login.js";
-import { readPeople } from "./people.js";
+import { makePreview } from "./people_preview.js";
+import { session } from "./session.js";
 
 const DAY = 86400; // A day has this many seconds.
 const USUAL_QUOTA = { cpus: 2, memory: 2048, disk: 30 };
-
-/** A second person with the name of a namespace would get the machines of the first. */
-function checkAreNew(people, spaces) {
-  if (people.length === 0) throw new Error("Enter at least one name.");
-  for (const [index, { person, name }] of people.entries()) {
-    if (!name) throw new Error(`Write "${person}" in Latin letters.`);
-    if (people.findIndex((other) => other.name === name) < index) {
-      throw new Error(`Two people would share the namespace ${name}. Change one name.`);
-    }
-    if (spaces.some((space) => space.name === name)) {
-      throw new Error(`The namespace ${name} exists already. Change the name, or choose "New link" in its menu.`);
-    }
-  }
-}
+const USUAL_IF_BUDGETED = { instances: 2, addresses: 0, networks: 1 };
 
 const daysField = () => field("Days until the link expires", "days", { type: "number", min: 1, placeholder: "never" });
 
-/** With `limits`, the namespace must be new. */
-async function invite(name, { days, read_only: readOnly }, limits) {
+/** With `limits` in `more`, the namespace must be new. */
+async function invite(name, { days, read_only: readOnly }, more) {
   try {
     const { key, public_url: publicUrl } = await call("POST", path("auth", "namespaces", name, "invitations"),
-      { read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null, limits });
+      { read_only: readOnly?.checked, expires_in: Number(days.value) * DAY || null, ...more });
     return { name, url: linkFor(name, key, publicUrl) };
   } catch (error) {
     return { name, failure: error.message };
@@ -42,41 +30,46 @@ async function invite(name, { days, read_only: readOnly }, limits) {
 /** After Cancel, it still shows the links that exist already. */
 async function inviteEach(people, inviteOne, signal, report) {
   const invited = [];
-  for (const { name } of people) {
+  for (const { name, person } of people) {
     if (signal.aborted) break;
     report("Inviting", invited.length, people.length, String);
-    invited.push(await inviteOne(name));
+    invited.push({ person, ...await inviteOne(name) });
   }
   if (invited.length > 0) showLinks(invited);
   return invited;
 }
 
+/** A row for a spreadsheet. */
+const rowOf = ({ name, url, person }) => `${[name, url, person?.replace(/\s+/g, " ")].filter(Boolean).join("\t")}\n`;
+
 function showLinks(invited) {
   const made = invited.filter((one) => one.url);
-  inform(plural(made.length, "invitation"), [
+  inform(plural(made.length, "invitation") + (made.length < invited.length ? `, ${invited.length - made.length} failed` : ""), [
     h("p", null, "Send each link as you would send a password. The page cannot show them again."),
-    h("dl", { class: "links" }, invited.map(({ name, url, failure }) => [h("dt", null, name),
+    h("dl", { class: "links" }, invited.map(({ name, person, url, failure }) => [
+      h("dt", null, h("strong", null, name), person && h("span", { class: "none" }, ` ${person}`)),
       h("dd", null, url ? copyable(url, `the link of ${name}`) : h("span", { class: "why" }, failure))])),
-  ], made.length > 1 && copyButton("Copy all", made.map(({ name, url }) => `${name}\t${url}\n`).join("")));
+  ], made.length > 1 && copyButton("Copy all", made.map(rowOf).join("")));
 }
 
-/** Returns the names of the new namespaces. */
-export async function invitePeople() {
+/** Invites people as children of the namespace `parent`, if that is given. Returns the names of the new namespaces. */
+export async function invitePeople(parent) {
+  const readParent = () => (parent ? get(path("auth", "namespaces", parent)) : {});
+  const [spaces, manager] = await Promise.all([get("/auth/namespaces"), readParent()]);
+  const budget = manager.effective_budget ?? {};
+  const quota = { ...USUAL_QUOTA, ...Object.fromEntries(Object.entries(USUAL_IF_BUDGETED).filter(([name]) => name in budget)) };
+  const preview = makePreview(parent ? `${parent}.` : "", spaces.map(({ name }) => name));
   let invited = [];
-  const preview = h("p", { class: "hint" });
-  const oninput = ({ target }) => {
-    const { people, leftOut } = readPeople(target.value);
-    morph(preview, people.length > 0 && `${plural(people.length, "namespace")}: ${people.map(({ name }) => name || "?").join(", ")}`,
-      leftOut.length > 0 && `. Left out: ${leftOut.join(" | ")}`);
-  };
-  await ask("Invite people", [
-    field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true, oninput },
-      "One person on each line, or the rows of a spreadsheet"), preview,
-    h("fieldset", null, h("legend", null, "Quota of each"), limitFields(USUAL_QUOTA)), daysField(),
+  await ask(parent ? `Invite people to ${parent}` : "Invite people", [
+    field("Names or email addresses", "people", { tag: "textarea", rows: 4, required: true, autofocus: true,
+      oninput: ({ target }) => preview.show(target.value) }, "One person on each line, or the rows of a spreadsheet"), preview.element,
+    h("fieldset", null, h("legend", null, "Quota of each"), limitFields(quota, budget),
+      h("p", { class: "hint" }, leftInWords(asQuota(manager), "budget"))), daysField(),
   ], "Invite", async ({ elements }, ...progress) => {
-    const { people } = readPeople(elements.people.value);
-    checkAreNew(people, await get("/auth/namespaces"));
-    invited = await inviteEach(people, (name) => invite(name, elements, readLimits(elements)), ...progress);
+    const [people, limits] = [preview.chosen(), readLimits(elements)];
+    checkBudget(await readParent(), limits, people.length);
+    const more = { limits, parent: session.isAdmin ? parent : undefined };
+    invited = await inviteEach(people, (name) => invite(name, elements, more), ...progress);
   });
   return invited.filter((one) => one.url).map((one) => one.name);
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The quota of a namespace: what it may take in all, and what it takes.
+// The quota of a namespace: what it may take in all, and what it takes. And its budget, from which it gives quotas to its children.
 
 import { call, path } from "./api.js";
+import { forEach } from "./bulk.js";
 import { ask } from "./dialog.js";
 import { field, h, memory, plural, share } from "./dom.js";
-import { forEach, nameList, named } from "./list.js";
+import { nameList, named } from "./list.js";
+import { session } from "./session.js";
 import { readSize, sizeField } from "./sizes.js";
 
 // `write` gives an amount its unit, and `say` makes it a part of a sentence.
@@ -16,9 +18,15 @@ const LIMITED = {
   addresses: { label: "Floating addresses", say: (count) => `${count} floating ${count === 1 ? "address" : "addresses"}` },
   networks: { label: "Networks", say: (count) => plural(count, "network") },
   devices: { label: "PCI devices", unset: "none", say: (count) => plural(count, "PCI device") },
+  namespaces: { label: "Namespaces", say: (count) => plural(count, "namespace") },
 };
+const COMMON = ["cpus", "memory", "disk", "instances", "addresses", "networks"];
+const IN_BUDGET = [...COMMON, "namespaces"];
 
 const limitedIn = ({ limits = {}, used }) => Object.keys(LIMITED).filter((name) => used && name in limits);
+
+/** The functions for a quota also take this view of a budget. */
+export const asQuota = ({ effective_budget: limits, assigned: used }) => ({ limits, used });
 
 /** A meter for each limit, or nothing if there is none. */
 export function limitsOf(space) {
@@ -26,33 +34,65 @@ export function limitsOf(space) {
   return meters.length > 0 && h("div", { class: "shares" }, meters);
 }
 
+/** Returns a card with the budget, if `space` has one. */
+export const budgetOf = (space, control) => space.effective_budget && h("section", { class: "card", key: "budget" },
+  h("h2", null, "Budget of the class"), control, limitsOf(asQuota(space)),
+  h("p", { class: "none" }, "Each namespace counts with its quota, or with its use if that is larger."));
+
 /** What is left of each limit. */
 export const leftOf = (space) =>
   Object.fromEntries(limitedIn(space).map((name) => [name, Math.max(space.limits[name] - space.used[name], 0)]));
 
-export function leftInWords(space) {
+export function leftInWords(space, of = "quota") {
   const amounts = Object.entries(leftOf(space)).map(([name, amount]) => LIMITED[name].say(amount));
-  return amounts.length > 0 && `Left of the quota: ${amounts.join(", ")}`;
+  return amounts.length > 0 && `Left of the ${of}: ${amounts.join(", ")}`;
 }
 
-/** The fields of a quota, with these `limits`. */
-export function limitFields(limits) {
-  return h("div", { class: "row thirds" }, Object.entries(LIMITED).map(([name, { label, unit, unset = "no limit" }]) =>
-    (unit ? sizeField(label, name, unit, { value: limits[name], placeholder: unset })
-      : field(label, name, { type: "number", min: 0, value: limits[name], placeholder: unset }))));
+/** Throws unless the budget of `parent` has room for `count` new children with these `limits`, so that no class is half invited. */
+export function checkBudget(parent, limits, count) {
+  for (const [name, left] of Object.entries(leftOf(asQuota(parent)))) {
+    const { say } = LIMITED[name];
+    const needed = count * (name === "namespaces" ? 1 : limits[name]);
+    if (needed > left) throw Object.assign(new Error(`This needs ${say(needed)}, but the budget has ${say(left)} left.`), { field: name });
+  }
 }
 
-/** Returns the quota in the `elements` of a form. */
+/** The fields of the resources with these `names`. A child must have a limit for each resource in the `budget`. */
+function fieldsOf(names, limits, budget = {}) {
+  return h("div", { class: "row thirds" }, names.map((name) => {
+    const { label, unit, unset = "no limit" } = LIMITED[name];
+    const props = { value: limits[name], required: name in budget, placeholder: !(name in budget) && unset };
+    return unit ? sizeField(label, name, unit, props) : field(label, name, { type: "number", min: 0, ...props });
+  }));
+}
+
+/** The fields of a quota, with these `limits`. Only administrators give devices. */
+export const limitFields = (limits, budget) => fieldsOf(session.isAdmin ? [...COMMON, "devices"] : COMMON, limits, budget);
+
+/** Returns the quota or the budget in the `elements` of a form. */
 export function readLimits(elements) {
   const readCount = ({ value }) => (value === "" ? null : Number(value));
-  return Object.fromEntries(Object.entries(LIMITED).map(([name, { unit }]) => [name, (unit ? readSize : readCount)(elements[name])]));
+  return Object.fromEntries(Object.entries(LIMITED).filter(([name]) => elements[name])
+    .map(([name, { unit }]) => [name, (unit ? readSize : readCount)(elements[name])]));
 }
 
 /** Asks for one quota for each of the `spaces`. */
 export async function askLimits(spaces, { changed }) {
   const done = await ask(`Quota of ${named(spaces, "namespace")}`,
     [h("p", null, nameList(spaces), "A smaller quota deletes nothing."), limitFields(spaces[0].limits)], "Save",
-    (form, ...progress) => forEach(spaces, ({ name }) =>
-      call("PUT", path("auth", "namespaces", name, "limits"), readLimits(form.elements)))(form, ...progress));
+    (form, ...progress) => {
+      const limits = readLimits(form.elements);
+      return forEach(spaces, ({ name }) => call("PUT", path("auth", "namespaces", name, "limits"), limits))(form, ...progress);
+    });
   if (done) changed("The quota is saved");
+}
+
+export async function askBudget({ name, budget }, { changed }) {
+  const done = await ask(`Budget of ${name}`, [
+    h("p", null, `With a budget, ${name} can invite a class, and use and delete everything in its namespaces. `,
+      "Their quotas together must fit the budget."),
+    fieldsOf(IN_BUDGET, budget ?? {}),
+    h("p", { class: "hint" }, `Where a field is empty, the quota of ${name} is the budget. Empty all fields to take the budget away.`),
+  ], "Save", ({ elements }) => call("PUT", path("auth", "namespaces", name, "budget"), readLimits(elements)));
+  if (done) changed("The budget is saved");
 }

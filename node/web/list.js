@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // This module draws the list of a view, with a filter, sorting, and actions for several rows.
 
+import { makeClassFilter } from "./classes.js";
 import { action, menu } from "./controls.js";
 import { button, h, loading, morph, plural, unseen } from "./dom.js";
 import { session } from "./session.js";
@@ -8,6 +9,7 @@ import { session } from "./session.js";
 const PAGE = 100; // A page has this many rows.
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const MIN_UUID_PREFIX = 8;
+const MAX_BESIDE_FILTER = 4; // buttons
 const order = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /**
@@ -16,16 +18,21 @@ const order = new Intl.Collator(undefined, { numeric: true }).compare;
  * A fourth entry { isMeasured: true } keeps a column out of that search, and sorts its highest figure first.
  * With { isMinor: true }, a narrow table leaves the column out.
  * `key` and `name` are those of an item. `empty` is shown if there is none. `actions` returns the menu of an item.
- * `several` are [text, function of the chosen items].
+ * `several` are [text, function of the chosen items]. With `live`, it has the filter for classes, which goes by `namespaceOf` an item.
  */
-export function makeList(place, { noun, columns, key, name, empty, actions = () => [], several = [] }) {
+export function makeList(place, options) {
+  const { noun, columns, key, name, empty, actions = () => [], several = [], live } = options;
+  const { namespaceOf = (item) => ({ name: item.namespace }) } = options;
+  const classes = live ? makeClassFilter(live, () => all && draw()) : null;
   const count = h("span", { class: "none", role: "status" });
-  const [bar, rows] = [h("div", { class: "actions chosen" }), h("div", null, loading())];
-  const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`, oninput: draw });
-  const top = h("div", { class: "tools", hidden: true }, filter, count, bar);
   const mayChoose = several.length > 0 && session.mayChange;
+  // Many buttons have a line of their own from the start, so that the first tick does not move the rows.
+  const bar = h("div", { class: mayChoose && several.length > MAX_BESIDE_FILTER ? "actions chosen wide" : "actions chosen" });
+  const rows = h("div", null, loading());
+  const filter = h("input", { type: "search", name: "filter", placeholder: "Filter", "aria-label": `Filter the ${noun}s`, oninput: draw });
+  const top = h("div", { class: "tools", hidden: true }, classes?.select, filter, count, bar);
   let chosen = new Set();
-  let all = [];
+  let all = null;
   let sorting = { column: columns[0], sign: 1 };
   let most = PAGE;
   morph(place, top, rows);
@@ -40,7 +47,8 @@ export function makeList(place, { noun, columns, key, name, empty, actions = () 
     const searched = columns.filter(([, , , kind]) => !kind?.isMeasured);
     const textOf = (item) => [key(item), ...searched.map(([, , value]) => value?.(item))].join(" ").toLowerCase();
     const [, , value] = sorting.column;
-    return all.filter((item) => words.every((word) => hasWord(textOf(item), word))).sort((one, other) =>
+    const matches = (item) => (classes?.includes(namespaceOf(item)) ?? true) && words.every((word) => hasWord(textOf(item), word));
+    return all.filter(matches).sort((one, other) =>
       sorting.sign * order(value(one) ?? "", value(other) ?? "") || order(name(one), name(other)));
   }
 
@@ -104,11 +112,11 @@ function hasWord(text, word) {
 /** Returns what an empty list shows: a title, a sentence, and the first step. */
 export const firstStep = (title, text, step) => h("div", { class: "card empty" }, h("h2", null, title), h("p", null, text), step);
 
-/** Returns the column that only administrators need. */
-export const namespaceColumn = () => (session.isAdmin ? [["Namespace", (one) => one.namespace, (one) => one.namespace]] : []);
+/** Returns the column that only administrators and teachers need. */
+export const namespaceColumn = () => (session.managesOthers ? [["Namespace", (one) => one.namespace, (one) => one.namespace]] : []);
 
 /** In a class, many machines have the same name, so one in another namespace is shown as "ann/web1". */
-const fullName = ({ name, namespace }) => (namespace && namespace !== session.namespace ? `${namespace}/${name}` : name);
+export const fullName = ({ name, namespace }) => (namespace && namespace !== session.namespace ? `${namespace}/${name}` : name);
 
 /** Returns "web1", "web1 and db", or "5 instances". */
 export function named(items, noun) {
@@ -121,25 +129,3 @@ export const nameList = (items) => items.length > 2 && h("strong", { class: "lin
 /** Returns a line that names the snapshots that a deletion includes. */
 export const snapshotLoss = (snapshots) => snapshots.length > 0 && h("span", { class: "line" }, "These snapshots are deleted: ",
   snapshots.map(({ namespace, instance_name: instance, name }) => fullName({ namespace, name: `${instance}/${name}` })).join(", "));
-
-/**
- * Returns a `submit` for ask() that does `change` to each of the `items`, and then throws an error that names the failures.
- * If it is called again, it repeats only these. After Cancel, it begins no further item, and its error says what was done.
- */
-export function forEach(items, change) {
-  const done = new Set();
-  return async (_form, signal, report) => {
-    const failures = [];
-    for (const item of items.filter((one) => !done.has(one))) {
-      if (signal?.aborted) break;
-      if (items.length > 1) report?.("Done", done.size, items.length, String);
-      await change(item).then(() => done.add(item),
-        ({ message }) => failures.push(items.length > 1 ? `${fullName(item)}: ${message}` : message));
-    }
-    const reasons = failures.slice(0, 3).join("; ");
-    if (signal?.aborted) {
-      throw new Error(`Cancelled after ${done.size} of ${items.length}. Done: ${[...done].map(fullName).join(", ") || "none"}. ${reasons}`);
-    }
-    if (failures.length > 0) throw new Error(`${items.length > 1 ? `${failures.length} of ${items.length} failed. ` : ""}${reasons}`);
-  };
-}

@@ -1,58 +1,75 @@
 // SPDX-License-Identifier: Apache-2.0
-// All namespaces with their quotas, for administrators.
+// The namespaces with their quotas: all of them for an administrator, and her class for a teacher.
 
-import { call, get, path, sleep } from "./api.js";
+import { call, get, getAll, path, sleep } from "./api.js";
+import { forEach } from "./bulk.js";
+import { chosenClass } from "./classes.js";
 import { action } from "./controls.js";
 import { createForEach } from "./create_each.js";
 import { ask, confirm } from "./dialog.js";
-import { field, h, link, plural } from "./dom.js";
+import { field, h, link, morph, plural } from "./dom.js";
 import { askNewLinks, invitePeople } from "./invite.js";
-import { askLimits, limitsOf } from "./limits.js";
-import { forEach, makeList, nameList, named, snapshotLoss } from "./list.js";
+import { askBudget, askLimits, budgetOf, limitsOf } from "./limits.js";
+import { firstStep, makeList, nameList, named, snapshotLoss } from "./list.js";
 import { session } from "./session.js";
 
 const PERIOD = 5000; // Each namespace with a quota takes a call.
 const ATTEMPTS = 60;
 
+/** The namespace whose class is shown, and gets the invited people. */
+const shownParent = () => (session.isAdmin ? chosenClass().parent : session.namespace);
+const mayInvite = () => session.managesKeysOf({ parent: session.isParent && session.namespace });
+
 export function showNamespaces(place, tools) {
-  const { live, offer } = tools;
+  const { live, offer, say } = tools;
+  const [budget, list] = [h("div"), h("div")];
   let invited = []; // The list selects them as soon as it has them all.
-  offer(action("Create namespace", () => create(tools)),
-    session.managesKeys && action("Invite people", invite, { class: "main" }));
-  const show = makeList(place, {
+  morph(place, budget, list);
+  offer(session.isAdmin && action("Create namespace", () => create(tools)),
+    mayInvite() && action("Invite people", invite, { class: "main" }));
+  const show = makeList(list, {
     noun: "namespace", key: (one) => one.name, name: (one) => one.name, actions: (one) => namespaceActions(one, tools),
+    live: session.isAdmin && live, namespaceOf: (one) => one,
+    empty: firstStep("Nobody is in your class yet", "Each person that you invite gets a namespace, a quota from your budget, and a link."),
     columns: [
-      ["Name", (one) => link(one.name, "namespaces", one.name), (one) => one.name],
+      ["Name", (one) => [link(one.name, "namespaces", one.name), one.budget && [" ", h("span", { class: "badge role" }, "Has a budget")]],
+        (one) => one.name],
       ["Instances", (one) => one.instances, (one) => one.instances],
       ["Keys", (one) => one.keys.length, (one) => one.keys.length],
       ["Quota", (one) => limitsOf(one) || h("span", { class: "none" }, "no quota")],
     ],
     several: actionsForSeveral(tools),
   });
-  live.watch(async () => ({ spaces: await look(), invited }), ({ spaces }) => {
+  list.addEventListener("change", ({ target }) => target.name === "class" && live.refresh());
+  live.watch(async () => ({ spaces: await look(), invited, parent: shownParent() }), ({ spaces, parent }) => {
     const hasInvited = invited.length > 0 && invited.every((name) => spaces.some((one) => one.name === name));
-    show(spaces, hasInvited && invited.splice(0));
+    morph(budget, budgetOf(spaces.find(({ name }) => name === parent) ?? {}));
+    show(spaces.filter((one) => session.governs(one)), hasInvited && invited.splice(0));
   }, undefined, PERIOD);
 
   async function invite() {
-    invited = await invitePeople();
+    invited = await invitePeople(shownParent()).catch((error) => {
+      say(error.message, true);
+      return [];
+    });
     live.refresh();
   }
+}
 
-  // Only the answer about a single namespace says what is used.
-  async function look() {
-    const [spaces, instances] = await Promise.all([get("/auth/namespaces"), get("/instances")]);
-    return Promise.all(spaces.map(async (space) => ({
-      ...Object.keys(space.limits).length > 0 ? await get(path("auth", "namespaces", space.name)) : space,
-      instances: instances.filter((one) => one.namespace === space.name).length,
-    })));
-  }
+/** Only the answer about a single namespace says what is used. That namespace may have been deleted meanwhile. */
+async function look() {
+  const [spaces, instances] = await Promise.all([get("/auth/namespaces"), getAll("/instances")]);
+  const withUse = (space) => get(path("auth", "namespaces", space.name)).catch(() => space);
+  return Promise.all(spaces.map(async (space) => ({
+    ...space.budget || Object.keys(space.limits).length > 0 ? await withUse(space) : space,
+    instances: instances.filter((one) => one.namespace === space.name).length,
+  })));
 }
 
 /** "Select all" includes the namespace system, which must not get the quota of a class. */
 function actionsForSeveral(tools) {
   const actions = [["Create instances", createForEach], ["Set quota", askLimits],
-    ...session.managesKeys ? [["New links", askNewLinks], ["Delete", remove]] : []];
+    ...mayInvite() ? [["New links", askNewLinks], ["Delete", remove]] : []];
   return actions.map(([text, run]) => [text, (spaces) => {
     const others = spaces.filter(({ name }) => name !== "system");
     return others.length > 0 ? run(others, tools) : tools.say("Use the menu of the namespace system for that");
@@ -61,10 +78,12 @@ function actionsForSeveral(tools) {
 
 /** The items of the menu of a namespace. */
 export function namespaceActions(space, tools) {
+  const isTenant = space.name !== "system";
   return [
-    session.managesKeys && action("New link", () => askNewLinks([space], tools)),
-    session.isAdmin && action("Set quota", () => askLimits([space], tools)),
-    session.isAdmin && session.managesKeys && space.name !== "system" &&
+    session.managesKeysOf(space) && action("New link", () => askNewLinks([space], tools)),
+    session.governs(space) && action("Set quota", () => askLimits([space], tools)),
+    session.isAdmin && isTenant && !space.parent && action("Delegate a budget", () => askBudget(space, tools)),
+    session.governs(space) && session.managesKeysOf(space) && isTenant &&
       action("Delete", () => remove([space], tools), { class: "danger" }),
   ];
 }
@@ -88,13 +107,14 @@ async function removeOne({ name }) {
 
 async function remove(spaces, { changed }) {
   const names = named(spaces, "namespace");
-  const contentOf = async (route) => (await get(route)).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
+  const contentOf = async (route) => (await getAll(route)).filter(({ namespace }) => spaces.some(({ name }) => name === namespace));
   const [instances, snapshots] = await Promise.all(["/instances", "/named-snapshots"].map(contentOf));
   const done = await confirm("Delete", spaces.length > 1 ? names : `namespace ${names}`,
     [nameList(spaces),
       `This deletes ${plural(instances.length, "instance")} with all data on the disks, and all groups, networks, images and keys. `,
       "It cannot be undone.", snapshotLoss(snapshots)],
-    forEach(spaces, removeOne));
+    // A parent can be deleted only after its children.
+    forEach(spaces.toSorted((one, other) => !one.parent - !other.parent), removeOne));
   if (!done) return;
   changed(`Deleted ${names}`);
   location.hash = "#/namespaces";

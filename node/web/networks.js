@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Virtual networks, and who has which address in them.
 
-import { call, get, path } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
+import { forEach } from "./bulk.js";
 import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { dnsRecordsOf } from "./dns.js";
 import { badge, copyable, facts, field, h, link, morph, table, tick } from "./dom.js";
 import { eventsOf } from "./events.js";
-import { firstStep, forEach, makeList, nameList, named, namespaceColumn } from "./list.js";
+import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { metadataOf } from "./metadata.js";
 import { session } from "./session.js";
 
@@ -26,7 +27,7 @@ const users = (network) =>
 export function showNetworks(place, tools) {
   const create = () => action("Create network", () => createNetwork(tools), { class: "main" });
   const show = makeList(place, {
-    noun: "network", key: (one) => one.uuid, name: (one) => one.name,
+    noun: "network", live: tools.live, key: (one) => one.uuid, name: fullName,
     empty: firstStep("No networks yet", "Your first instance gets a network by itself. Create others to keep instances apart.", create()),
     columns: [
       ["Name", (one) => link(one.name, "networks", one.uuid), (one) => one.name],
@@ -38,7 +39,7 @@ export function showNetworks(place, tools) {
     actions: (one) => menuItems(one, tools),
     several: [["Delete", (networks) => remove(networks.filter(mayDelete), tools)]],
   });
-  tools.live.watch(() => get("/networks"), (networks) => {
+  tools.live.watch(() => getAll("/networks"), (networks) => {
     tools.offer(session.isAdmin && action("Create LAN network", () => createLan(tools)), networks.length > 0 && create());
     show(networks);
   });
@@ -95,7 +96,7 @@ function reachOf({ reach }) {
 }
 
 function menuItems(network, tools) {
-  const changeReach = async () => await ask(`What ${network.name} may reach`, reachField(network.reach), "Change",
+  const changeReach = async () => await ask(`What ${fullName(network)} may reach`, reachField(network.reach), "Change",
     ({ elements }) => call("PUT", path("networks", network.uuid, "reach"), { reach: reachOf(elements) })) &&
       tools.changed("The reach is saved");
   return [network.provide_nat && action("Change reach", changeReach),
@@ -107,7 +108,7 @@ export function showNetwork(place, tools, ref) {
   const [top, who, names, notes] = [h("div"), h("div"), h("div"), h("div")];
   morph(place, top, who, names, notes, eventsOf(live, "networks", ref));
   live.watch(() => get(path("networks", ref)), (network) => {
-    rename(network.name, badge(network.state));
+    rename(fullName(network), badge(network.state));
     offer(network.state === "delete-wait" && mayManage(network) && action("Keep this network", () => act(
       () => call("POST", path("networks", network.uuid, "undelete")), `Network ${network.name} is kept`), { class: "main" }),
     menu(menuItems(network, tools)));
@@ -123,8 +124,8 @@ export function showNetwork(place, tools, ref) {
       h("p", { class: "none" }, copyable(network.uuid, "the UUID"))));
     morph(notes, metadataOf(tools, ["networks", network.uuid], network));
   }, (error) => morph(place, h("p", { class: "problem" }, error.message)));
-  const asks = [path("networks", ref, "addresses"), path("networks", ref, "interfaces"), "/instances"];
-  live.watch(() => Promise.all(asks.map((one) => get(one))), (found) => morph(who, addressesOf(...found)), () => morph(who));
+  const look = () => Promise.all([get(path("networks", ref, "addresses")), get(path("networks", ref, "interfaces")), getAll("/instances")]);
+  live.watch(look, (found) => morph(who, addressesOf(...found)), () => morph(who));
 }
 
 function addressesOf(addresses, interfaces, instances) {

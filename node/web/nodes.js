@@ -7,7 +7,7 @@ import { badge, bytes, facts, h, link, loading, morph, share } from "./dom.js";
 import { eventsOf } from "./events.js";
 import { makeList } from "./list.js";
 import { askToDelete, contentsOf, whatIsLeft } from "./node_removal.js";
-import { percentColumn, usageGraphs } from "./usage.js";
+import { percent, percentColumn, usageGraphs } from "./usage.js";
 
 export const STATUS_PERIOD = 5000; // Each request for the status asks all nodes.
 
@@ -79,7 +79,7 @@ function details(node, figures) {
   const latency = node.gossip?.round_trip_ms;
   return h("section", { class: "card" }, h("h2", null, "Details"), capacityOf([node]), facts([
     ["Address", node.ip], ["Instances", node.gossip?.instances],
-    ["Load", figures.host_cpus && `${figures.host_load.toFixed(1)} of ${figures.host_cpus}`],
+    ["CPUs", figures.host_cpus], ["CPU load", figures.host_cpus && percent(figures.host_load / figures.host_cpus)],
     ["Free memory", bytes(figures.host_memory_available_bytes)], ["Free disk space", bytes(figures.storage_free_bytes)],
     ["Architecture", node.architecture], ["Virtualization", { qemu: "emulated", kvm: "KVM" }[node.virt_type]],
     ["Release", node.release], ["Latency", latency == null ? null : `${latency.toFixed(2)} ms`],

@@ -5,9 +5,11 @@ import { awaitOperation } from "./agent.js";
 import { call, path } from "./api.js";
 import { ask, inform } from "./dialog.js";
 import { copyable, facts, h } from "./dom.js";
+import { fullName } from "./list.js";
 import { session } from "./session.js";
 
-export async function askNewPassword({ uuid, name, login }, { changed }) {
+export async function askNewPassword(instance, { changed }) {
+  const [{ uuid, login }, name] = [instance, fullName(instance)];
   const user = login?.user ?? "its user";
   const effect = h("p", null, `You get a password for ${user}. An earlier one stops working.`);
   let password = "";

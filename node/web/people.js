@@ -82,7 +82,13 @@ function nameIn({ cells, filled }, titles) {
   return [titled, filled.filter((cell) => /\p{L}/u.test(cell)), filled].find((some) => some.length > 0).join(" ");
 }
 
-/** Returns the `people`, each with the `name` of their namespace, and the lines that are `leftOut`. */
+/** Of "Иван 2", only the digit would be left, so its `name` is empty. */
+function withName(person) {
+  const name = namespaceFor(person);
+  return { person, name: /\p{L}/u.test(person.split("@")[0]) && !/[a-z]/.test(name) ? "" : name };
+}
+
+/** Returns the `people`, and the lines that are `leftOut`. Each is a `person` with the `name` of a namespace. */
 export function readPeople(text) {
   // A cell in quotes may have several lines.
   const lines = text.replace(/^\ufeff?(sep=.)?/, "")
@@ -94,6 +100,5 @@ export function readPeople(text) {
     if (titles.length > 1 && haveOneShape(row, heading)) return row.addresses?.[0] ?? nameIn(row, titles);
     return titles.length > 1 || isOnePerson(row, rows) ? row.addresses ?? nameIn(row, titles) : listedIn(row);
   });
-  return { people: people.map((person) => ({ person, name: namespaceFor(person) })),
-    leftOut: all.filter((row) => !rows.includes(row)).map(({ line }) => line) };
+  return { people: people.map(withName), leftOut: all.filter((row) => !rows.includes(row)).map(({ line }) => withName(line)) };
 }

@@ -2,21 +2,28 @@
 // These actions apply to one instance in its view or its row, or to several in a list.
 
 import { hasReadyAgent } from "./agent.js";
-import { call, path } from "./api.js";
+import { call, getAll, path } from "./api.js";
+import { forEach, showResults } from "./bulk.js";
 import { action } from "./controls.js";
-import { ask, confirm } from "./dialog.js";
+import { ask, confirm, withProgress } from "./dialog.js";
 import { field, h, link } from "./dom.js";
-import { forEach, nameList, named } from "./list.js";
+import { askUpload } from "./hand_out.js";
+import { fullName, nameList, named } from "./list.js";
 import { askNewPassword } from "./password.js";
 import { askRebuild, askUndo } from "./rebuild.js";
 import { session } from "./session.js";
+import { askSnapshots, SNAPSHOT_STATES } from "./snapshots.js";
 
 const UNSAVED = "Data that the guest has not written to its disks yet is lost.";
 const isBuilt = (one) => one.power_state !== "initial" && !["deleting", "deleted"].includes(one.status);
 const isOn = (one) => ["running", "paused"].includes(one.status);
 const isReplaceable = (one) => !one.group_uuid && !["starting", "deleting", "deleted"].includes(one.status);
 
-// `fits` says which instances can take the action. An action with a `loss` asks first, and a `question` makes its own calls.
+/** Makes showResults() follow the instances, or those that have replaced them. */
+export const INSTANCE_STATES = { look: () => getAll("/instances"), isOf: ({ uuid }, { item, made }) => uuid === (made?.uuid ?? item.uuid) };
+
+// `fits` says which instances can take the action, and `needs` says so in words where the state does not. An action with a
+// `loss` asks first. A `question` makes its own calls, and returns the results of forEach(). `states` are for showResults().
 const ACTIONS = {
   start: { text: "Start", verb: "poweron", done: "Starting", fits: (one) => isBuilt(one) && !isOn(one) },
   stop: { text: "Shut down", verb: "poweroffsoft", done: "Shutting down", fits: (one) => one.status === "running" },
@@ -26,22 +33,39 @@ const ACTIONS = {
   off: { text: "Power off", verb: "poweroff", done: "Powered off", fits: isOn, loss: `This is like pulling the plug. ${UNSAVED}` },
   reset: { text: "Force a reboot", verb: "reboothard", done: "Rebooting", fits: (one) => one.status === "running",
     loss: `This is like pressing the reset button. ${UNSAVED}` },
-  rebuild: { text: "Rebuild", done: "Rebuilding", fits: isReplaceable, question: askRebuild },
+  rebuild: { text: "Rebuild", done: "Rebuilding", fits: isReplaceable, question: askRebuild,
+    needs: "an instance that is built, and in no group" },
+  snapshot: { text: "Snapshot", done: "Taking a snapshot of", fits: isBuilt, question: askSnapshots, states: SNAPSHOT_STATES },
+  upload: { text: "Upload", done: "Uploaded to", fits: (one) => hasReadyAgent(one) && !one.windows, question: askUpload,
+    needs: "a running Linux guest with the agent", states: {} },
   undo: { text: "Undo the rebuild", done: "Bringing back", fits: (one) => isReplaceable(one) && one.undo_until, question: askUndo },
   remove: { text: "Delete", done: "Deleting", fits: (one) => !["deleting", "deleted"].includes(one.status),
-    loss: "All data on the disks is lost. Only a snapshot can bring it back." },
+    loss: "All data on the disks is lost. Only a snapshot can bring it back.", states: {} },
 };
 
 const send = ({ verb }, { uuid }) => (verb ? call("POST", path("instances", uuid, verb)) : call("DELETE", path("instances", uuid)));
 
-async function perform(chosen, instances, { act, changed, say }) {
+async function perform(chosen, instances, { act, changed, say, live }) {
   const fitting = instances.filter(chosen.fits);
-  if (fitting.length === 0) return say(`${chosen.text} is not possible for any of these`);
-  const names = named(fitting, "instance");
-  if (chosen.question) return await chosen.question(fitting) && changed(`${chosen.done} ${names}`);
-  const run = forEach(fitting, (one) => send(chosen, one));
-  if (!chosen.loss) return act(run, `${chosen.done} ${names}`);
-  return await confirm(chosen.text, names, [nameList(fitting), chosen.loss], run) && changed(`${chosen.done} ${names}`);
+  const why = chosen.needs && `it needs ${chosen.needs}`;
+  if (fitting.length === 0) return say(`${chosen.text} is not possible for any of these${why ? `: ${why}` : ""}`);
+  const done = `${chosen.done} ${named(fitting, "instance")}`;
+  if (instances.length === 1 && !chosen.question && !chosen.loss) return act(() => send(chosen, fitting[0]), done);
+  const results = await (chosen.question?.(fitting) ?? sendToAll(chosen, fitting));
+  if (!results) return undefined;
+  if (instances.length === 1) return changed(done);
+  live.refresh();
+  const skipped = instances.filter((one) => !fitting.includes(one)).map((item) => ({ item, why }));
+  return showResults(chosen.text, [...results, ...skipped], chosen.states ?? INSTANCE_STATES);
+}
+
+async function sendToAll(chosen, instances) {
+  const run = forEach(instances, (one) => send(chosen, one));
+  const names = named(instances, "instance");
+  if (chosen.loss) return await confirm(chosen.text, names, [nameList(instances), chosen.loss], run) && run.results;
+  // The results have the errors.
+  await withProgress(`${chosen.done} ${names}`, ({ signal, report }) => run(null, signal, report).catch(() => {}));
+  return run.results;
 }
 
 function buttonsFor(names, instance, tools, props) {
@@ -66,7 +90,7 @@ export function menuItems(instance, tools, inList = false) {
 }
 
 /** Returns the actions for several rows of a list. */
-export const actionsForSeveral = (tools) => ["start", "stop", "rebuild", "remove"].map((name) =>
+export const actionsForSeveral = (tools) => ["start", "stop", "off", "snapshot", "upload", "rebuild", "remove"].map((name) =>
   [ACTIONS[name].text, (instances) => perform(ACTIONS[name], instances, tools)]);
 
 /** Returns a link to the `part` "console" or "screen", if the instance is on and the key may use it. */
@@ -74,9 +98,10 @@ export function streamLink(text, part, instance, props) {
   return session.mayChange && isOn(instance) && h("a", { key: part, href: `#${path("instances", instance.uuid, part)}`, ...props }, text);
 }
 
-async function askEnd({ name, uuid }, { changed }) {
+async function askEnd(instance, { changed }) {
+  const name = fullName(instance);
   const hours = field("Hours from now", "hours", { type: "number", min: 0, step: "any", autofocus: true, placeholder: "never" });
   const done = await ask(`Delete ${name} later`, hours, "Save", ({ elements }) =>
-    call("POST", path("instances", uuid, "deleteafter"), { delete_after: Math.round(elements.hours.value * 3600) || null }));
+    call("POST", path("instances", instance.uuid, "deleteafter"), { delete_after: Math.round(elements.hours.value * 3600) || null }));
   if (done) changed(`The deadline of ${name} is saved`);
 }

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // These questions replace an instance: with fresh disks, with those of a snapshot, or with those from before.
 
-import { call, dryRun, path } from "./api.js";
-import { ask } from "./dialog.js";
-import { duration, h } from "./dom.js";
-import { forEach, nameList, named } from "./list.js";
+import { call, dryRun, get, path, sleep } from "./api.js";
+import { forEach } from "./bulk.js";
+import { ask, withProgress } from "./dialog.js";
+import { duration, field, h, loading, morph } from "./dom.js";
+import { imageOptions } from "./image_tiles.js";
+import { nameList, named } from "./list.js";
 import { session } from "./session.js";
+
+const TOO_EARLY = 406;
+const [IMAGE_PAUSE, IMAGE_PATIENCE] = [1000, 30 * 60000]; // milliseconds
 
 let isAsking = false; // A second click during the dry run must not open a second question.
 
@@ -34,43 +39,63 @@ function fateOf(verb, trials) {
     endsEarlier && " The disks from before the last rebuild are deleted for good.");
 }
 
+/** Returns a paragraph for each warning or refusal of the `trials`. Many instances may have the same one. */
+function problemsOf(trials) {
+  const textsOf = ({ warnings, error }) => (error ? [error.message] : warnings);
+  return [...new Set(trials.flatMap(textsOf))].map((text) => h("p", { class: "problem" }, trials.length > 1 &&
+    `${named(trials.filter((one) => textsOf(one).includes(text)).map(({ instance }) => instance), "instance")}: `, text));
+}
+
+/** Returns the first result of `attempt` whose error is not "too early". A node answers that while it fetches an image. */
+async function whenReady(attempt, signal, onWait) {
+  for (const end = Date.now() + IMAGE_PATIENCE; ; await sleep(IMAGE_PAUSE)) {
+    const trial = await attempt();
+    signal.throwIfAborted();
+    if (trial.error?.status !== TOO_EARLY || Date.now() > end) return trial;
+    onWait(trial.error.message);
+  }
+}
+
 /**
  * Asks with the warnings of the dry runs. A warning that comes later, as for another size, needs a second click.
- * Returns the last new instance, or false.
+ * Returns the results of forEach(), or false.
  */
 export async function askToReplace(question, instances) {
   const { verb, title, button, content, bodyOf = () => ({}), routeOf = ({ uuid }) => path("instances", uuid, verb) } = question;
   if (isAsking) return false;
   isAsking = true;
-  const trials = [];
-  for (const instance of instances) trials.push({ instance, ...await tryOut(verb, routeOf(instance), bodyOf({})) });
-  isAsking = false;
-  const shown = new Set(trials.flatMap(({ warnings }) => warnings));
-  const refusals = trials.filter(({ error }) => error).map(({ instance, error }) => `${instance.name}: ${error.message}`);
-  let body, made;
-  const replace = async (instance, signal) => {
-    const { warnings, error } = await tryOut(verb, routeOf(instance), body);
+  const check = forEach(instances, async (instance) => ({ instance, ...await tryOut(verb, routeOf(instance), bodyOf({})) }));
+  const checking = instances.length === 1 ? check().then(() => true)
+    : withProgress(`Checking ${named(instances, "instance")}`, ({ signal, report }) => check(null, signal, report));
+  if (!await checking.finally(() => { isAsking = false; })) return false;
+  const trials = check.results.map(({ made }) => made);
+  const shown = new Map(trials.map(({ instance, warnings }) => [instance, warnings]));
+  const waiting = h("div");
+  const run = forEach(instances, async (instance, { elements }, signal) => {
+    const body = bodyOf(elements);
+    const attempt = () => tryOut(verb, routeOf(instance), body);
+    const { warnings, error } = await (body.image ? whenReady(attempt, signal, (why) => morph(waiting, loading(why))) : attempt());
+    morph(waiting);
     if (error) throw error;
-    const unseen = warnings.filter((one) => !shown.has(one));
-    for (const one of unseen) shown.add(one);
+    const unseen = warnings.filter((one) => !shown.get(instance).includes(one));
+    shown.get(instance).push(...unseen);
     if (unseen.length > 0) throw new Error(`${unseen.join(" ")} Click ${button} again to go on.`);
-    signal?.throwIfAborted();
-    made = await call("POST", routeOf(instance), body);
+    signal.throwIfAborted();
+    const made = await call("POST", routeOf(instance), body);
     followRebuild(instance.uuid, made.uuid);
-  };
-  const run = instances.length === 1 ? (_form, signal) => replace(instances[0], signal) : forEach(instances, replace);
-  const problems = [...shown, ...refusals].map((text) => h("p", { class: "problem" }, text));
-  const fields = [nameList(instances), content, !question.isHarmless && fateOf(verb, trials), problems];
-  return await ask(title, fields, button, (form, ...progress) => {
-    body = bodyOf(form.elements);
-    return run(form, ...progress);
-  }, !question.isHarmless) && made;
+    return made;
+  });
+  const fields = [nameList(instances), content, !question.isHarmless && fateOf(verb, trials), problemsOf(trials), waiting];
+  return await ask(title, fields, button, run, !question.isHarmless) && run.results;
 }
 
 export function askRebuild(instances) {
+  const image = field("Image", "image", { tag: "select", options: h("option", { value: "" }, "The same again") });
+  get("/images?all=true").then((images) => image.lastChild.append(...imageOptions(images)), () => {});
   return askToReplace({ verb: "rebuild", title: `Rebuild ${named(instances, "instance")}?`, button: "Rebuild", content: [
     h("p", null, "All data on the disks is lost, and they are made from the image again. The name, the addresses and the password stay."),
-    h("p", null, "To keep the data, take a snapshot first.")] }, instances);
+    image, h("p", null, "To keep the data, take a snapshot first.")],
+  bodyOf: (elements) => ({ image: elements.image?.value || undefined }) }, instances);
 }
 
 export function askUndo(instances) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // These questions make an instance from a snapshot: the same guest again, or a clone.
 
-import { call, get, path } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
 import { checkNameIsFree, nameField } from "./create.js";
 import { ask } from "./dialog.js";
 import { age, bytes, field, h, time } from "./dom.js";
+import { fullName } from "./list.js";
 import { askToReplace } from "./rebuild.js";
 import { lastSshKey, session } from "./session.js";
 import { readSize, sizeField } from "./sizes.js";
@@ -22,6 +23,8 @@ function overrideFields(snapshot, { cpus, memory, requested_placement: node } = 
 const readOverrides = (elements) => ({ cpus: Number(elements.cpus?.value) || null, memory: readSize(elements.memory),
   disk_size: readSize(elements.disk_size), placed_on: elements.placed_on?.value.trim() || undefined });
 
+const instanceOf = ({ namespace, instance_name: name }) => fullName({ namespace, name });
+
 const ageOf = (snapshot) => [`The snapshot is ${age(snapshot.created_at)} old (`, time(snapshot.created_at), "). "];
 
 const flushNotice = ({ flushed }) => flushed === false &&
@@ -30,14 +33,14 @@ const flushNotice = ({ flushed }) => flushed === false &&
 async function restoreLiving(snapshot, button) {
   const instance = await get(path("instances", snapshot.current_instance_uuid));
   const loss = snapshot.has_run_since ? "The guest has run since, and loses what it wrote." : "The guest has not run since.";
-  return askToReplace({ verb: "restore", button, title: `${button} ${instance.name} from ${snapshot.name}?`,
+  return askToReplace({ verb: "restore", button, title: `${button} ${fullName(instance)} from ${snapshot.name}?`,
     content: [h("p", null, ageOf(snapshot), loss), flushNotice(snapshot), overrideFields(snapshot, instance)],
     bodyOf: (elements) => ({ snapshot: snapshot.name, ...readOverrides(elements) }) }, [instance]);
 }
 
 function restoreDeleted(snapshot, button) {
   const name = snapshot.instance_name;
-  return askToReplace({ verb: "restore", button, title: `${button} ${name} from ${snapshot.name}?`, isHarmless: true,
+  return askToReplace({ verb: "restore", button, title: `${button} ${instanceOf(snapshot)} from ${snapshot.name}?`, isHarmless: true,
     content: [h("p", null, ageOf(snapshot), "The deleted instance comes back with its disks, settings and password."),
       nameField(name), overrideFields(snapshot)],
     routeOf: () => path("named-snapshots", snapshot.artifact_uuid, "restore"),
@@ -46,19 +49,19 @@ function restoreDeleted(snapshot, button) {
 
 export async function askRestore(snapshot, { say }, button = "Restore") {
   const restore = snapshot.current_instance_uuid ? restoreLiving : restoreDeleted;
-  const made = await restore(snapshot, button).catch((error) => { say(error.message, true); });
-  if (made) location.hash = `#${path("instances", made.uuid)}`;
+  const results = await restore(snapshot, button).catch((error) => { say(error.message, true); });
+  if (results) location.hash = `#${path("instances", results[0].made.uuid)}`;
 }
 
 export async function askClone(snapshot) {
   let made = null;
-  const done = await ask(`Clone ${snapshot.instance_name} from ${snapshot.name}`, [
+  const done = await ask(`Clone ${instanceOf(snapshot)} from ${snapshot.name}`, [
     h("p", null, "The clone has the disks of the snapshot, and its own addresses and host keys."), flushNotice(snapshot),
     nameField(`${snapshot.instance_name}-copy`.slice(0, MAX_NAME)), overrideFields(snapshot),
     field("SSH public key (optional)", "ssh_key", { autocomplete: "off", value: lastSshKey(snapshot.namespace) },
       "Without a key, you get a password for the console. The keys on its disks keep working"),
   ], "Clone", async ({ elements }) => {
-    checkNameIsFree(await get("/instances"), { name: elements.name.value, namespace: snapshot.namespace });
+    checkNameIsFree(await getAll("/instances"), { name: elements.name.value, namespace: snapshot.namespace });
     const key = elements.ssh_key.value.trim() || null;
     made = await call("POST", path("named-snapshots", snapshot.artifact_uuid, "clone"),
       { name: elements.name.value, ssh_key: key, password: !key, ...readOverrides(elements) });

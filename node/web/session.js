@@ -40,8 +40,14 @@ export const session = {
   get namespace() { return login.namespace ?? ""; },
   get keyName() { return login.keyName; },
   get isAdmin() { return login.namespace === "system"; },
+  /** Whether the namespace has a budget, and so may have children. */
+  get isParent() { return Boolean(login.isParent); },
+  get managesOthers() { return this.isAdmin || this.isParent; },
+  /** Whether the user sets the quota of the namespace `space`, and sees its objects. */
+  governs(space) { return this.isAdmin || space.parent === this.namespace; },
+  /** A key that expires changes the keys only of children. */
+  managesKeysOf({ parent }) { return Boolean(login.managesKeys) || (this.mayChange && parent === this.namespace); },
   get mayChange() { return !login.readOnly; },
-  get managesKeys() { return Boolean(login.managesKeys); },
   /** Returns the URL of a node, as other machines reach it. */
   get node() { return login.node; },
   /** Holds the passwords that nodes have made for instances, by their UUID. A reload forgets them. */
@@ -52,10 +58,19 @@ export const session = {
     this.passwords.clear();
     login = {
       namespace, token: welcome.access_token, keyName: welcome.key_name, readOnly: welcome.read_only,
-      managesKeys: welcome.manages_keys, node: welcome.nodes[0],
+      managesKeys: welcome.manages_keys, isParent: welcome.has_budget, node: welcome.nodes[0],
     };
     write("sessionStorage", login);
     write("localStorage", login);
+  },
+
+  /** `own` is the user's namespace. Returns whether it has got or lost its budget. */
+  learn(own) {
+    if (this.isParent === Boolean(own.budget)) return false;
+    login.isParent = Boolean(own.budget);
+    write("sessionStorage", login);
+    if (read("localStorage")?.token === login.token) write("localStorage", login);
+    return true;
   },
 
   close() {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies of an instance's disks, and names that make them images.
 
-import { call, get, path } from "./api.js";
+import { call, get, getAll, path } from "./api.js";
+import { forEach } from "./bulk.js";
 import { action, menu } from "./controls.js";
 import { ask, confirm } from "./dialog.js";
 import { badge, bytes, field, h, link, loading, morph, table, time } from "./dom.js";
-import { firstStep, makeList, namespaceColumn } from "./list.js";
+import { firstStep, fullName, makeList, nameList, named, namespaceColumn } from "./list.js";
 import { askClone, askRestore } from "./restore.js";
 
 const PERIOD = 3000; // The list of all snapshots reads the database.
@@ -15,6 +16,7 @@ const stateOf = ({ state, flushed, error_message: why }, copied) =>
   [badge(state), state === "initial" && copied > 0 && ` ${bytes(copied)} so far`, why && h("span", { class: "why" }, why),
     flushed === false && h("span", { class: "line hint" }, "Not flushed: it may lack the last writes")];
 const sizeOf = ({ size }) => size > 0 && h("span", { class: "figure" }, bytes(size));
+const titleOf = ({ namespace, instance_name: instance, name }) => fullName({ namespace, name: `${instance}/${name}` });
 const imageAction = (blob, tools, props) => action("Make an image", () => labelBlob(blob, tools), props);
 
 /** The named snapshots of all instances, also of deleted ones. */
@@ -22,7 +24,7 @@ export function showSnapshots(place, tools) {
   const instanceOf = ({ instance_name: name, current_instance_uuid: uuid }) =>
     (uuid ? link(name, "instances", uuid, "snapshots") : [name, " ", badge("deleted")]);
   const show = makeList(place, {
-    noun: "snapshot", key: (one) => one.artifact_uuid, name: (one) => `${one.instance_name}/${one.name}`,
+    noun: "snapshot", live: tools.live, key: (one) => one.artifact_uuid, name: titleOf,
     empty: firstStep("No snapshots yet", `${PURPOSE} Take one in the tab Snapshots of an instance.`),
     columns: [
       ["Instance", instanceOf, (one) => `${one.instance_name} ${one.current_instance_uuid ? "" : "deleted"}`],
@@ -34,23 +36,24 @@ export function showSnapshots(place, tools) {
       ["", (one) => h("span", { class: "actions" }, buttonsFor(one, tools))],
     ],
     actions: (one) => menuItems(one, tools),
+    several: [["Delete", (snapshots) => remove(snapshots, tools)]],
   });
-  tools.live.watch(() => get("/named-snapshots"), show, undefined, PERIOD);
+  tools.live.watch(() => getAll("/named-snapshots"), show, undefined, PERIOD);
 }
 
 /** A section that keeps up with the snapshots of one instance. */
 export function snapshotsOf(tools, instance) {
   const section = h("section", { class: "card" }, loading());
   const look = () => Promise.all(["named-snapshots", "snapshot"].map((kind) => get(path("instances", instance.uuid, kind))));
-  tools.live.watch(look, ([named, unnamed]) => morph(section, h("h2", null, "Snapshots"),
-    action("Take a snapshot", () => takeSnapshot(instance, named, tools), { class: "quiet" }),
+  tools.live.watch(look, ([withName, unnamed]) => morph(section, h("h2", null, "Snapshots"),
+    action("Take a snapshot", () => takeSnapshot(instance, withName, tools), { class: "quiet" }),
     table("Snapshots", [
       ["Name", (one) => one.name],
       ["Taken", (one) => time(one.created_at)],
       ["Size", sizeOf],
       ["State", (one) => stateOf(one, one.copied_bytes)],
       ["", (one) => h("div", { class: "actions" }, buttonsFor(one, tools, instance), menu(menuItems(one, tools), one.name))],
-    ], named, (one) => one.artifact_uuid, PURPOSE),
+    ], withName, (one) => one.artifact_uuid, PURPOSE),
     unnamed.length > 0 && [h("h3", null, "Without a name"), table("Snapshots without a name", [
       ["Taken", (one) => time(one.created)],
       ["Disk", (one) => one.device],
@@ -66,22 +69,42 @@ function buttonsFor(snapshot, tools, instance) {
     action("Clone", () => askClone(snapshot), { class: "quiet" })];
 }
 
-function menuItems({ name, instance_name: of, current_instance_uuid: instance, artifact_uuid: artifact, disks }, tools) {
-  const [route, loss] = instance ? [path("instances", instance, "named-snapshots", name), "The instance keeps its present disks."]
-    : [path("artifacts", artifact), "The instance is deleted, so this may be the last copy of its data."];
-  const remove = async () =>
-    await confirm("Delete", `the snapshot ${of}/${name}`, loss, () => call("DELETE", route)) && tools.changed("The snapshot is deleted");
-  return [disks.length > 0 && imageAction(disks[0].blob_uuid, tools), action("Delete", remove, { class: "danger" })];
+function menuItems(snapshot, tools) {
+  return [snapshot.disks.length > 0 && imageAction(snapshot.disks[0].blob_uuid, tools),
+    action("Delete", () => remove([snapshot], tools), { class: "danger" })];
 }
 
-export async function takeSnapshot({ uuid }, others, { changed }) {
-  const last = Math.max(0, ...others.map(({ name }) => Number(/^snapshot-(\d{1,9})$/.exec(name)?.[1] ?? 0)));
-  const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value: `snapshot-${last + 1}` },
-    "It counts for your quota until you delete it");
-  const done = await ask("Take a snapshot", name, "Take it", ({ elements }) =>
-    call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }));
-  if (done) changed("The snapshot is being taken");
+async function remove(snapshots, { changed }) {
+  const items = snapshots.map((one) => ({ uuid: one.artifact_uuid, name: titleOf(one), route: one.current_instance_uuid
+    ? path("instances", one.current_instance_uuid, "named-snapshots", one.name) : path("artifacts", one.artifact_uuid) }));
+  const orphans = snapshots.filter((one) => !one.current_instance_uuid).map(titleOf);
+  const loss = orphans.length === 0 ? "Instances keep their present disks."
+    : `The instance of ${orphans.join(", ")} is deleted, so this may be the last copy of its data.`;
+  const names = items.length === 1 ? `the snapshot ${items[0].name}` : named(items, "snapshot");
+  const done = await confirm("Delete", names, [nameList(items), loss], forEach(items, ({ route }) => call("DELETE", route)));
+  if (done) changed(`Deleted ${names}`);
 }
+
+export async function takeSnapshot(instance, others, { changed }) {
+  const last = Math.max(0, ...others.map(({ name }) => Number(/^snapshot-(\d{1,9})$/.exec(name)?.[1] ?? 0)));
+  if (await askSnapshots([instance], `snapshot-${last + 1}`)) changed("The snapshot is being taken");
+}
+
+/** Returns 2027-01-31-1405, which no instance is likely to have yet. */
+const nameOfNow = () => new Date().toLocaleString("sv-SE").replace(" ", "-").replace(/:(\d\d):\d\d/, "$1");
+
+/** Returns the results of forEach(), or false. */
+export async function askSnapshots(instances, value = nameOfNow()) {
+  const name = field("Name", "name", { required: true, maxlength: 63, autocomplete: "off", autofocus: true, value },
+    "A snapshot counts for the quota of its namespace until it is deleted");
+  const run = forEach(instances, ({ uuid }, { elements }) =>
+    call("POST", path("instances", uuid, "named-snapshots"), { name: elements.name.value.trim() }));
+  return await ask(`Take a snapshot of ${named(instances, "instance")}`, [nameList(instances), name], "Take it", run) && run.results;
+}
+
+/** Makes showResults() follow the snapshots of askSnapshots(). */
+export const SNAPSHOT_STATES =
+  { look: () => getAll("/named-snapshots"), isOf: (one, { made }) => one.artifact_uuid === made?.artifact_uuid };
 
 /** Asks for a name for a blob, by which disks can be made from it. */
 export async function labelBlob(blob, { changed }) {

@@ -8,6 +8,7 @@ import { action } from "./controls.js";
 import { ask } from "./dialog.js";
 import { badge, button, copyable, field, h, morph } from "./dom.js";
 import { makeKeys } from "./keys.js";
+import { fullName } from "./list.js";
 import { askNewPassword } from "./password.js";
 import { loadScreen } from "./screen.js";
 import { recall, remember, session } from "./session.js";
@@ -81,7 +82,7 @@ export function showStream(place, { live, rename }, ref, kind) {
     let present = connection;
     try {
       const [open, instance] = await Promise.all([LOADERS[kind](), get(path("instances", ref))]);
-      if (connection === present) rename(`${instance.name}: ${kind}`);
+      if (connection === present) rename(`${fullName(instance)}: ${kind}`);
       showLogin(instance);
       const ticket = await call("POST", path("instances", ref, "ticket"), { to: kind, take });
       if (connection !== present) return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Draws the usage of an instance or a node in the last hour, and the present usage in lists.
 
-import { get, path } from "./api.js";
+import { get, getAll, path } from "./api.js";
 import { drawChart, loadCharts, removeChart } from "./chart.js";
 import { bytes, FULL, h, loading, morph } from "./dom.js";
 
@@ -9,13 +9,14 @@ const PERIOD = 10000; // Nodes look every 20 s.
 const MIB = 2 ** 20;
 
 const rate = (value) => `${bytes(value)}/s`;
-const cpuCount = (value) => String(Number(value.toFixed(2)));
+/** CPU use is always a share of the machine's own CPUs. */
+export const percent = (ratio) => `${Math.round(100 * ratio)}%`;
 
 /** Returns the graphs of `usage`. Those with a `total` are drawn against it, and the others against their peak. */
 function graphsOf(usage, { cpus, memory, isGuest }) {
   const isReported = usage.guest_memory?.some((value) => value != null);
   return [
-    { title: "CPUs", series: { Busy: usage.cpus.map((busy) => Math.min(busy, cpus ?? busy)) }, total: cpus, write: cpuCount },
+    { title: "CPU use", series: { Busy: usage.cpus.map((busy) => (cpus ? Math.min(1, busy / cpus) : null)) }, write: percent },
     isGuest && !isReported ? { title: "Memory", series: { "On its node, with QEMU": usage.memory }, write: bytes }
       : { title: "Memory", series: { Used: isGuest ? usage.guest_memory : usage.memory }, total: memory, write: bytes },
     { title: "Disk", series: { Read: usage.disk_read, Written: usage.disk_written }, write: rate },
@@ -25,15 +26,15 @@ function graphsOf(usage, { cpus, memory, isGuest }) {
 
 /** Calls `show` with the present usage of all instances by their UUID, again and again. */
 export function watchAllUsage(live, show) {
-  live.watch(() => get("/usage").catch(() => []), (all) => show(new Map(all.map((one) => [one.uuid, one]))), undefined, PERIOD);
+  live.watch(() => getAll("/usage").catch(() => []), (all) => show(new Map(all.map((one) => [one.uuid, one]))), undefined, PERIOD);
 }
 
 /** Returns a column of meters for a list. A cell is empty if the `ratio` of its item is not a number. */
 export function percentColumn(title, ratio) {
-  const percent = (one) => (Number.isFinite(ratio(one)) ? Math.round(100 * ratio(one)) : null);
-  const cell = (one) => percent(one) != null && h("span", { class: ratio(one) >= FULL ? "use figure full" : "use figure" },
-    `${percent(one)}%`, h("meter", { max: 100, value: percent(one), "aria-label": `${title} of ${one.name}` }));
-  return [title, cell, percent, { isMeasured: true }];
+  const figure = (one) => (Number.isFinite(ratio(one)) ? Math.round(100 * ratio(one)) : null);
+  const cell = (one) => figure(one) != null && h("span", { class: ratio(one) >= FULL ? "use figure full" : "use figure" },
+    percent(ratio(one)), h("meter", { max: 100, value: figure(one), "aria-label": `${title} of ${one.name}` }));
+  return [title, cell, figure, { isMeasured: true }];
 }
 
 /** Returns the columns for a list of instances that have their `usage`. QEMU's own work may exceed the guest's CPUs. */

@@ -264,7 +264,7 @@ class Consoles(InBrowser, NodeTest):
         browser.js(RECORD_OVERHANGS)
         self.view("instances", self.guest, "usage")
         browser.wait_text("MiB of 128 MiB")
-        self.assertRegex(browser.texts(".legend")[0], r"\ABusy: [\d.]+ of 1\Z")
+        self.assertRegex(browser.texts(".legend")[0], r"\ABusy: \d+%\Z")
         self.assertEqual([0] * 4, browser.js("window.overhangs"))
 
         def point_at_the_graph():
@@ -272,7 +272,7 @@ class Consoles(InBrowser, NodeTest):
             self.assertGreater(plot["height"], 200)
             browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=plot["right"] - 60, y=plot["y"] + 80)
             return browser.js("Chart.getChart(document.querySelector('canvas')).tooltip.body?.[0].lines[0]")
-        self.assertRegex(wait_for(point_at_the_graph, 60, "a tooltip", browser.story), r"Busy: [\d.]+")
+        self.assertRegex(wait_for(point_at_the_graph, 60, "a tooltip", browser.story), r"Busy: \d+%")
         browser.click("Overview")
         gateway = self.client.call("GET", "/networks/default")["floating_gateway"]
         browser.wait_text(f"{gateway}:2222 to 22")

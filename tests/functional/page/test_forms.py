@@ -41,6 +41,7 @@ LISTS = {
     "Monday:\nEva\nTuesday:\nFinn": "eva, finn",
     "Sum;Wei\nTotal;Eva\nSummer;17": "sum-wei, total-eva, summer",
 }
+TICKED_NAMES = "[...document.querySelectorAll('.people span input:enabled')].map((one) => one.value)"
 
 
 class Forms(InBrowser, NodeTest):
@@ -115,11 +116,36 @@ class Forms(InBrowser, NodeTest):
         read = {}
         for text in LISTS:
             self.browser.fill("people", text)
-            read[text] = self.browser.texts("dialog p.hint")[0].partition(": ")[2].partition(". Left out")[0]
+            read[text] = ", ".join(self.browser.js(TICKED_NAMES))
         self.assertEqual(LISTS, read)
         self.browser.fill("people", "Surname;First name\nBerg;Eva")
-        self.browser.wait_text("1 namespace: berg-eva. Left out: Surname;First name")
+        self.browser.wait_text("1 namespace.")
+        self.assertEqual(["Surname;First name"], self.browser.texts(".people label:not(:has(:checked))"))
+
+    def test_rows_of_the_preview_are_unticked_and_renamed(self) -> None:
+        browser, text = self.browser, "Kurssi;Syksy\nSukunimi;Etunimi\nBerg;Eva\nИванов;Иван\n王;芳 2\nBerg;Eva"
+        self.log_in("system", SYSTEM_KEY)
+        browser.click("Namespaces")
+        browser.click("Invite people")
+        browser.fill("people", text)
+        for heading in ("Kurssi Syksy", "Sukunimi Etunimi"):
+            browser.click(f"Invite {heading}", "input")
+        browser.click("Namespace of Иванов Иван", "input")
+        browser.js("document.activeElement.select()")
+        browser.type("ivan")
+        browser.fill("people", f"{text}\nDahl;Finn")
+        self.assertEqual(["berg-eva", "ivan", "student-2", "berg-eva", "dahl-finn"], browser.js(TICKED_NAMES))
+        browser.click("Invite")
+        browser.wait_text("Two people would share the namespace berg-eva")
         self.look_on_both("people")
+        browser.js("document.querySelector('[aria-invalid]').select()")
+        browser.type("berg-eva2")
+        browser.click("Invite")
+        names = ["berg-eva", "ivan", "student-2", "berg-eva2", "dahl-finn"]
+        browser.wait_texts(".links dt strong", names)
+        self.clients += [self.node.client(*link.split("/")[-2:]) for link in browser.texts(".links code")]
+        self.assertIn("student-2 王 芳 2", browser.texts(".links dt"))
+        self.assertNotIn("kurssi", str(self.admin.call("GET", "/auth/namespaces")))
 
     def test_sizes_take_units(self) -> None:
         sizes = {"4G": 4096, " 1.5 gib": 1536, "1,5GB": 1536, "512": 512, "512m": 512, "1T": 1 << 20, "0": 0, "": None,

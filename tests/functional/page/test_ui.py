@@ -267,7 +267,7 @@ class Dashboard(InBrowser, NodeTest):
         self.assertEqual(["snapshot-1"],
                          [one["name"] for one in self.client.call("GET", "/instances/web1/named-snapshots")])
         browser.click("Usage")
-        browser.wait("!!document.querySelector('canvas[aria-label^=CPUs]')")
+        browser.wait("!!document.querySelector('canvas[aria-label^=CPU]')")
         self.view("instances")
         browser.reload()
         browser.click("Create instance")
@@ -375,7 +375,7 @@ class Dashboard(InBrowser, NodeTest):
         browser.fill("days", "30")
         browser.click("Add")
         browser.wait("document.querySelector('[data-key=second]:has([data-title=Expires] time)')?.innerText.includes('read-only')")
-        browser.wait("document.querySelectorAll('[data-title=Created] time').length === 2")
+        browser.wait("document.querySelectorAll('[data-title=Set] time').length === 2")
         browser.click("Set quota")
         browser.fill("cpus", "16")
         browser.click("Save")

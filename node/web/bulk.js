@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// This module applies one change to several objects, and shows the result for each.
+
+import { Live } from "./api.js";
+import { inform } from "./dialog.js";
+import { badge, h, morph, table } from "./dom.js";
+import { fullName } from "./list.js";
+
+/**
+ * Returns a `submit` for ask() that calls `change(item, form, signal)` for each of the `items`, at most `parallel` at once.
+ * If any fails, its error has a table of the results, and another call repeats only the failed ones. After Cancel, it
+ * begins no further item, and its error says what was done.
+ * Its property `results` has { item, isDone, made, error } for each item, where `made` is what `change` has returned.
+ */
+export function forEach(items, change, parallel = 1) {
+  const results = items.map((item) => ({ item, isDone: false }));
+  const doneOnes = () => results.filter(({ isDone }) => isDone);
+  return Object.assign(submit, { results });
+
+  async function submit(form, signal, report) {
+    const waiting = results.filter(({ isDone }) => !isDone);
+    const work = async () => {
+      while (waiting.length > 0 && !signal?.aborted) {
+        const result = waiting.shift();
+        if (items.length > 1) report?.("Done", doneOnes().length, items.length, String);
+        Object.assign(result, await change(result.item, form, signal)
+          .then((made) => ({ isDone: true, made, error: null }), (error) => ({ error })));
+      }
+    };
+    await Promise.all(Array.from({ length: parallel }, work));
+    const failed = results.filter(({ error }) => error);
+    if (items.length === 1 && failed.length > 0) throw failed[0].error;
+    if (signal?.aborted) {
+      const names = doneOnes().map(({ item }) => fullName(item)).join(", ");
+      const failures = failed.slice(0, 3).map(({ item, error }) => ` ${fullName(item)}: ${error.message}.`).join("");
+      throw new Error(`Cancelled after ${doneOnes().length} of ${items.length}. Done: ${names || "none"}.${failures}`);
+    }
+    if (failed.length === 0) return;
+    throw Object.assign(new Error(`${failed.length} of ${items.length} failed. Another try repeats only these.`),
+      { details: resultTable(results) });
+  }
+}
+
+// A result may also have its own `word`, a reason `why` it was skipped, and the present `state` of its object.
+const failureOf = ({ error, state }) => error?.message ?? state?.error_message;
+const wordFor = (result) => (failureOf(result) ? "failed" : result.word ?? (result.isDone ? "done" : "skipped"));
+
+/** Returns "28 done, 2 failed". */
+function summaryOf(results) {
+  const words = results.map(wordFor);
+  return [...new Set(words)].sort().map((word) => `${words.filter((one) => one === word).length} ${word}`).join(", ");
+}
+
+function resultTable(results) {
+  const cell = (one) => (failureOf(one) ? h("span", { class: "why" }, failureOf(one)) : [wordFor(one), one.why && `: ${one.why}`]);
+  const rank = (one) => [failureOf(one), !one.isDone, true].findIndex(Boolean);
+  return h("div", { class: "results", tabindex: 0 }, table("Results", [
+    ["Name", (one) => fullName(one.item)],
+    ["Result", cell],
+    results.some(({ state }) => state) && ["State", ({ state }) => state && badge(state.status ?? state.state)],
+  ].filter(Boolean), results.toSorted((one, other) => rank(one) - rank(other)), ({ item }) => item.uuid ?? fullName(item)));
+}
+
+/**
+ * Shows the `results` of forEach(). Work that goes on can still fail, so the table follows it: `look` returns objects with
+ * a state, and `isOf(object, result)` says which one belongs to a result.
+ */
+export async function showResults(title, results, { look, isOf } = {}) {
+  const [live, heading, place] = [new Live(), h("span"), h("div")];
+  const draw = (objects) => {
+    const present = results.map((result) => ({ ...result, state: objects.find((one) => isOf(one, result)) }));
+    morph(heading, `${title}: ${summaryOf(present)}`);
+    morph(place, resultTable(present));
+  };
+  draw([]);
+  if (look) live.watch(look, draw);
+  await inform(heading, place);
+  live.end();
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// The preview of a class list. No rule reads every list correctly, so the user can untick and rename each row.
+
+import { h, morph, plural } from "./dom.js";
+import { readPeople } from "./people.js";
+
+const LONGEST_NAME = 63;
+
+/**
+ * Each namespace begins with `prefix`, and `taken` are the names of those that exist. Returns the `element`, `show`, which
+ * takes the text of the list, and `chosen`, which returns the ticked people with their namespace's `name`.
+ */
+export function makePreview(prefix, taken) {
+  const [count, list] = [h("p", { class: "hint", role: "status" }), h("ul", { class: "people", hidden: true })];
+  // A row keeps its element while its line is in the list, so that edits outlast further typing.
+  let rows = new Map();
+  const ticked = () => [...rows.values()].filter(({ box }) => box.checked);
+  const showCount = () => morph(count, rows.size > 0 && `${plural(ticked().length, "namespace")}. Untick or rename rows as needed.`);
+  return { element: h("div", { onchange: showCount }, count, list), show, chosen };
+
+  function show(text) {
+    const before = rows;
+    const { people, leftOut } = readPeople(text);
+    const all = [...people.map((one) => ({ ...one, isTicked: true })), ...leftOut];
+    rows = new Map();
+    for (const one of all) {
+      let key = `${Boolean(one.isTicked)} ${one.person}`;
+      while (rows.has(key)) key += "\n";
+      rows.set(key, before.get(key) ?? makeRow(one));
+    }
+    for (const { input } of rows.values()) input.value ||= freeName();
+    list.replaceChildren(...[...rows.values()].map(({ element }) => element));
+    list.hidden = rows.size === 0;
+    showCount();
+  }
+
+  /** A name in another script gives no namespace. */
+  function freeName() {
+    const used = new Set([...taken, ...[...rows.values()].map(({ input }) => prefix + input.value)]);
+    let number = 1;
+    while (used.has(`${prefix}student-${number}`)) number++;
+    return `student-${number}`;
+  }
+
+  function makeRow({ person, name, isTicked }) {
+    const room = Math.max(LONGEST_NAME - prefix.length, 0);
+    const input = h("input", { value: name.slice(0, room), maxlength: room, required: true, disabled: !isTicked,
+      pattern: "[\\w.\\-]+", autocomplete: "off", autocapitalize: "none",
+      title: "Latin letters, digits, dots and hyphens", "aria-label": `Namespace of ${person}` });
+    const onchange = () => { input.disabled = !box.checked; };
+    const box = h("input", { type: "checkbox", checked: isTicked, onchange, "aria-label": `Invite ${person}` });
+    return { person, box, input, element: h("li", null, h("label", null, box, h("span", null, person)), h("span", null, prefix, input)) };
+  }
+
+  /** A second person with the name of a namespace would get the machines of the first. */
+  function chosen() {
+    const people = ticked().map(({ person, input }) => ({ person, input, name: prefix + input.value }));
+    if (people.length === 0) throw new Error("Enter or tick at least one name.");
+    for (const [index, { name, input }] of people.entries()) {
+      const refuse = (message) => { throw Object.assign(new Error(message), { field: input }); };
+      if (people.findIndex((other) => other.name === name) < index) refuse(`Two people would share the namespace ${name}. Rename one.`);
+      if (taken.includes(name)) refuse(`The namespace ${name} exists already. Rename or untick it, or choose "New link" in its menu.`);
+    }
+    return people;
+  }
+}
