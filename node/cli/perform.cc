@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/json_text.h"
+#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/cli/output/terminal.h"
 #include "node/types/endpoints/instances.h"
@@ -53,7 +54,7 @@ Result<void> AddPassword(const std::string& first, View& view, std::string& last
   const auto instance = TRY(ParseAnswer<InstanceView>(first));
   if (!instance.password) {
     Warn(fmt::format("the node has shown no password; to get one: sf instance password {}",
-                     instance.name));
+                     ReferenceTo(instance.name_space, instance.name)));
     return {};
   }
   auto fields = TRY(ParseAnswer<JsonObject>(last));

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "node/base/reference.h"
 #include "node/base/text.h"
 
 namespace sf {
@@ -38,7 +39,7 @@ std::string HowToRenewNetworkSettings(const InstanceSpec& spec) {
   return fmt::format(
       "with cloud-init, run: sf instance execute {0} rm /var/lib/cloud/instance/obj.pkl "
       "/var/lib/cloud/data/instance-id && sf instance stop {0} && sf instance poweron {0}",
-      spec.name);
+      ReferenceTo(spec.name_space.value, spec.name));
 }
 
 }  // namespace sf

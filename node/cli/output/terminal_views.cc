@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/types/artifact.h"
@@ -233,12 +234,10 @@ std::string StatusInWords(const ArtifactView& artifact) {
   return "Deleted";
 }
 
-/// A parent's bare names never mean the instances of its children.
 std::string ShortestReference(ApiClient& client, const InstanceView& instance) {
   if (SharesName(client, instance)) return instance.uuid;
-  const std::string& own = client.settings().name_space;
-  if (own == "system" || own == instance.name_space) return instance.name;
-  return instance.name_space + "/" + instance.name;
+  if (client.settings().name_space == instance.name_space) return instance.name;
+  return ReferenceTo(instance.name_space, instance.name);
 }
 
 }  // namespace

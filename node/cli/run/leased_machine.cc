@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "node/base/reference.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/run/outage.h"
 #include "node/types/endpoints/instances.h"
@@ -50,7 +51,8 @@ void WarnAndStop(int signal) {
 LeasedMachine::LeasedMachine(ApiClient& client, const InstanceView& instance, bool keep)
     : client_(client), uuid_(instance.uuid), keep_(keep) {
   if (keep) {
-    fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n", instance.name);
+    fmt::print(stderr, "sf: {0} is kept; to delete it: sf instance rm {0}\n",
+               ReferenceTo(instance.name_space, instance.name));
     return;
   }
   on_stop_ = std::signal(SIGTSTP, SIG_IGN);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/reference.h"
 #include "node/base/uuid.h"
 #include "node/cli/run/outage.h"
 #include "node/cli/run/waiter.h"
@@ -176,7 +177,7 @@ Result<TakenMember> TakeMember(ApiClient& client, const Job& job, const std::str
     std::optional<SshKey> key = TRY(FindGroupKey(wanted, job));
     const bool may_have_agent =
         HasAgentChannel(wanted.side_channels) && without_agent <= kAgentDelay;
-    if (!may_have_agent) TRY(CheckOpens(key, group.name));
+    if (!may_have_agent) TRY(CheckOpens(key, ReferenceTo(group.name_space, group.name)));
     if (may_have_agent && key && !key->IsUnprotected()) key.reset();
     // A read of the group costs the cluster less than a refused request.
     if (refusal.empty() || group.members_serving > 0) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/reference.h"
 #include "node/base/stream_errors.h"
 #include "node/cli/output/progress.h"
 #include "node/cli/output/terminal.h"
@@ -97,7 +98,7 @@ std::string StateInWords(const Guest& guest) {
 std::string WhyBootFailed(ApiClient& client, const Guest& guest) {
   constexpr int kSearchedBytes = 32 << 10;
   if (guest.login.boot != BootState::kComplete) return "";
-  const std::string name = guest.instance.name;
+  const std::string name = ReferenceTo(guest.instance.name_space, guest.instance.name);
   if (guest.login.host_keys.empty() &&
       ConsoleEnd(client, guest, kSearchedBytes).find("OSError: [Errno 28]") != std::string::npos)
     return fmt::format("the boot of {} has failed, because its disk is full", name);
@@ -218,7 +219,7 @@ bool HasLiveAgent(const Guest& guest) {
 
 std::string WhyNoKeyFits(const Guest& guest) {
   const std::string keys = guest.instance.ssh_key.value_or("");
-  const std::string name = guest.instance.name;
+  const std::string name = ReferenceTo(guest.instance.name_space, guest.instance.name);
   if (!OwnKeysIn(keys).empty()) return "";
   const std::string remedy = HasLiveAgent(guest) ? "add yours with sf instance add-key " + name
                                                  : "use sf instance console " + name;

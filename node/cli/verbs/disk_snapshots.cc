@@ -165,6 +165,7 @@ Result<Outcome> ListSnapshotsOfInstance(ApiClient& client, const Arguments& give
 Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Style style) {
   std::string answer;
   if (Has(given, "instance")) {
+    TRY(CheckLacks(given, {"children"}, "cannot be used with an instance"));
     auto listed = ListSnapshotsOfInstance(client, given, style);
     if (listed || (style != Style::kPretty && !Has(given, "named"))) return listed;
     TRY(SnapshotsOfDeleted(client, Text(given, "instance"), listed.error(), &answer));
@@ -175,7 +176,9 @@ Result<Outcome> ListAllSnapshots(ApiClient& client, const Arguments& given, Styl
   TRY(client.Call(endpoints::kFindNamedSnapshots, {}, query, {.text = &answer}));
   std::string text = TRY(RenderNamedSnapshots(answer, style, /*with_instances=*/true));
   if (style != Style::kPretty || Has(given, "named")) return Outcome{text};
-  auto unnamed = TRY(client.Call(endpoints::kListArtifacts));
+  ArtifactQuery artifacts;
+  artifacts.children = query.children;
+  auto unnamed = TRY(client.Call(endpoints::kListArtifacts, {}, artifacts));
   std::erase_if(unnamed, [](const ArtifactView& one) {
     return !one.source_url.starts_with("sf://instance/") || !one.blob_uuid;
   });

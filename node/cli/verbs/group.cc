@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "node/base/reference.h"
 #include "node/cli/args/verb.h"
 #include "node/cli/client.h"
 #include "node/cli/output/progress.h"
@@ -143,7 +144,7 @@ Result<void> WaitUntilComplete(ApiClient& client, const Arguments& /*given*/,
         if (group.complete || client.patience().count() == 0) return true;
         if (HasFailed(group)) {
           return Fail(Code::kConflict, "{0}: {1}; the cluster tries again, see sf group show {0}",
-                      group.name, *group.problem);
+                      ReferenceTo(group.name_space, group.name), *group.problem);
         }
         if (waited >= client.patience()) {
           return Fail(Code::kNotReady, "{}: {} after {} s; the operation continues", group.name,

@@ -10,6 +10,7 @@
 #include "node/base/json_text.h"
 #include "node/base/netblock.h"
 #include "node/base/number.h"
+#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/base/typed_value.h"
@@ -312,7 +313,8 @@ Result<void> ConfirmTwin(ApiClient& client, const Arguments& given) {
   };
   if (!others || std::ranges::none_of(*others, is_twin)) return {};
   Hint(fmt::format(
-      "there is an instance called {0} already; sf instance rebuild {0} would replace it", name));
+      "there is an instance called {0} already; sf instance rebuild {0} would replace it",
+      ReferenceTo(client.name_space(), name)));
   if (!MayAsk(given) || TerminalColumns() == 0) return {};
   return Confirm("This makes a second one, and you must then name both by UUID.");
 }

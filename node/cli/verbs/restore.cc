@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <set>
 
+#include "node/base/reference.h"
 #include "node/cli/output/terminal.h"
 #include "node/cli/perform.h"
 #include "node/cli/verbs/instance_request.h"
@@ -23,9 +24,13 @@ using NamedSnapshots = std::vector<NamedSnapshotView>;
 
 const Verb& InstanceVerb(std::string_view name) { return *FindVerb(*FindNoun("instance"), name); }
 
-/// Returns the UUIDs that the instance has had, as far as the cluster still knows them.
-Result<std::set<std::string>> UuidsOf(ApiClient& client, const std::string& instance,
-                                      const NamedSnapshots& named) {
+struct Lineage {
+  std::string name_space;
+  std::set<std::string> uuids;  ///< those that the instance has had, as far as they are known
+};
+
+Result<Lineage> LineageOf(ApiClient& client, const std::string& instance,
+                          const NamedSnapshots& named) {
   std::set<std::string> uuids;
   InstanceQuery query;
   query.all = true;
@@ -43,17 +48,19 @@ Result<std::set<std::string>> UuidsOf(ApiClient& client, const std::string& inst
     if (one.replaces && (uuids.contains(*one.replaces) || uuids.contains(one.uuid)))
       uuids.insert({*one.replaces, one.uuid});
   }
-  return uuids;
+  return Lineage{query.name_space.value_or(""), uuids};
 }
 
 /// Returns, by device, the images of the unnamed snapshots that are newer than all `named` ones.
 Result<std::map<std::string, std::string>> NewerUnnamed(ApiClient& client,
                                                         const std::string& instance,
                                                         const NamedSnapshots& named) {
-  const std::set<std::string> uuids = TRY(UuidsOf(client, instance, named));
+  const auto [owner, uuids] = TRY(LineageOf(client, instance, named));
+  ArtifactQuery query;
+  query.children = MayBeChild(owner);
   std::map<std::string, std::string> images;
   std::map<std::string, double> times;
-  for (const ArtifactView& artifact : TRY(client.Call(endpoints::kListArtifacts))) {
+  for (const ArtifactView& artifact : TRY(client.Call(endpoints::kListArtifacts, {}, query))) {
     const std::filesystem::path url = artifact.source_url;
     if (!artifact.source_url.starts_with("sf://instance/") || !artifact.blob_uuid ||
         !uuids.contains(url.parent_path().filename()) || url.filename() == "nvram")

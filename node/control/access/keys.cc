@@ -93,10 +93,10 @@ Result<NamespaceKey> AdmitKey(Context& context, const Request& request, const Na
         name);
   }
   if (const std::int64_t latest = request.caller.key_expires_at; latest != 0) {
-    if (key.expires_at > latest)
-      request.warnings.push_back(
-          fmt::format("key {} expires earlier, together with your own", name));
-    if (key.expires_at == 0 || key.expires_at > latest) key.expires_at = latest;
+    if (key.expires_at == 0 || key.expires_at > latest) {
+      key.expires_at = latest;
+      request.warnings.push_back(fmt::format("key {} expires together with your own", name));
+    }
   }
   // Older nodes do not know lesser keys, and would refuse their owners.
   if (key.IsLesser()) TRY(context.store.nodes.CheckAllKnow(store::kSharingSchema));

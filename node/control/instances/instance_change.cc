@@ -10,6 +10,7 @@
 #include <fmt/chrono.h>
 
 #include "node/base/json_text.h"
+#include "node/base/reference.h"
 #include "node/control/differences.h"
 #include "node/control/images/disk_bases.h"
 #include "node/control/instances/architecture_fit.h"
@@ -238,9 +239,9 @@ Result<RebuiltInstance> RebuildInstance(Context& context, const Request& request
   if (auto found = ResolveBases(context, request, wanted, succession); !found) {
     const auto snapshot = FindNamedSnapshot(context, instance, TextAt(request.body, "image"));
     if (snapshot) {
-      found.error().message +=
-          fmt::format("; for the snapshot of that name: sf instance restore {} {}",
-                      instance.spec.name, snapshot->name);
+      found.error().message += fmt::format(
+          "; for the snapshot of that name: sf instance restore {} {}",
+          ReferenceTo(instance.spec.name_space.value, instance.spec.name), snapshot->name);
     }
     return tl::unexpected(found.error());
   }

@@ -5,6 +5,7 @@
 
 #include "node/base/fields.h"
 #include "node/control/images/disk_bases.h"
+#include "node/control/images/image_names.h"
 #include "node/control/instances/architecture_fit.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
@@ -17,6 +18,17 @@
 
 namespace sf::control {
 namespace {
+
+/// A child must not slip its own image into an instance that its parent makes for it.
+Result<void> WarnOfChildsImages(Context& context, const Request& request,
+                                const InstanceSpec& spec) {
+  if (!request.caller.children.contains(spec.name_space)) return {};
+  for (std::size_t i = 0; i < spec.disks.size(); ++i) {
+    TRY(WarnOfShadowed(context, request, spec.name_space, spec.disks[i].base.value_or(""),
+                       spec.ImageNameOf(i)));
+  }
+  return {};
+}
 
 Result<void> LookUp(Context& context, const Caller& caller, Instance& wanted) {
   TRY(ResolveBases(context, caller, wanted));
@@ -38,6 +50,7 @@ Result<PlacedInstance> CreateInLongForm(Context& context, const Request& request
     request.warnings.resize(earlier_warnings);  // A transaction may be repeated.
     Instance wanted = parsed;
     TRY(LookUp(within, request.caller, wanted));
+    TRY(WarnOfChildsImages(within, request, wanted.spec));
     NewInstance create{wanted, FromImages(), NewGuest()};
     create.repeatable = repeatable;
     placed = TRY(MakeInstance(within, create, request.warnings));

@@ -10,6 +10,7 @@
 
 #include "images/ssh_keys.h"
 #include "node/base/json_text.h"
+#include "node/base/reference.h"
 #include "node/control/instances/earlier_guest.h"
 #include "node/control/instances/instance_request.h"
 #include "node/control/instances/named_snapshots.h"
@@ -58,14 +59,14 @@ void WarnOfLabFile(const Instance& wanted, Warnings& warnings) {
 
 /// The guest's network settings name the MAC address, and `sf apply` would choose a new one.
 std::string HowToAddInterface(const Instance& wanted, const InterfaceSpec& nic) {
+  const std::string name = ReferenceTo(wanted.spec.name_space.value, wanted.spec.name);
   if (wanted.metadata.contains(kLabOwner)) {
     return fmt::format(
         "first give it the network {{name: NETWORK, macaddress: '{}'}} in its lab file, then run "
-        "sf "
-        "apply, then sf instance reboot {}",
-        nic.mac, wanted.spec.name);
+        "sf apply, then sf instance reboot {}",
+        nic.mac, name);
   }
-  return fmt::format("sf instance add-interface {} -N network_uuid=NETWORK{}", wanted.spec.name,
+  return fmt::format("sf instance add-interface {} -N network_uuid=NETWORK{}", name,
                      nic.mac.empty() ? "" : ",macaddress=" + nic.mac);
 }
 

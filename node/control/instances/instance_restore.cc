@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/reference.h"
 #include "node/control/differences.h"
 #include "node/control/instances/earlier_guest.h"
 #include "node/control/instances/instance_from_snapshot.h"
@@ -67,7 +68,7 @@ Result<void> CheckIsNotBeingReplaced(const Instance& instance) {
   if (!IsUnderConstruction(instance.state) || instance.spec.guest_id.empty()) return {};
   return Fail(Code::kConflict,
               "{0} is already being restored; to follow that: sf instance events {0}",
-              instance.spec.name);
+              ReferenceTo(instance.spec.name_space.value, instance.spec.name));
 }
 
 Result<RebuiltInstance> ReturnToSnapshot(Context& context, const Request& request,

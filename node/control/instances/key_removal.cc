@@ -4,12 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 #include <string_view>
 #include <vector>
 
 #include "images/ssh_keys.h"
 #include "node/base/json_text.h"
+#include "node/base/reference.h"
 #include "node/base/text.h"
 #include "node/base/text_encoding.h"
 #include "node/control/instances/agent_operations.h"
@@ -21,18 +23,27 @@ namespace sf::control {
 namespace {
 
 /// Its arguments are the base64 of the keys, which sed takes literally. cloud-init also gives a key
-/// to root, so it looks at all accounts. sed replaces a file in one step, and keeps its owner.
+/// to root, so it looks at all accounts. sed replaces a file in one step, and keeps its owner. A
+/// file that cannot be changed must not protect the files after it.
 constexpr std::string_view kRemoveFromGuest = R"sh(set -e
-cut -d: -f6 /etc/passwd | sort -u | while IFS= read -r home; do
-  for file in "$home/.ssh/authorized_keys" "$home/.ssh/authorized_keys2"; do
-    for key; do
-      if test -f "$file" && grep -qF "$key" "$file"; then
-        sed -i "\\|$key|d" "$(readlink -f "$file")"
-        printf '%s\n' "$file"
-      fi
+homes=$(cut -d: -f6 /etc/passwd)
+printf '%s\n' "$homes" | sort -u | (
+  status=0
+  while IFS= read -r home; do
+    for file in "$home/.ssh/authorized_keys" "$home/.ssh/authorized_keys2"; do
+      for key; do
+        test -f "$file" && grep -qF "$key" "$file" || continue
+        if sed -i "\\|$key|d" "$(readlink -f "$file")"; then
+          printf '%s\n' "$file"
+        else
+          printf 'cannot change %s\n' "$file" >&2
+          status=1
+        fi
+      done
     done
   done
-done)sh";
+  exit $status
+))sh";
 
 /// Holds the keys that are to be removed.
 class KeySet {
@@ -114,23 +125,28 @@ void WarnOfOwnSettings(const Request& request, const Instance& instance, const K
   }
 }
 
+/// A parent's keys are often in the guests of all its children.
 Result<void> WarnOfOtherObjects(Context& context, const Request& request, const Instance& instance,
                                 const KeySet& keys) {
-  const NamespaceId& owner = instance.spec.name_space;
+  std::set<NamespaceId> owners = request.caller.children;
+  if (!owners.empty()) owners.insert(request.caller.name_space);
+  owners.insert(instance.spec.name_space);
   std::vector<std::string> groups;
-  for (const Group& group : TRY(context.store.groups.List({.name_space = owner}))) {
-    if (keys.IsIn(TextAt(group.wanted, "ssh_key")) ||
-        keys.IsInUserData(TextAt(group.wanted, "user_data")))
-      groups.push_back(group.name);
+  std::vector<std::string> instances;
+  for (const NamespaceId& owner : owners) {
+    for (const Group& group : TRY(context.store.groups.List({.name_space = owner}))) {
+      if (keys.IsIn(TextAt(group.wanted, "ssh_key")) ||
+          keys.IsInUserData(TextAt(group.wanted, "user_data")))
+        groups.push_back(ReferenceTo(owner.value, group.name));
+    }
+    for (const Instance& other : TRY(context.store.instances.List({.name_space = owner}))) {
+      if (other.uuid == instance.uuid || IsEnding(other.state)) continue;
+      if (keys.IsIn(other.spec.ssh_key.value_or("")) ||
+          keys.IsInUserData(other.spec.user_data.value_or("")))
+        instances.push_back(ReferenceTo(owner.value, other.spec.name));
+    }
   }
   WarnOfEach(request, "these groups still give the key to new members", groups);
-  std::vector<std::string> instances;
-  for (const Instance& other : TRY(context.store.instances.List({.name_space = owner}))) {
-    if (other.uuid == instance.uuid || IsEnding(other.state)) continue;
-    if (keys.IsIn(other.spec.ssh_key.value_or("")) ||
-        keys.IsInUserData(other.spec.user_data.value_or("")))
-      instances.push_back(other.spec.name);
-  }
   WarnOfEach(request, "the key remains in the settings of these instances", instances);
   return {};
 }
@@ -155,7 +171,9 @@ Result<KeyRemovalView> RemoveSshKeys(Context& context, const Request& request, c
   WarnOfOwnSettings(request, instance, keys);
   TRY(WarnOfEarlierDisks(context, request, instance));
   TRY(WarnOfOtherObjects(context, request, instance, keys));
-  if (instance.state == InstanceState::kCreated && instance.agent.ready())
+  // A paused guest stays ready, but would never answer.
+  if (instance.state == InstanceState::kCreated && instance.agent.ready() &&
+      instance.power_state != "paused")
     removal.operation_uuid = TRY(ExecuteInGuest(context, instance, keys.GuestCommand())).uuid.value;
   return removal;
 }

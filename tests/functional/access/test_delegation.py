@@ -260,6 +260,14 @@ class Delegation(SfCommands, ThreeNodes):
         self.sf("image", "unshare", "lab")
         self.assertEqual({404}, statuses(bob))
 
+    def test_a_parent_is_warned_of_a_childs_image_with_the_same_name(self) -> None:
+        ann = self.invite("ann")
+        self.add_image(self.client, "lab", "16M")
+        self.add_image(ann, "lab", "24M")
+        self.warns(f"lab means sf://label/{ann.namespace}/lab here, and not sf://label/{self.name}/lab",
+                   "instance", "create", "client", "lab", "--namespace", ann.namespace,
+                   HOME=self.enterContext(tempfile.TemporaryDirectory()))
+
     def test_a_child_cannot_pass_an_artifact_off_as_its_parents(self) -> None:
         ann = self.invite("ann")
         ann.call("POST", "/artifacts/upload/x", {"upload_uuid": ann.begin_upload(b"trap"),
@@ -299,6 +307,18 @@ class Delegation(SfCommands, ThreeNodes):
         self.assertEqual([], self.client.call("GET", "/instances?children=true"))
         self.sf("namespace", "delete", ann, "--with-content")
         self.assertEqual(0, self.assigned()["namespaces"])
+
+    def test_a_parent_sees_the_unnamed_snapshots_of_a_child_and_is_advised_with_its_name(self) -> None:
+        ann = self.invite("ann")
+        image = self.add_image(ann, "lab", "16M")
+        ann.wait(ann.create("box", image["url"])["uuid"], "created")
+        box = f"{ann.namespace}/box"
+        self.sf("instance", "poweroff", box)
+        self.sf("instance", "snapshot", box, "monday")
+        self.assertIn(f"sf instance restore {box} monday", self.fails(REFUSED, "instance", "rebuild", box, "monday"))
+        self.run_sf("instance", "snapshot", box)
+        self.assertIn("has no name", self.fails(REFUSED, "instance", "restore", box))
+        self.assertIn("WITHOUT A NAME", self.typed("instance", "snapshots", "--children")[1])
 
     def test_sf_still_logs_in_to_a_namespace_that_only_looks_like_a_child(self) -> None:
         plain, dotted = self.make_namespace(f"x{self.name}"), self.make_namespace(f"x{self.name}.dev")
