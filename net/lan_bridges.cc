@@ -3,14 +3,25 @@
 
 #include <algorithm>
 #include <optional>
+#include <sstream>
 
 #include "net/netlink.h"
 #include "net/nftables.h"
 #include "net/sysctl.h"
 #include "node/base/file.h"
+#include "node/base/text.h"
 
 namespace sf::net {
 namespace {
+
+/// Such a rule usually lets bridged packets pass, but nft does not show its conditions.
+bool AcceptsByPhysdev(const std::string& rules) {
+  std::istringstream lines(Lowered(rules));
+  for (std::string line; std::getline(lines, line);) {
+    if (line.find("physdev") != line.npos && line.find(" accept") != line.npos) return true;
+  }
+  return false;
+}
 
 bool IsOfOperator(const Link& link) { return !link.alias.starts_with("shakenfist "); }
 
@@ -73,12 +84,14 @@ Result<std::optional<Rejection>> FindBridgeFilter(const std::string& bridge,
                                                   const Netblock& netblock) {
   constexpr Range kAllPorts = {1, 65535};
   if (ReadSysctl("bridge/bridge-nf-call-iptables") != "1") return std::nullopt;
-  return FindRejection(TRY(TRY(Nftables::Open()).Run("list ruleset")), {.hook = "forward",
-                                                                        .in = bridge,
-                                                                        .out = bridge,
-                                                                        .from = Range::Of(netblock),
-                                                                        .to = Range::Of(netblock),
-                                                                        .ports = kAllPorts});
+  const std::string rules = TRY(TRY(Nftables::Open()).Run("list ruleset"));
+  if (AcceptsByPhysdev(rules)) return std::nullopt;
+  return FindRejection(rules, {.hook = "forward",
+                               .in = bridge,
+                               .out = bridge,
+                               .from = Range::Of(netblock),
+                               .to = Range::Of(netblock),
+                               .ports = kAllPorts});
 }
 
 }  // namespace sf::net

@@ -104,8 +104,8 @@ inline constexpr Condition kLanBridgeMissing{
 inline constexpr Condition kLanFiltered{
     .name = "LanFiltered",
     .remedy =
-        "Run `sudo sysctl net.bridge.bridge-nf-call-iptables=0` there, and keep that setting in "
-        "/etc/sysctl.d."};
+        "Run `sudo sysctl net.bridge.bridge-nf-call-iptables=0 "
+        "net.bridge.bridge-nf-call-ip6tables=0` there, and keep these settings in /etc/sysctl.d."};
 
 inline constexpr Condition kPublicPortClosed{
     .name = "PublicPortClosed",

@@ -39,6 +39,8 @@ class ServerWatch {
   }
 
   bool is_penalised() const { return is_penalised_; }
+  /// Why the last connection has failed, or an empty text.
+  const std::string& last_error() const { return last_error_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -67,6 +69,7 @@ class ServerWatch {
     if (server) {
       guest.server = *std::move(server);
       is_penalised_ = false;
+      last_error_.clear();
       return true;
     }
     const Error& error = server.error();
@@ -74,6 +77,7 @@ class ServerWatch {
       return tl::unexpected(error);
     if (error.message.ends_with(kNoWayToLan))
       return Fail(Code::kConflict, "cannot reach {}: {}", guest.instance.name, kNoWayToLan);
+    last_error_ = error.message;
     const bool was_penalised = std::exchange(is_penalised_, error.message == kSshPenalty);
     if (is_penalised_ && !was_penalised && patience_ > 0s)
       Warn(fmt::format("waiting for {}: {}", guest.instance.name, kSshPenalty));
@@ -83,6 +87,7 @@ class ServerWatch {
   const std::chrono::seconds patience_;
   bool was_missing_ = false;
   bool is_penalised_ = false;
+  std::string last_error_;
   Clock::time_point tried_;
 };
 
@@ -170,8 +175,9 @@ Result<void> AwaitGuest(ApiClient& client, Guest& guest, Awaited awaited,
       changed = waited;
     }
     if (waited - changed >= silence) {
-      return Fail(Code::kNotReady, "{} has not come up, and its console has been silent for {} s",
-                  name, silence.count());
+      const std::string& cause = server.last_error();
+      return Fail(Code::kNotReady, "{} has not come up{}, and its console has been silent for {} s",
+                  name, cause.empty() ? "" : " (" + cause + ")", silence.count());
     }
     if (waited > kLongestBoot)
       return Fail(Code::kNotReady, "{} has not come up within an hour; see its console", name);

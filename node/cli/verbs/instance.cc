@@ -263,6 +263,19 @@ Result<json> DeleteAfterRequest(const Arguments& given) {
   return ToApi(DeadlineRequest{seconds});
 }
 
+/// Only the instance's node learns that an image is a CD, or that another host has the address.
+Result<void> AwaitCreationAndWarn(ApiClient& client, std::string& answer) {
+  constexpr std::string_view kPrefix = "warning: ";
+  TRY(AwaitCreation(client, answer));
+  const auto instance = TRY(ParseAnswer<InstanceView>(answer));
+  if (instance.state != InstanceState::kCreated || instance.interfaces.empty()) return {};
+  const auto events = client.Call(endpoints::kListInstanceEvents, {instance.uuid});
+  for (const EventView& event : events.value_or(std::vector<EventView>())) {
+    if (event.message.starts_with(kPrefix)) client.WarnOnce(event.message.substr(kPrefix.size()));
+  }
+  return {};
+}
+
 Verb CreateVerb() {
   Verb verb = MakeVerb(
       "create", endpoints::kCreateInstance, "Create an instance, and wait until it runs.",
@@ -273,7 +286,7 @@ Verb CreateVerb() {
   verb.parameters.push_back(YesFlag());
   verb.prepare = &PrepareCreate;
 
-  return Waiting(&AwaitCreation, std::move(verb));
+  return Waiting(&AwaitCreationAndWarn, std::move(verb));
 }
 
 Result<Outcome> PrintScreenshot(ApiClient& client, const Arguments& given, Style style) {

@@ -388,7 +388,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "the firewall of {{ $labels.instance }} cuts guests off from a LAN"
-          description: "Set net.bridge.bridge-nf-call-iptables=0 there."
+          description: "Set net.bridge.bridge-nf-call-iptables=0 and -ip6tables=0 there."
           row: "a node's firewall drops bridged packets"
 
       - alert: ShakenFistFewFloatingAddresses

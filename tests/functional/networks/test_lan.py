@@ -5,6 +5,7 @@ import contextlib
 import json
 import pathlib
 import re
+import subprocess
 import tempfile
 from collections.abc import Iterator
 
@@ -92,6 +93,13 @@ class Lan(SfCommands, LanNodes):
         self.assertIn("--any-address", self.client.request("POST", "/instances/free/interfaces",
                                                            {"network": {"network_uuid": "lan"}}).warning)
 
+    def test_sf_warns_of_a_cd_that_only_the_node_recognises(self) -> None:
+        self.network()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(["genisoimage", "-quiet", "-o", f"{folder}/installer.iso", __file__], check=True)
+        self.warns("--any-address, or reserve", "instance", "create", "box", "-d", "1", "-d", f"{folder}/installer.iso",
+                   "-n", "lan", "--memory", "128", HOME=folder)
+
     def test_an_address_of_another_host_and_a_wrong_netblock_are_reported(self) -> None:
         self.give_role_to(self.node)
         for number in (201, 219):
@@ -163,6 +171,11 @@ class Lan(SfCommands, LanNodes):
         self.addCleanup(self.on, "h1", f"{setting}=0; iptables -P FORWARD ACCEPT")
         self.on("h1", f"{setting}=1; iptables -P FORWARD DROP")  # Docker does both.
         self.node.wait_problem("bridge-nf-call-iptables is 1, so ip filter FORWARD drops their packets on br0")
+        bridged = "FORWARD -m physdev --physdev-is-bridged -j ACCEPT"
+        self.on("h1", f"iptables -I {bridged}")
+        wait_for(lambda: "LAN" not in self.node.status()[1], 30, "the rule ends the problem")
+        self.on("h1", f"iptables -D {bridged}")
+        self.node.wait_problem("drops their packets on br0")
         self.on("h1", f"{setting}=0")
         wait_for(lambda: "LAN" not in self.node.status()[1], 30, "the problem ends")
 
