@@ -187,6 +187,7 @@ class Released(unittest.TestCase):
         (node.storage / "backup").write_text(lab["backup"])
         done = node.tool("restore", f"{node.options['STORAGE_PATH']}/backup")
         self.assertEqual(0, done.returncode, done)
+        (node.storage / "instances").mkdir()
         # Without libvirt, the node does not notice that the guests are missing.
         node.start(NO_LIBVIRT)
         self.addCleanup(node.tool, "clear-host")
