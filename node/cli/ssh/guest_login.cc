@@ -38,7 +38,7 @@ class ServerWatch {
     return !guest.login.host_keys.empty() || Age() >= std::min(TimeForKeys(guest), patience_);
   }
 
-  bool is_penalised() const { return is_penalised_; }
+  bool is_penalised() const { return last_error_ == kSshPenalty; }
   /// Why the last connection has failed, or an empty text.
   const std::string& last_error() const { return last_error_; }
 
@@ -60,7 +60,7 @@ class ServerWatch {
   }
 
   Result<bool> Greet(ApiClient& client, Guest& guest) {
-    if (is_penalised_ && Age() < kPauseAfterPenalty) return false;
+    if (is_penalised() && Age() < kPauseAfterPenalty) return false;
     const auto begun = Clock::now();
     auto server = GreetSshServer(client, guest.instance.uuid);
     tried_ = Clock::now();
@@ -68,7 +68,6 @@ class ServerWatch {
     was_missing_ = was_missing_ || !server || tried_ - begun >= 1s;
     if (server) {
       guest.server = *std::move(server);
-      is_penalised_ = false;
       last_error_.clear();
       return true;
     }
@@ -77,16 +76,15 @@ class ServerWatch {
       return tl::unexpected(error);
     if (error.message.ends_with(kNoWayToLan))
       return Fail(Code::kConflict, "cannot reach {}: {}", guest.instance.name, kNoWayToLan);
+    const bool was_penalised = is_penalised();
     last_error_ = error.message;
-    const bool was_penalised = std::exchange(is_penalised_, error.message == kSshPenalty);
-    if (is_penalised_ && !was_penalised && patience_ > 0s)
+    if (is_penalised() && !was_penalised && patience_ > 0s)
       Warn(fmt::format("waiting for {}: {}", guest.instance.name, kSshPenalty));
     return false;
   }
 
   const std::chrono::seconds patience_;
   bool was_missing_ = false;
-  bool is_penalised_ = false;
   std::string last_error_;
   Clock::time_point tried_;
 };
