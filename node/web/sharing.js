@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may use an image besides its owner.
+// Lets an owner share an image with other namespaces.
 
 import { call, path } from "./api.js";
 import { action } from "./controls.js";

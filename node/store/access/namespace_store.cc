@@ -325,7 +325,7 @@ Result<Limits> NamespaceStore::Use(const NamespaceId& name) const {
   return database_.OnOneConnection<Limits>([&](Session& session) { return UseOf(session, name); });
 }
 
-// Whoever takes room holds the row of the namespace, and is waited for here.
+// A transaction that uses quota locks the namespace's row, so this one waits for it.
 Result<void> NamespaceStore::SetLimits(const NamespaceId& name, const Limits& limits) {
   return database_.Transaction<void>([&](Session& session) -> Result<void> {
     const NamespaceId parent = TRY(LockWithParent(session, name));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may use an artifact, and who has downloaded it.
+// Shares artifacts with other namespaces, and records their downloads.
 #include "node/store/images/artifact_store.h"
 #include "node/store/select.h"
 
