@@ -7,6 +7,7 @@
 #include <array>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "images/archive.h"
 #include "node/base/check.h"
@@ -88,26 +89,24 @@ json Ipv6Network(const std::string& id, const std::string& link) {
 }
 
 /// With sysconfig, cloud-init writes the drive's name servers into resolv.conf for good, and turns
-/// off those of DHCP. So the drive names either all, or none: then copies of the guest work in
-/// other networks.
-bool NeedsNameServers(const std::vector<ConfigDriveInterface>& interfaces) {
-  return std::ranges::any_of(interfaces, [](const ConfigDriveInterface& one) {
-    return !one.dhcp && !one.ipv4.empty() && !one.dns_server.empty();
-  });
-}
-
-/// With netplan, a network that has a search domain ignores `services`, so it needs its own entry.
-void AddNameServer(const std::string& address, json& network, json& services) {
-  network["dns_nameservers"] = {address};
-  const json service = {{"type", "dns"}, {"address", address}};
-  if (std::ranges::count(services, service) == 0) services.push_back(service);
+/// off those of DHCP. So the drive names either all, or none.
+std::vector<std::string> NameServers(const std::vector<ConfigDriveInterface>& interfaces) {
+  std::vector<std::string> servers;
+  bool is_needed = false;
+  for (const ConfigDriveInterface& one : interfaces) {
+    if (one.dns_server.empty() || (!one.dhcp && one.ipv4.empty())) continue;
+    is_needed = is_needed || !one.dhcp;
+    if (std::ranges::count(servers, one.dns_server) == 0) servers.push_back(one.dns_server);
+  }
+  return is_needed ? servers : std::vector<std::string>{};
 }
 
 json NetworkData(const ConfigDriveSpec& spec) {
   json links = json::array();
   json networks = json::array();
   json services = json::array();
-  const bool names_servers = NeedsNameServers(spec.interfaces);
+  for (const std::string& server : NameServers(spec.interfaces))
+    services.push_back({{"type", "dns"}, {"address", server}});
   int gateways = 0;
   for (std::size_t i = 0; i < spec.interfaces.size(); ++i) {
     const ConfigDriveInterface& interface = spec.interfaces[i];
@@ -119,8 +118,9 @@ json NetworkData(const ConfigDriveSpec& spec) {
     if (interface.dhcp || !interface.ipv4.empty()) {
       const bool has_first_gateway = !interface.gateway.empty() && ++gateways == 1;
       networks.push_back(Network(interface, fmt::format("network{}", i), link, has_first_gateway));
-      if (names_servers && !interface.dns_server.empty())
-        AddNameServer(interface.dns_server, networks.back(), services);
+      // With netplan, a network that has a search domain ignores `services`.
+      if (!services.empty() && !interface.dns_server.empty())
+        networks.back()["dns_nameservers"] = {interface.dns_server};
     }
     if (interface.has_ipv6) networks.push_back(Ipv6Network(fmt::format("network{}-ipv6", i), link));
   }
@@ -139,6 +139,12 @@ std::string AgentHook() {
   return "#cloud-boothook\n" + hook;
 }
 
+std::string NameServersHook(const std::vector<std::string>& servers) {
+  std::string hook = "#cloud-boothook\n#!/bin/sh\nset --";
+  for (const std::string& server : servers) hook += " " + ShellQuoted(server);
+  return hook + "\n" + GuestText("name_servers.sh");
+}
+
 /// cloud-init sets it at the first boot. A password in the user data wins.
 std::string PasswordConfig(const std::string& hash) {
   return "#cloud-config\n" + Dump({{"password", hash}, {"chpasswd", {{"expire", false}}}}) + "\n";
@@ -147,23 +153,38 @@ std::string PasswordConfig(const std::string& hash) {
 /// If the user data leaves out the default user, cloud-init sets no password. The agent then does.
 std::string PasswordHook(const std::string& hash) {
   return fmt::format(
-      "#!/bin/sh\n[ -e /var/lib/cloud/instance/sem/config_set_passwords ] ||\n"
+      "#cloud-boothook\n#!/bin/sh\n[ -e /var/lib/cloud/instance/sem/config_set_passwords ] ||\n"
       "  (umask 077; echo {} >/run/sf-first-password)\n",
       ShellQuoted(hash));
 }
 
+/// The first line of each part is cloud-init's name for its type.
+std::vector<std::string> VendorParts(const ConfigDriveSpec& spec) {
+  std::vector<std::string> parts;
+  if (spec.has_agent) parts.push_back(AgentHook());
+  if (!spec.password_hash.empty()) {
+    if (spec.has_agent) parts.push_back(PasswordHook(spec.password_hash));
+    parts.push_back(PasswordConfig(spec.password_hash));
+  }
+  const std::vector<std::string> servers = NameServers(spec.interfaces);
+  if (!servers.empty() || std::ranges::any_of(spec.interfaces, &ConfigDriveInterface::dhcp))
+    parts.push_back(NameServersHook(servers));
+  return parts;
+}
+
 /// Several parts need MIME, because cloud-init 25.1 crashes on a JSON list.
 json VendorData(const ConfigDriveSpec& spec) {
-  if (spec.password_hash.empty())
-    return spec.has_agent ? json{{"cloud-init", AgentHook()}} : json::object();
-  const std::string config = PasswordConfig(spec.password_hash);
-  if (!spec.has_agent) return {{"cloud-init", config}};
-  return {{"cloud-init",
-           fmt::format("Content-Type: multipart/mixed; boundary={0}\nMIME-Version: 1.0\n\n"
-                       "--{0}\nContent-Type: text/cloud-boothook\n\n{1}\n"
-                       "--{0}\nContent-Type: text/cloud-boothook\n\n{2}\n"
-                       "--{0}\nContent-Type: text/cloud-config\n\n{3}\n--{0}--\n",
-                       "shakenfist-part", AgentHook(), PasswordHook(spec.password_hash), config)}};
+  const std::vector<std::string> parts = VendorParts(spec);
+  if (parts.empty()) return json::object();
+  if (parts.size() == 1) return {{"cloud-init", parts[0]}};
+  constexpr std::string_view kBoundary = "shakenfist-part";
+  std::string mime =
+      fmt::format("Content-Type: multipart/mixed; boundary={}\nMIME-Version: 1.0\n\n", kBoundary);
+  for (const std::string& part : parts) {
+    const std::string type = part.substr(1, part.find('\n') - 1);
+    mime += fmt::format("--{}\nContent-Type: text/{}\n\n{}\n", kBoundary, type, part);
+  }
+  return {{"cloud-init", fmt::format("{}--{}--\n", mime, kBoundary)}};
 }
 
 }  // namespace

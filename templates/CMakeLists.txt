@@ -19,7 +19,8 @@ file(GLOB dashboard_paths CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/web/*.*)
 sf_embed(DashboardTexts ${dashboard} ${dashboard_paths})
 
 set(guest ${CMAKE_CURRENT_BINARY_DIR}/guest_texts.cc)
-sf_embed(GuestTexts ${guest} ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.py ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.sh)
+sf_embed(GuestTexts ${guest} ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.py ${PROJECT_SOURCE_DIR}/images/agent/guest_agent.sh
+    ${PROJECT_SOURCE_DIR}/images/name_servers.sh)
 
 sf_library(sf_templates render.cc xml_text.cc ${builtin} ${fixed} ${dashboard} ${guest})
 target_link_libraries(sf_templates PUBLIC sf_base)

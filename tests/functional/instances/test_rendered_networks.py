@@ -4,6 +4,7 @@ boots. cloud-init runs in a chroot without a network, and only converts a file."
 
 import json
 import pathlib
+import shutil
 import subprocess
 import tempfile
 
@@ -36,21 +37,38 @@ class RenderedNetworks(NodeTest):
         self.admin.call("POST", "/networks", {**wanted, "namespace": self.client.namespace})
         return {"network_uuid": name, "address": f"10.{number}.0.9"}
 
-    def render(self, name: str, *nics: dict) -> dict[str, pathlib.Path]:
-        """Returns the directory with the files of each renderer."""
+    def render(self, name: str, *nics: dict, copy_of: str = "") -> dict[str, pathlib.Path]:
+        """Returns the directory with the files of each renderer. A copy starts with the files of its original."""
+        if copy_of:
+            shutil.copytree(self.root / copy_of, self.root / name, symlinks=True)
         made = self.client.wait(self.client.create(name, self.empty, network=nics)["uuid"], "created")
-        (self.root / f"{name}.json").write_bytes(subprocess.check_output(
-            ["isoinfo", "-R", "-i", self.node.folder(made["uuid"]) / "config.iso",
-             "-x", "/openstack/latest/network_data.json"]))
+        for part in ("network_data", "vendor_data"):
+            (self.root / f"{name}.{part}.json").write_bytes(subprocess.check_output(
+                ["isoinfo", "-R", "-i", self.node.folder(made["uuid"]) / "config.iso",
+                 "-x", f"/openstack/latest/{part}.json"]))
         self.client.delete(made["uuid"])
         macs = [f"--mac=eth{number},{nic['macaddr']}" for number, nic in enumerate(made["interfaces"])]
-        commands = [["-p", f"/{name}.json", "-k", "network_data.json", "-D", distribution, "-O", renderer,
+        commands = [["-p", f"/{name}.network_data.json", "-k", "network_data.json", "-D", distribution, "-O", renderer,
                      "-d", f"/{name}/{renderer}", *macs] for renderer, (distribution, _) in RENDERERS.items()]
         done = subprocess.run(["unshare", "--net", "chroot", self.root, "/usr/bin/python3", "-c", CONVERT],
                               input=json.dumps(commands), text=True, capture_output=True, check=False)
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertNotIn("WARNING", done.stderr)
         return {renderer: self.root / name / renderer for renderer in RENDERERS}
+
+    def run_boothook(self, name: str, *, is_first_boot: bool) -> None:
+        """Runs the vendor data on the files of sysconfig, where it sees no other process."""
+        guest = self.root / name / "sysconfig"
+        marks = guest / "var/lib/cloud/instance/sem"
+        marks.mkdir(parents=True, exist_ok=True)
+        (marks / "config_ssh").unlink(missing_ok=True)
+        if not is_first_boot:
+            (marks / "config_ssh").touch()
+        hook = json.loads((self.root / f"{name}.vendor_data.json").read_text())["cloud-init"]
+        self.assertTrue(hook.startswith("#cloud-boothook\n"), hook)
+        subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "sh", "-ec",
+                        'mount --bind "$0/var/lib" /var/lib; mount --bind "$0/etc" /etc; exec sh -c "$1"', guest, hook],
+                       check=True)
 
     def assert_rendered(self, roots: dict[str, pathlib.Path], *expected: Nic) -> None:
         found = {renderer: [RENDERERS[renderer][1](root, f"eth{number}") for number in range(len(expected))]
@@ -66,6 +84,18 @@ class RenderedNetworks(NodeTest):
     def test_a_static_network(self) -> None:
         roots = self.render("static", self.network("static", 2, provide_dhcp=False))
         self.assert_rendered(roots, Nic("10.2.0.9/22", "10.2.0.1", ("10.2.0.1",), DOMAIN))
+
+    def test_a_copy_loses_the_name_server_of_its_original_at_its_first_boot(self) -> None:
+        self.render("original", self.network("old", 9, provide_dhcp=False))
+        for name, nic, servers in (("fixed", self.network("fixed", 10, provide_dhcp=False), ["10.10.0.1"]),
+                                   ("leased", self.network("leased", 11), [])):
+            with self.subTest(name):
+                guest = self.render(name, nic, copy_of="original")["sysconfig"]
+                self.run_boothook(name, is_first_boot=False)
+                self.assertEqual(["10.9.0.1", *servers], rendered.fixed_name_servers(guest))
+                self.run_boothook(name, is_first_boot=True)
+                self.assertEqual(servers, rendered.fixed_name_servers(guest))
+                self.assertEqual(bool(servers), (guest / "etc/NetworkManager/conf.d/99-cloud-init.conf").exists())
 
     def test_ipv6(self) -> None:
         roots = self.render("six", self.network("six", 3, ipv6=True, provide_nat=False))

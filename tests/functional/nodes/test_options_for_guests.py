@@ -20,7 +20,7 @@ class OwnStart(NodeTest):
         for instance, has_agent in ((old, True), (new, False)):
             self.assertEqual(has_agent, self.client.wait(instance["uuid"], "created")["has_agent"])
             drive = b"".join(path.read_bytes() for path in self.node.folder(instance["uuid"]).glob("*.iso"))
-            self.assertEqual((True, has_agent), (b"config-2" in drive, b"#cloud-boothook" in drive))
+            self.assertEqual((True, has_agent), (b"config-2" in drive, b"END_OF_AGENT" in drive))
         self.assertIn("GUEST_AGENT", self.client.refused(
             409, "POST", "/instances", {"name": "asks", "image": self.empty, "agent": True}))
 
