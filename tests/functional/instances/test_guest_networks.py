@@ -29,7 +29,7 @@ class Debian13(DebianTest):
         self.check_penalty()
 
         said = self.shell(f"""sf instance snapshot db good; sf instance delete db
-            sf instance create squatter {self.empty} --memory 64 -n fixed@10.3.0.9
+            sf instance create squatter {self.empty} --memory 64 --force -n fixed@10.3.0.9
             sf instance restore db good; sf instance add-interface db -n back@10.4.0.9""")
         after_restore, after_adding = re.findall("has cloud-init, run: (.*)", said)
         self.assertEqual([" && ".join(manual.examples("When an interface or an address changes")[0].splitlines())] * 2,
